@@ -102,6 +102,7 @@ public static class OrderedNode
 #if STORE
                     ["set", var key, var text] => $"{await node.Store.SetAsync(key, text) is not null}",
                     ["get", var key] => (await node.Store.GetAsync(key))?.ReadText() ?? "none",
+                    ["note", var key] => (await node.Store.GetAsync(key))!.Read<Note>().Text,
                     ["lock", var name] => $"{(await node.Locks.TryAcquireAsync(name))?.Token}",
 #endif
                     _ => "unknown order",

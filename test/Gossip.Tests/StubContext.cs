@@ -28,6 +28,8 @@ internal class StubContext : INodeContext, INodeHooks
 
     public Feed<ClusterView> Views { get; } = new(ClusterView.Empty);
 
+    public SiloRoster Silos => field ??= new(this);
+
     public virtual bool SpreadsFacts => true;
 
     public ulong ClusterHash { get; init; } = 0xC1;

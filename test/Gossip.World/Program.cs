@@ -14,6 +14,9 @@ Task<int> PlayAsync(string[] command) => command switch
     ["messages", var first, var count] => PlaySeedsAsync(first, count, "messages {0} 1", world => MessagingRun.PlayAsync(world, null), MessagingRun.CheckVariety),
     ["messages", var first, var count, var bug] when Plant.All.TryGetValue(bug, out var plant) =>
         PlaySeedsAsync(first, count, $"messages {{0}} 1 {bug}", world => MessagingRun.PlayAsync(world, plant())),
+    ["silos", var first, var count] => PlaySeedsAsync(first, count, "silos {0} 1", static world => new SiloStory(world, bug: null).PlayAsync()),
+    ["silos", var first, var count, var bug] when SiloStory.Bugs.Contains(bug) =>
+        PlaySeedsAsync(first, count, $"silos {{0}} 1 {bug}", world => new SiloStory(world, bug).PlayAsync()),
     ["caches"] => campaign.PlayAsync(CacheStories.All.Select(static story => new Play($"caches 1 1 {story.Key}", 1, story.Value))),
     ["caches", var first, var count] => PlaySeedsAsync(first, count, "caches {0} 1", world => CacheStories.PlayRandomAsync(world)),
     ["caches", var first, var count, var name] when CacheStories.All.TryGetValue(name, out var story) => PlaySeedsAsync(first, count, $"caches {{0}} 1 {name}", story),
@@ -41,6 +44,7 @@ static async Task<int> ExplainAsync()
           pods FIRST COUNT             lost pods and partitions, with a list of all instances that is late, flaps or fails
           laptops FIRST COUNT          two nodes on one machine, which are killed and started again
           messages FIRST COUNT [BUG]   heavy messaging. Bugs to plant: {string.Join(", ", Plant.All.Keys)}
+          silos FIRST COUNT [BUG]      messages by tag through rollouts, hiccups and crashes. Bugs to plant: {string.Join(", ", SiloStory.Bugs)}
           caches FIRST COUNT [NAME]    the cache under overlapping faults, or in one story. Bugs to plant: {string.Join(", ", CacheBugs.All.Keys)}
           caches                       all stories of the cache: {string.Join(", ", CacheStories.All.Keys)}
           pods                         the scripts whose names begin with "pods-"

@@ -20,6 +20,9 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<T
     private readonly HashSet<Type> _seen = [];
     private bool _omitsOrleansMember;
 
+    /// <summary>The checked type, and the types within it.</summary>
+    public IEnumerable<Type> Types => _seen;
+
     /// <summary>Whether Orleans' serializer keeps more of the checked type: members with <c>[Id]</c>, or the types of values declared as objects.</summary>
     public bool OrleansCarriesMore => _omitsOrleansMember || (HoldsObjects && _seen.Any(OrleansMembers.IsOrleansType));
 

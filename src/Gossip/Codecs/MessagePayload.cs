@@ -24,7 +24,7 @@ public readonly struct MessagePayload
     private readonly int _replyType;
     private readonly ushort _kind;
     private readonly byte _compressorId;
-    private readonly bool _hasReplyHeaders;
+    private readonly bool _hasAttachments;
 
     internal MessagePayload(PayloadKind kind, ReadOnlyMemory<byte> encoded, int compressorId = 0)
     {
@@ -33,13 +33,18 @@ public readonly struct MessagePayload
         _compressorId = (byte)compressorId;
     }
 
-    private MessagePayload(PayloadKind kind, ReadOnlyMemory<byte> encoded, int compressorId, int replyType, IReadOnlyDictionary<string, string>? replyHeaders)
-        : this(kind, encoded, compressorId)
+    internal MessagePayload(PayloadBundle bundle)
+        : this(bundle.Common, replyType: 0, replyHeaders: null, bundle)
+    {
+    }
+
+    private MessagePayload(in MessagePayload content, int replyType, IReadOnlyDictionary<string, string>? replyHeaders, PayloadBundle? bundle)
+        : this(content.Kind, content.Encoded, content._compressorId)
     {
         _replyType = replyType;
-        if (replyHeaders is { Count: > 0 })
+        if (replyHeaders is { Count: > 0 } || bundle is not null)
         {
-            (Encoded, _hasReplyHeaders) = (BytesWithHeaders.Attach(encoded, replyHeaders), true);
+            (Encoded, _hasAttachments) = (PayloadAttachments.Attach(Encoded, replyHeaders is { Count: > 0 } ? replyHeaders : null, bundle), true);
         }
     }
 
@@ -64,7 +69,10 @@ public readonly struct MessagePayload
     /// <summary>The headers of a reply, with case-sensitive keys. <c>WithReplyHeaders</c> sets them. They are sent only with a reply.</summary>
     public IReadOnlyDictionary<string, string> ReplyHeaders => ReplyHeadersOrNull ?? ReadOnlyDictionary<string, string>.Empty;
 
-    internal IReadOnlyDictionary<string, string>? ReplyHeadersOrNull => _hasReplyHeaders ? BytesWithHeaders.HeadersOf(Encoded) : null;
+    internal IReadOnlyDictionary<string, string>? ReplyHeadersOrNull => _hasAttachments ? PayloadAttachments.Of(Encoded).Headers : null;
+
+    /// <summary>The other forms of the value, or null. A payload that is made from these bytes, as by middleware that encrypts, has none.</summary>
+    internal PayloadBundle? Bundle => _hasAttachments ? PayloadAttachments.Of(Encoded).Bundle : null;
 
     /// <summary>
     /// The id of the compressor that was applied to the content, or 0 for none. Payloads are compressed only for the network, so users never see a compressed
@@ -260,14 +268,25 @@ public readonly struct MessagePayload
     internal static MessagePayload Borrow<T>(T value, IMessageCodec codec, JsonTypeInfo<T>? contract, out ArrayBufferWriter<byte> buffer)
     {
         ArgumentNullException.ThrowIfNull(codec);
-
-        // A codec may create a nested payload while it encodes this one. The field is therefore null while the buffer is borrowed, so that the nested call gets
-        // its own buffer.
-        buffer = _scratch ?? new ArrayBufferWriter<byte>(ScratchSize);
-        _scratch = null;
-        buffer.ResetWrittenCount();
+        buffer = Rent();
         codec.Encode(buffer, value, contract);
         return new(codec.Kind, buffer.WrittenMemory);
+    }
+
+    /// <summary>Takes the thread's buffer until <see cref="Return"/>. A codec that creates a nested payload meanwhile gets another one.</summary>
+    internal static ArrayBufferWriter<byte> Rent()
+    {
+        (var buffer, _scratch) = (_scratch ?? new ArrayBufferWriter<byte>(ScratchSize), null);
+        buffer.ResetWrittenCount();
+        return buffer;
+    }
+
+    /// <summary>Copies a payload out of a rented buffer, and returns the buffer.</summary>
+    internal static MessagePayload TakeFrom(ArrayBufferWriter<byte> buffer, PayloadKind kind)
+    {
+        var payload = new MessagePayload(kind, buffer.WrittenSpan.ToArray());
+        Return(buffer);
+        return payload;
     }
 
     /// <summary>Gets the payload of a value that needs no codec, or null. Text and bytes stay what they are, even if declared as objects.</summary>
@@ -283,14 +302,17 @@ public readonly struct MessagePayload
         }
     }
 
-    /// <summary>Copies the payload into memory of its own.</summary>
-    internal MessagePayload Copy() => new(Kind, Encoded.ToArray(), CompressorId);
+    /// <summary>Copies the payload into memory of its own, which a bundle has already.</summary>
+    internal MessagePayload Copy() => Bundle is { } bundle ? new(bundle) : new(Kind, Encoded.ToArray(), CompressorId);
 
     /// <summary>Creates the compressed form of the payload, or a part of it. A reply keeps its type and headers.</summary>
-    internal MessagePayload WithBytes(int compressorId, ReadOnlyMemory<byte> bytes) => new(Kind, bytes, compressorId, _replyType, ReplyHeadersOrNull);
+    internal MessagePayload WithBytes(int compressorId, ReadOnlyMemory<byte> bytes) => WithContent(new(Kind, bytes, compressorId));
+
+    /// <summary>Replaces the bytes and their kind. A reply keeps its type and headers.</summary>
+    internal MessagePayload WithContent(in MessagePayload content) => new(content, _replyType, ReplyHeadersOrNull, bundle: null);
 
     /// <summary>Sets the type and the headers of a reply. The caller has checked both, and the headers never change.</summary>
-    internal MessagePayload AsReply(int? type, IReadOnlyDictionary<string, string>? headers) => new(Kind, Encoded, _compressorId, type ?? 0, headers);
+    internal MessagePayload AsReply(int? type, IReadOnlyDictionary<string, string>? headers) => new(this, type ?? 0, headers, Bundle);
 
     /// <summary>Whether a type is sent as it is, so that it needs no registration.</summary>
     internal static bool IsBuiltInType<T>() => BuiltInKind<T>() is not null;

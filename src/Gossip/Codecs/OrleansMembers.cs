@@ -6,6 +6,7 @@ using System.Text.Json.Serialization.Metadata;
 namespace Gossip.Codecs;
 
 /// <summary>Compares a JSON contract with the members that Orleans serializes. Orleans' attributes are found by name, since few nodes have Orleans.</summary>
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Members that were removed by trimming cannot be lost.")]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Members that were removed by trimming cannot be lost.")]
 internal static class OrleansMembers
 {
@@ -20,23 +21,29 @@ internal static class OrleansMembers
         && (Has(type, "Orleans.GenerateSerializerAttribute") || type.FullName is "Orleans.Runtime.GrainReference" || IsOrleansType(type.BaseType));
 
     /// <summary>Whether a contract is known to write and read each member with <c>[Id]</c>.</summary>
-    public static bool AreCarried(JsonTypeInfo info) => Of(info).All(member => info.Properties.Any(property => Carries(property, member)));
+    public static bool AreCarried(JsonTypeInfo info) => Of(info.Type).All(member => info.Properties.Any(property => Carries(property, member)));
 
     /// <summary>
     /// Describes a member with <c>[Id]</c> that the contract is known to lose, or returns null. A member that the user has marked with <c>[JsonIgnore]</c>, or
     /// from which a property with a setter is computed, is neither known to be lost nor to be carried.
     /// </summary>
     public static string? FindLoss(JsonTypeInfo info) =>
-        Of(info).FirstOrDefault(member => !info.Properties.Any(property => (property.Get is null || IsRead(property)) && Uses(property, member))) is { } lost
+        Of(info.Type).FirstOrDefault(member => !info.Properties.Any(property => (property.Get is null || IsRead(property)) && Uses(property, member)))
+            is { } lost
             ? $"{info.Type.Name}.{lost.Name} has [Id] and would be lost, because only Orleans' serializer writes it. Expose it as a public property, or "
                 + "pass the object to a silo's or an Orleans client's node, with the default codec, inside types that all have [GenerateSerializer]."
             : null;
 
-    private static IEnumerable<MemberInfo> Of(JsonTypeInfo info)
+    /// <summary>Whether a property only exposes state that the user has kept from Orleans with <c>[NonSerialized]</c>.</summary>
+    public static bool IsNonSerialized(JsonPropertyInfo property) =>
+        Of(property.DeclaringType, "System.NonSerializedAttribute").Any(member => Uses(property, member))
+        && !Of(property.DeclaringType).Any(member => Uses(property, member));
+
+    private static IEnumerable<MemberInfo> Of(Type? type, string attribute = "Orleans.IdAttribute")
     {
-        for (var type = info.Type; IsOrleansType(type); type = type.BaseType)
+        for (; IsOrleansType(type); type = type.BaseType)
         {
-            foreach (var member in type!.GetMembers(Declared).Where(static member => Has(member, "Orleans.IdAttribute")))
+            foreach (var member in type!.GetMembers(Declared).Where(member => Has(member, attribute)))
             {
                 yield return member;
             }

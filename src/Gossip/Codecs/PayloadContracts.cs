@@ -33,16 +33,16 @@ internal static class PayloadContracts
 
     /// <summary>
     /// Gets the contract of a type that is not registered, and checks the type as a registration does. Returns null without reflection, which is enough for
-    /// simple types such as numbers.
+    /// simple types such as numbers. Without a codec, nothing is checked.
     /// </summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Trimming turns IsReflectionEnabledByDefault off.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Native AOT turns IsReflectionEnabledByDefault off.")]
-    public static JsonTypeInfo<T>? ForUnregistered<T>(IMessageCodec codec)
+    public static JsonTypeInfo<T>? ForUnregistered<T>(IMessageCodec? codec)
     {
         try
         {
             var contract = JsonSerializer.IsReflectionEnabledByDefault ? Reflect<T>() : null;
-            if (LastCheck<T>.Codec != codec)
+            if (codec is not null && LastCheck<T>.Codec != codec)
             {
                 codec.Check(contract);
                 LastCheck<T>.Codec = codec;

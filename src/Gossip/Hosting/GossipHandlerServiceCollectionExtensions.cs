@@ -18,7 +18,10 @@ public static class GossipHandlerServiceCollectionExtensions
     /// <param name="services">The service collection.</param>
     /// <param name="options">The handler's concurrency and ordering. By default, it handles many messages concurrently, in no particular order.</param>
     /// <returns>The service collection.</returns>
-    /// <remarks>If the type cannot be serialized or already has a handler, creating the node throws a <see cref="MessageTypeException"/>.</remarks>
+    /// <remarks>
+    /// A type can have several handlers, and each service runs once. If the type cannot be serialized, creating the node throws a
+    /// <see cref="MessageTypeException"/>.
+    /// </remarks>
     public static IServiceCollection AddGossipHandler<
         TMessage,
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
@@ -27,7 +30,9 @@ public static class GossipHandlerServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         services.TryAddScoped<THandler>();
-        return services.AddSingleton(new ScopedHandler((messages, scopes) => messages.Handle(InScope<TMessage, THandler>(scopes), options)));
+        return services.AddSingleton(new ScopedHandler(
+            (messages, scopes) => messages.HandleNamed($"{typeof(THandler)}", InScope<TMessage, THandler>(scopes), options),
+            identity: (typeof(TMessage), typeof(THandler))));
     }
 
     /// <summary>
@@ -65,7 +70,7 @@ public static class GossipHandlerServiceCollectionExtensions
     /// <returns>The service collection.</returns>
     /// <remarks>
     /// The subscription begins after all hosted services have started, and ends before any of them stops. If subscribing fails, the start of the host throws
-    /// that exception, such as a <see cref="SubscribeException"/>.
+    /// that exception, such as a <see cref="SubscribeException"/>. On a silo, the subscription begins just before the silo becomes active.
     /// </remarks>
     /// <exception cref="TopicException">The pattern is not valid.</exception>
     /// <exception cref="ArgumentException">An option is out of range.</exception>
@@ -102,7 +107,8 @@ public static class GossipHandlerServiceCollectionExtensions
         TopicSyntax.ThrowIfInvalidPattern(pattern);
         SubscribeOptions.Checked(options);
         services.TryAddScoped<THandler>();
-        return services.AddSingleton(subscriber).AddHostedService<SubscriberService>();
+        services.TryAddSingleton<SubscriberService>();
+        return services.AddSingleton(subscriber).AddHostedService(static provider => provider.GetRequiredService<SubscriberService>());
     }
 
     private static Func<TMessage, MessageContext, CancellationToken, ValueTask> InScope<TMessage, THandler>(IServiceScopeFactory scopes)

@@ -201,7 +201,8 @@ public static class GossipServiceCollectionExtensions
         }
 
         node.Messages.Service.Hosted.Host = provider.GetService<IMessageHost>();
-        foreach (var handler in provider.GetServices<ScopedHandler>())
+        node.Messages.HostLink.BeforeServing = provider.GetService<SubscriberService>() is { } subscribers ? subscribers.StartedAsync : null;
+        foreach (var handler in provider.GetServices<ScopedHandler>().DistinctBy(static handler => handler.Identity))
         {
             handler.AddTo(node.Messages, provider.GetRequiredService<IServiceScopeFactory>());
         }

@@ -9,7 +9,7 @@ internal delegate Task<IAsyncDisposable> ScopedSubscriber(GossipTopics topics, I
 
 /// <summary>
 /// Keeps the subscriptions of injected subscribers. They begin after all hosted services have started, and end before any stops. So the node or silo runs
-/// at both times, in whichever order the services were registered.
+/// at both times, in whichever order the services were registered. A silo begins them earlier, so that it misses nothing while it serves.
 /// </summary>
 internal sealed class SubscriberService(IServiceProvider services) : IHostedLifecycleService
 {
@@ -22,7 +22,11 @@ internal sealed class SubscriberService(IServiceProvider services) : IHostedLife
     public Task StartedAsync(CancellationToken cancellationToken)
     {
         var (topics, scopes) = (services.GetRequiredService<GossipNode>().Topics, services.GetRequiredService<IServiceScopeFactory>());
-        _subscriptions = [.. services.GetServices<ScopedSubscriber>().Select(subscribe => subscribe(topics, scopes, cancellationToken))];
+        if (_subscriptions is [])
+        {
+            _subscriptions = [.. services.GetServices<ScopedSubscriber>().Select(subscribe => subscribe(topics, scopes, cancellationToken))];
+        }
+
         return Task.WhenAll(_subscriptions);
     }
 

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Diagnostics;
 using Gossip.Messaging;
 
 namespace Gossip;
@@ -10,7 +11,15 @@ public sealed partial class GossipMessaging
     public IDisposable Handle<T>(Func<T, MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return Handle(_types.NumberOf<T>(), (context, cancellationToken) => handler(context.Read<T>(), context, cancellationToken), options);
+        var method = DiagnosticMethodInfo.Create(handler);
+        return HandleNamed($"{method?.DeclaringTypeName}.{method?.Name}", handler, options);
+    }
+
+    /// <summary>Registers a handler with the name that its failures show beside other handlers of the type.</summary>
+    internal IDisposable HandleNamed<T>(string name, Func<T, MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options)
+    {
+        var run = Service.Hosted.Wrap((context, cancellationToken) => WithoutReply(handler(context.Read<T>(), context, cancellationToken)));
+        return Service.Handlers.Add(_types.NumberOf<T>(), MessageVerb.Message, new HandlerEntry(run, HandlerOptions.Validate(options)) { Name = name });
     }
 
     /// <inheritdoc/>
@@ -67,7 +76,7 @@ public sealed partial class GossipMessaging
         return AddInline(
             MessageTypeNumber.CheckedOrNamed(type),
             context => handler(context.Payload.Encoded.Span, context.Sender),
-            (sender, _, payload) => handler(payload, sender));
+            (sender, kind, payload) => handler(BundleFormat.CommonOf(kind, payload), sender));
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Gossip.Messaging;
 using Gossip.Runtime;
@@ -20,8 +21,12 @@ public sealed partial class GossipMessaging : IGossipMessaging
     {
         _types = types;
         Service = new MessagingService(host, types, options, stopTimeout);
-        _calls = new OutboundCalls(Service, host.Logger);
+        _calls = new OutboundCalls(Service, host);
     }
+
+    /// <summary>The connection to the node's <see cref="IMessageHost"/>. Not for applications.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public MessageHostLink HostLink => Service.HostLink;
 
     internal MessagingService Service { get; }
 
@@ -94,16 +99,15 @@ public sealed partial class GossipMessaging : IGossipMessaging
 
     /// <inheritdoc/>
     [OverloadResolutionPriority(-1)] // a first argument of `default` is a NodeId
-    public async Task<TReply> RequestAsync<TRequest, TReply>(
+    public Task<TReply> RequestAsync<TRequest, TReply>(
         Target target, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
-        await RequestOneAsync<TRequest, TReply>(_calls.ChooseOne(target), request, options, cancellationToken).ConfigureAwait(false);
+        RequestOneAsync<TRequest, TReply>(target, request, options, cancellationToken);
 
     /// <inheritdoc/>
     [OverloadResolutionPriority(-1)]
     public async Task<MessagePayload> RequestAsync(
         Target target, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
-        await _calls.RequestCoreAsync(_calls.ChooseOne(target), MessageTypeNumber.CheckedOrNamed(type), payload, options, cancellationToken)
-            .ConfigureAwait(false);
+        await _calls.RequestAnyAsync(target, MessageTypeNumber.CheckedOrNamed(type), payload, options, cancellationToken).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public IAsyncEnumerable<GatheredReply<TReply>> RequestEachAsync<TRequest, TReply>(
@@ -144,6 +148,6 @@ public sealed partial class GossipMessaging : IGossipMessaging
     {
         var replies = new ReplyFormat<TReply>(_types);
         var (type, payload) = _types.Encode(request);
-        return replies.Decode(await _calls.RequestCoreAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false));
+        return replies.Decode(await _calls.RequestAnyAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false));
     }
 }

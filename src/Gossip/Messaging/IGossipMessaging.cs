@@ -7,7 +7,7 @@ public interface IGossipMessaging
     /// <typeparam name="T">The type of the object.</typeparam>
     /// <param name="target">The recipients. The node sends to itself only as the owner of a key.</param>
     /// <param name="message">The object.</param>
-    /// <param name="options">The delivery, timeout and other options. Default: reliable delivery with a timeout of 5 seconds.</param>
+    /// <param name="options">The delivery, timeout and other options. Default: reliable delivery with the default timeout.</param>
     /// <param name="cancellationToken">Stops retrying. Targets that already have the message may still handle it.</param>
     /// <returns>The outcome at each target. A failed delivery does not throw, so check <see cref="SendResult.Succeeded"/>.</returns>
     /// <exception cref="MessageTypeException">The type cannot be serialized, or the type number is out of range.</exception>
@@ -36,7 +36,7 @@ public interface IGossipMessaging
     /// each recipient. Use <c>SendAsync</c> to wait for queue space, or to learn the reason.
     /// </returns>
     /// <remarks>
-    /// An accepted message is retried until the recipient acknowledges it, for at most 5 seconds, and is handled at most once. Handlers with an
+    /// An accepted message is retried until the recipient acknowledges it, until the default timeout, and is handled at most once. Handlers with an
     /// <see cref="HandlerOptions.Ordering"/> get messages in the order in which <c>TryPost</c> and <c>SendAsync</c> were called. However, later messages can
     /// overtake a message that is above 4 MiB, or that an asynchronous outbound middleware delays. The caller never learns whether a message was handled.
     /// </remarks>
@@ -52,7 +52,7 @@ public interface IGossipMessaging
     /// <typeparam name="TReply">The type of the reply, which may be null, or <see cref="MessageReply"/> for any.</typeparam>
     /// <param name="to">The member. A node cannot send a request to itself.</param>
     /// <param name="request">The request.</param>
-    /// <param name="options">The timeout and other options. Default: a timeout of 5 seconds.</param>
+    /// <param name="options">The timeout and other options. See <see cref="RequestOptions.Timeout"/> for the default.</param>
     /// <param name="cancellationToken">Cancels the request and the token of the remote handler.</param>
     /// <returns>The reply.</returns>
     /// <exception cref="RemoteHandlerException">The handler threw.</exception>
@@ -98,7 +98,7 @@ public interface IGossipMessaging
     /// <typeparam name="TReply">The type of a reply, which may be null, or <see cref="MessageReply"/> for any.</typeparam>
     /// <param name="target">The recipients. The node asks itself only as the owner of a key.</param>
     /// <param name="request">The request.</param>
-    /// <param name="options">The timeout and other options. Default: a timeout of 5 seconds.</param>
+    /// <param name="options">The timeout and other options. See <see cref="RequestOptions.Timeout"/> for the default.</param>
     /// <param name="cancellationToken">Cancels the requests that are not answered yet.</param>
     /// <returns>The replies and errors, in the order in which they arrive.</returns>
     /// <exception cref="MessageTypeException">A type cannot be serialized.</exception>
@@ -117,7 +117,11 @@ public interface IGossipMessaging
     /// </param>
     /// <param name="options">The concurrency and order of the handler. Default: many messages at the same time, in no order.</param>
     /// <returns>A registration that removes the handler when it is disposed. Disposal waits for running calls, at most for <c>StopTimeout</c>.</returns>
-    /// <exception cref="MessageTypeException">The type cannot be serialized, or already has a message handler.</exception>
+    /// <remarks>
+    /// A type can have several handlers, which all run. If the type that a message was sent as has none, the handlers of the message's own type, its base
+    /// types and its interfaces get it.
+    /// </remarks>
+    /// <exception cref="MessageTypeException">The type cannot be serialized, or has an inline handler or one by number.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
     IDisposable Handle<T>(Func<T, MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null);
 

@@ -91,9 +91,10 @@ public class RequestRefusedException : RequestException
             Messaging.Refusal.WrongGeneration => " (the node has restarted). Send the request again.",
             Messaging.Refusal.Stopping => ". Send the request to another node, or try again later.",
             _ => "",
-        }}")
-    {
-    }
+        }}") => Reason = reason;
+
+    /// <summary>The reason as the other node gave it. Null in a copy that came from another process.</summary>
+    internal string? Reason { get; }
 }
 
 /// <summary>

@@ -53,4 +53,11 @@ internal static partial class MessagingLog
 
     [LoggerMessage(411, LogLevel.Information, "A request of type {Type} went to no member, because no other one matches: " + SendResult.OnlySender + ".")]
     public static partial void SenderSkipped(this ILogger logger, string type);
+
+    [LoggerMessage(
+        412,
+        LogLevel.Warning,
+        "{Value} has room for only one of its two forms, and is written as MessagePack alone. {Limit} Silos then read its members by name, its times in UTC, "
+        + "and its collections without comparers. Split such values to keep Orleans' rules. This is logged once.")]
+    public static partial void OrleansFormLeftOut(this ILogger logger, string value, string limit);
 }

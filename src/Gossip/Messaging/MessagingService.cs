@@ -8,8 +8,8 @@ namespace Gossip.Messaging;
 /// <summary>Builds the parts of messaging, gives them the packets and views of the node, and stops them in order.</summary>
 internal sealed class MessagingService : INodeService
 {
-    /// <summary>The concurrency limit for the library's own requests. Only those that forward to clients wait for long: messages, and 16 key changes.</summary>
-    private const int LibraryRequestConcurrency = 4 + 16 + ClientForwarder.Concurrency;
+    /// <summary>The concurrency limit for the library's own requests. Only those that forward to clients wait for long, of which 16 change keys.</summary>
+    private const int LibraryRequestConcurrency = 4 + 16 + ClientForwarder.Concurrency + SiloNotices.Concurrency;
 
     /// <summary>The longest time that a stopping node waits for its last acknowledgements and replies to be sent.</summary>
     private static readonly TimeSpan FinalAnswersTimeout = TimeSpan.FromSeconds(1);
@@ -52,15 +52,20 @@ internal sealed class MessagingService : INodeService
         var spaceWaiter = new QueueSpaceWaiter(host.TimeProvider, options.SendQueue, stopped.Token);
         var bestEffort = new BestEffortSender(host, _lanes, _numbers, transmitter, compression, Counters, spaceWaiter);
         Own = new OwnDelivery(host, this);
-        Sender = new MessageSender(host, _lanes, _legacySender, compression, bestEffort, Own, maxMessageSize);
+        Sender = new MessageSender(host, _lanes, _legacySender, new(host, _lanes, options), compression, bestEffort, Own, maxMessageSize);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
-        _invocation = new HandlerInvocation(host, Pipeline, compression, Sender.Parts, maxMessageSize, stopped, Counters, Instruments);
+        _invocation = new HandlerInvocation(host, Pipeline, Sender.Readers, compression, Sender.Parts, maxMessageSize, stopped, Counters, Instruments);
         _dispatcher = new HandlerDispatcher(options, _invocation.RunAsync);
         _libraryDispatcher = new HandlerDispatcher(new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency }, _invocation.RunAsync);
         Queue = new HandlerQueue(host, _dispatcher, _invocation, Counters, stopTimeout);
-        Handlers = new HandlerTable(Queue);
+        Handlers = new HandlerTable(Queue, types);
         Handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)));
         new ClientForwarder(host, Sender).Serve(Handlers);
+        Notices = new SiloNotices(host, Sender);
+        Notices.Serve(Handlers);
+        HostLink = new MessageHostLink(host, Notices);
+        host.Silos.Changed += () => _lanes.OnViewChanged(host.Silos.View);
+        _lanes.Context.AsksForBundles = !host.SpreadsFacts && types.Orleans is not null;
         _intake = new MessageIntake(host, types, Handlers, Queue, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
         _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters);
         _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), _legacyReceiver, _intake, Counters);
@@ -75,6 +80,10 @@ internal sealed class MessagingService : INodeService
     public OwnDelivery Own { get; }
 
     public HostedMessages Hosted { get; }
+
+    public SiloNotices Notices { get; }
+
+    public MessageHostLink HostLink { get; }
 
     /// <summary>Cancelled when messaging has stopped.</summary>
     public CancellationToken Stopped => _invocation.Stopped;
@@ -203,9 +212,9 @@ internal sealed class MessagingService : INodeService
     /// <summary>Handles a changed view. If a member has left or died, the messages that await its answer fail.</summary>
     public void OnViewChanged(ClusterView view)
     {
-        _lanes.OnViewChanged(view);
+        _lanes.OnViewChanged(_host.Silos.View);
         _legacySender.OnViewChanged(view);
-        _numbers.OnViewChanged(view);
+        _numbers.OnViewChanged(_host.Silos.View);
         _announcer.OnViewChanged(view);
     }
 

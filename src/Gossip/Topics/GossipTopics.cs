@@ -39,6 +39,8 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         _delivery = new TopicDelivery(_host, messages, _local, sender => _clientSubscriptions!.IsProxy(sender));
         _clientSubscriptions = new ClientSubscriptions(_host, messages.Sender, _local, _delivery.Forwarded, _stopped);
         _viewFollower = new ViewFollower(_host, Refresh, _stopped);
+        (messages.Notices.OwnSubscriptions, messages.Notices.LearnSubscriptionsAsync) = (() => _local.Version, _tracker.LearnAsync);
+        host.Silos.Changed += _viewFollower.OnViewChanged;
         var proxies = new ClientProxies(_host, messages.Sender, _local, _announcer, _stopped);
         _publisher = new TopicPublisher(_host, messages.Sender, _local, _delivery, _tracker, Counters);
         Handover = new ProxyHandover(_host, messages, proxies, _tracker, _publisher.Readers);
@@ -149,7 +151,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         _messages.ThrowIfStopping();
 
         // The task must not be a pooled one: programs may block on it, or await it twice.
-        return _publications.RunAsync(new(Target.All, topic, type, payload, options ?? SendOptions.Default), cancellationToken).Preserve();
+        return _publications.RunAsync(new(Target.All, topic, type, payload, _messages.Hosted.Complete(type, options)), cancellationToken).Preserve();
     }
 
     /// <inheritdoc/>
@@ -198,7 +200,8 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         TopicSyntax.ThrowIfInvalidTopic(topic);
         MessageTypeNumber.Checked(type);
         _messages.ThrowIfStopping();
-        return await _requests.RunAsync(new(Target.All, topic, type, payload, options ?? RequestOptions.Default), cancellationToken).ConfigureAwait(false);
+        options = _messages.Hosted.Complete(type, options);
+        return await _requests.RunAsync(new(Target.All, topic, type, payload, options), cancellationToken).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -217,7 +220,8 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     void INodeService.OnViewChanged(ClusterView view) => _viewFollower.OnViewChanged();
 
     /// <summary>Reads a publication or request. <paramref name="type"/> is the number that it must have, or null if the type is not registered.</summary>
-    private static T Read<T>(MessageContext context, int? type) => type is null || context.Type == type
+    private static T Read<T>(MessageContext context, int? type) =>
+        type is null || context.Type == type || context.Payload.Bundle?.EachName().Contains(MessageTypeNames.NumberOf<T>()) == true
         ? context.Read<T>()
         : throw new PayloadException(
             $"The {(context.Verb == MessageVerb.Request ? "request" : "publication")} to '{UntrustedText.Clean(context.Topic)}' is of message type "

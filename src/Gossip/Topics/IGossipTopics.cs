@@ -83,7 +83,7 @@ public interface IGossipTopics
     /// <param name="topic">The topic, such as <c>orders.eu.created</c>, without wildcards.</param>
     /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
     /// <param name="payload">The content.</param>
-    /// <param name="options">The delivery guarantee, the timeout and other options. Default: reliable delivery with a timeout of 5 seconds.</param>
+    /// <param name="options">The delivery guarantee, the timeout and other options. Default: reliable delivery with the default timeout.</param>
     /// <param name="cancellationToken">Stops retrying. Subscribers that already have the publication may still handle it.</param>
     /// <returns>
     /// The outcome at each subscriber. If there are no subscribers, the result is empty and counts as a success. A failed delivery does not throw, so
@@ -143,7 +143,7 @@ public interface IGossipTopics
     /// <param name="topic">The topic, such as <c>prices.tea</c>, without wildcards, and with at most 247 bytes and 31 levels.</param>
     /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
     /// <param name="payload">The content.</param>
-    /// <param name="options">The timeout for all attempts together, and other options. Default: a timeout of 5 seconds.</param>
+    /// <param name="options">The timeout for all attempts together, and other options.</param>
     /// <param name="cancellationToken">Cancels the request and the token of the handler.</param>
     /// <returns>The reply.</returns>
     /// <exception cref="NoSubscriberException">No handler matches the topic. The call does not wait for one.</exception>

@@ -1,4 +1,5 @@
 using System.Text;
+using Gossip.Messaging;
 using Gossip.Wire;
 
 namespace Gossip.Topics;
@@ -47,6 +48,10 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
         var buffer = new byte[SizeBound];
         return buffer.AsMemory(0, Write(buffer));
     }
+
+    /// <summary>Encodes the publication with the form of its payload that a node reads.</summary>
+    public MessagePayload EncodeFor(NodeId node, PayloadReaders readers) =>
+        MessagePayload.FromBytes((this with { Payload = readers.For(node, Payload) }).Encode());
 
     /// <summary>Writes the publication into a buffer of at least <see cref="SizeBound"/> bytes, and returns its size.</summary>
     public int Write(Span<byte> destination, Head? head = null)
@@ -135,7 +140,7 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
             }
         }
 
-        publication = new Publication(topic, type, new MessagePayload((PayloadKind)codec, payload), groupsOnly, recipients?.ToArray() ?? [])
+        publication = new Publication(topic, type, BundleFormat.Open((PayloadKind)codec, payload), groupsOnly, recipients?.ToArray() ?? [])
         {
             Origin = new NodeInstance(origin, originGeneration),
             Number = number,

@@ -136,7 +136,7 @@ internal sealed class TopicDelivery
     }
 
     private Answer? TryEnqueue(TopicConsumer consumer, MessageContext context, in Arrival arrival, object? boxedSender = null) =>
-        !consumer.HasRoom(context.Size) ? InboxFull
+        !consumer.HasRoom(context.HeldBytes) ? InboxFull
         : _queue.TryEnqueue(new InboundMessage(consumer, context, arrival, boxedSender)) ? null
         : _queue.GetRefusal(consumer, context);
 
@@ -164,7 +164,7 @@ internal sealed class TopicDelivery
                 return NotInGroup(groups[i].Group, context);
             }
 
-            if (!chosen.HasRoom(context.Size, chosen.Unfinished))
+            if (!chosen.HasRoom(context.HeldBytes, chosen.Unfinished))
             {
                 return InboxFull;
             }
@@ -172,27 +172,7 @@ internal sealed class TopicDelivery
             consumers[ungrouped.Length + i] = chosen;
         }
 
-        // The place stays taken until the slowest subscription begins, so it counts against that one's share of the queue.
-        var slowest = consumers.MaxBy(static consumer => consumer.Unfinished)!;
-        if (_queue.TryShare(slowest, context.Size, consumers.Length) is not { } place)
-        {
-            return _queue.GetRefusal(slowest, context);
-        }
-
-        if (arrival.Answers is { } answers)
-        {
-            arrival = arrival with { Answers = new CombinedAnswer(answers, consumers.Length, hasGroups: groups.Length > 0, _messages.Counters) };
-        }
-
-        foreach (var consumer in consumers)
-        {
-            if (!_queue.TryEnqueue(new InboundMessage(consumer, context, arrival) { Shared = place }))
-            {
-                _queue.Reject(context.Sender, context.Id, arrival, _queue.GetRefusal(consumer, context));
-            }
-        }
-
-        return null;
+        return _queue.TryEnqueueCopies(consumers, context, arrival, hasGroups: groups.Length > 0);
     }
 
     private static Answer NotInGroup(string group, MessageContext context) =>
@@ -212,12 +192,12 @@ internal sealed class TopicDelivery
                 continue;
             }
 
-            if (candidate.HasRoom(context.Size, candidate.Unfinished))
+            if (candidate.HasRoom(context.HeldBytes, candidate.Unfinished))
             {
                 return candidate;
             }
 
-            fallback = fallback?.HasRoom(context.Size) == true ? fallback : candidate;
+            fallback = fallback?.HasRoom(context.HeldBytes) == true ? fallback : candidate;
         }
 
         return fallback;

@@ -84,13 +84,13 @@ public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposa
         {
             lock (_gate)
             {
-                if (!HasRoom(context.Size, ahead: 0))
+                if (!HasRoom(context.HeldBytes, ahead: 0))
                 {
                     return Refuse(Answer.Refused(FullReason));
                 }
 
                 _count++;
-                _bytes += context.Size;
+                _bytes += context.HeldBytes;
             }
 
             return _channel.Writer.TryWrite(context) ? default : Refuse(new Answer(SendOutcome.NoHandler, "the subscription has ended"));
@@ -107,7 +107,7 @@ public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposa
                 lock (_gate)
                 {
                     _count--;
-                    _bytes -= context.Size;
+                    _bytes -= context.HeldBytes;
                 }
 
                 yield return context;

@@ -14,16 +14,17 @@ internal sealed class TopicPublisher(
     INodeContext host, MessageSender sender, LocalSubscriptions local, TopicDelivery delivery, InterestTracker tracker, TopicCounters counters)
 {
     private readonly ResolutionCache<string, TopicRoute> _routes = new(StringComparer.Ordinal);
+    private readonly ResolutionCache<string, TopicRoute> _libraryRoutes = new(StringComparer.Ordinal); // they have another view
     private ulong _lastNumber;
 
     public RouteReaders Readers { get; } = new();
 
     /// <summary>Gets the subscribers of a topic. They are looked up once for each change of the view or of a subscription.</summary>
     /// <exception cref="TopicException">The text is not a valid topic.</exception>
-    public TopicRoute RouteOf(string topic)
+    public TopicRoute RouteOf(string topic, int type)
     {
-        var view = host.View;
-        var known = _routes.For(view, local.Changes + tracker.Changes);
+        var (view, isLibrary) = (host.ViewFor(type), type < MessageTypeNumber.Unregistered);
+        var known = (isLibrary ? _libraryRoutes : _routes).For(view, local.Changes + tracker.Changes);
         if (known.TryGet(topic, out var route))
         {
             return route;
@@ -33,7 +34,7 @@ internal sealed class TopicPublisher(
         List<Subscriber> found = [];
         local.Match(topic, view.Local.Instance, found);
         tracker.Match(topic, found);
-        return known.Add(topic, new TopicRoute(found, view), found.Count);
+        return known.Add(topic, new TopicRoute(found, view, isLibrary ? null : host.Silos), found.Count);
     }
 
     /// <summary>Gets and advances the turn of a queue group. The node's id offsets it, so that publishers do not all start with the same subscriber.</summary>
@@ -45,7 +46,7 @@ internal sealed class TopicPublisher(
         var counter = Readers.Enter();
         try
         {
-            return PublishAsync(RouteOf(call.Topic!), call, ref measurement, cancellationToken);
+            return PublishAsync(RouteOf(call.Topic!, call.Type), call, ref measurement, cancellationToken);
         }
         finally
         {
@@ -72,7 +73,12 @@ internal sealed class TopicPublisher(
             return new(Unsent(route));
         }
 
-        if (route.IsLocal || !route.Groups.IsEmpty)
+        if (!route.Bystanders.IsEmpty)
+        {
+            _ = SendAsync(route.Bystanders, publication, Audience.ForBystanders(call.Options), CancellationToken.None).AsTask();
+        }
+
+        if (route.IsLocal || !route.Groups.IsEmpty || call.Payload.Bundle is not null)
         {
             var sending = route.Others.IsEmpty ? new(SendResult.Empty) : SendAsync(route.Others, publication, call.Options, cancellationToken);
             return PublishFurtherAsync(route, sending, publication, call.Options, cancellationToken);
@@ -100,7 +106,7 @@ internal sealed class TopicPublisher(
     {
         var messages = route.Groups.Where(group => group.Count > 1 || group.Candidate(0, 0) != host.Self)
             .Select(group => publication.For(group.Name, host.Self.Id));
-        foreach (var message in route.Others.IsEmpty ? messages : messages.Append(publication))
+        foreach (var message in route.Others.IsEmpty && route.Bystanders.IsEmpty ? messages : messages.Append(publication))
         {
             MessageLimits.CheckPayload(MessagePayload.FromBytes(message.Encode()));
         }
@@ -116,8 +122,14 @@ internal sealed class TopicPublisher(
     ]);
 
     private ValueTask<SendResult> SendAsync(
-        ImmutableArray<Target.Recipient> recipients, in Publication publication, SendOptions options, CancellationToken cancellationToken)
+        ImmutableArray<Target.Recipient> recipients, Publication publication, SendOptions options, CancellationToken cancellationToken)
     {
+        if (sender.Readers.Differ(recipients, publication.Payload))
+        {
+            return SendEachAsync(recipients, publication, options, cancellationToken);
+        }
+
+        publication = publication with { Payload = sender.Readers.For(recipients[0], publication.Payload) };
         var buffer = ArrayPool<byte>.Shared.Rent(publication.SizeBound);
         try
         {
@@ -130,6 +142,10 @@ internal sealed class TopicPublisher(
         }
     }
 
+    private ValueTask<SendResult> SendEachAsync(
+        ImmutableArray<Target.Recipient> recipients, Publication publication, SendOptions options, CancellationToken cancellationToken) =>
+        SendResult.JoinAsync(recipients.Select(recipient => SendAsync([recipient], publication, options, cancellationToken)));
+
     /// <summary>Publishes to this node and to the queue groups, and adds their outcomes to those of <paramref name="sending"/>.</summary>
     private async ValueTask<PublishResult> PublishFurtherAsync(
         TopicRoute route, ValueTask<SendResult> sending, Publication publication, SendOptions options, CancellationToken cancellationToken)
@@ -138,14 +154,13 @@ internal sealed class TopicPublisher(
         var groups = new Task<PublishedTarget>[route.Groups.Length];
         for (var i = 0; i < groups.Length; i++)
         {
-            groups[i] = PublishToGroupAsync(route.Groups[i], publication, options with { FailsFast = true }, cancellationToken);
+            groups[i] = PublishToGroupAsync(route.Groups[i], publication, options, cancellationToken);
         }
 
         var results = ImmutableArray.CreateBuilder<PublishedTarget>(route.Others.Length + (own is null ? 0 : 1) + groups.Length);
         results.AddRange(route.ResultOf(await sending.ConfigureAwait(false)).Targets);
-        if (own is not null)
+        if (own is not null && await own.ConfigureAwait(false) is var answer && !route.Excuses(new(host.Self, answer.Outcome, answer.Error)))
         {
-            var answer = await own.ConfigureAwait(false);
             results.Add(new PublishedTarget(host.Self, QueueGroup: null, answer.Outcome, answer.Error));
             results.Sort(static (a, b) => a.Target.Id.CompareTo(b.Target.Id));
         }
@@ -155,7 +170,7 @@ internal sealed class TopicPublisher(
             results.Add(await group.ConfigureAwait(false));
         }
 
-        return new PublishResult(results.MoveToImmutable());
+        return new PublishResult(results.DrainToImmutable());
     }
 
     /// <summary>Tries the nodes of a queue group, until one may have handled the publication, or the timeout expires.</summary>
@@ -167,9 +182,11 @@ internal sealed class TopicPublisher(
         {
             var node = group.Candidate(turn, attempt);
             var message = publication.For(group.Name, node.Id);
+            var recipient = Target.Recipient.Of(host.ViewFor(publication.Type), node.Id);
+            options = options with { FailsFast = attempt + 1 < group.Count || recipient.Member?.Role != Engine.SiloRole.Serving };
             var result = node == host.Self
                 ? (await delivery.DeliverOwnAsync(message, options, cancellationToken).ConfigureAwait(false)).ToResult(node)
-                : await SendAsync([Target.Recipient.Of(host.View, node.Id)], message, options, cancellationToken).ConfigureAwait(false);
+                : await SendAsync([recipient], message, options, cancellationToken).ConfigureAwait(false);
 
             // A node that has restarted meanwhile answers as its new generation.
             var (target, outcome, error) = result.Targets[0];

@@ -1,21 +1,29 @@
 using System.Collections.Immutable;
+using Gossip.Engine;
+using Gossip.Messaging;
+using Gossip.Runtime;
 
 namespace Gossip.Topics;
 
 /// <summary>The nodes that subscribe to a topic, in one view of the cluster. Nodes that are leaving or gone accept no publications, and are left out.</summary>
 internal sealed class TopicRoute
 {
+    private readonly SiloRoster? _silos;
     private PublishResult? _handled;
     private PublishResult? _sent;
     private Publication.Head? _head;
 
     /// <param name="found">The subscribers of the topic, in any order and with duplicates.</param>
     /// <param name="view">The view.</param>
-    public TopicRoute(IReadOnlyCollection<Subscriber> found, ClusterView view)
+    /// <param name="silos">The silos, unless the publications are a library's.</param>
+    public TopicRoute(IReadOnlyCollection<Subscriber> found, ClusterView view, SiloRoster? silos = null)
     {
+        _silos = silos;
         var ungrouped = Present(found.Where(static subscriber => subscriber.Group is null));
         IsLocal = ungrouped.Any(static member => member.IsLocal);
-        Others = [.. ungrouped.Where(static member => !member.IsLocal).Select(static member => new Target.Recipient(member))];
+        var others = ungrouped.Where(static member => !member.IsLocal).Concat(view.Members.Where(static member => member.Role == SiloRole.Unknown))
+            .OrderBy(static member => member.Id).ToLookup(Audience.IsBystander, static member => new Target.Recipient(member));
+        (Others, Bystanders) = ([.. others[false]], [.. others[true]]);
         Groups =
         [
             .. found.Where(static subscriber => subscriber.Group is not null).GroupBy(static subscriber => subscriber.Group!, StringComparer.Ordinal)
@@ -40,6 +48,9 @@ internal sealed class TopicRoute
     /// <summary>The other nodes that have a subscription without a queue group, ordered by id.</summary>
     public ImmutableArray<Target.Recipient> Others { get; }
 
+    /// <summary>Further such nodes, whose silos start or stop. They get a copy, for which the publisher does not wait.</summary>
+    public ImmutableArray<Target.Recipient> Bystanders { get; }
+
     /// <summary>The queue groups, ordered by name.</summary>
     public ImmutableArray<QueueGroupRoute> Groups { get; }
 
@@ -54,16 +65,19 @@ internal sealed class TopicRoute
         : sent.Targets[0].Outcome == SendOutcome.Handled ? _handled ??= Convert(sent)
         : _sent ??= Convert(sent);
 
-    private static PublishResult Convert(SendResult sent) =>
-        new([.. sent.Targets.Select(static result => new PublishedTarget(result.Target, QueueGroup: null, result.Outcome, result.Error))]);
+    /// <summary>Whether a silo has begun to stop since the publication was sent. The first thing that its host ends is its subscriptions.</summary>
+    public bool Excuses(TargetResult result) => _silos is not null && (_silos.Excuses(result.Target, result.Outcome, result.Error)
+        || (result.Outcome == SendOutcome.NoHandler && _silos.RoleOf(result.Target) != SiloRole.None));
+
+    private PublishResult Convert(SendResult sent) =>
+        new([.. sent.Targets.RemoveAll(Excuses).Select(static result => new PublishedTarget(result.Target, QueueGroup: null, result.Outcome, result.Error))]);
 }
 
-/// <summary>The nodes of a queue group. They take turns, and suspected ones are tried last.</summary>
+/// <summary>The nodes of a queue group. They take turns, and suspected ones are tried last, as are silos that start or stop.</summary>
 internal sealed class QueueGroupRoute(string name, ClusterMember[] members)
 {
-    private readonly NodeInstance[] _alive = [.. members.Where(static member => member.State != MemberState.Suspect).Select(static member => member.Instance)];
-    private readonly NodeInstance[] _suspected =
-        [.. members.Where(static member => member.State == MemberState.Suspect).Select(static member => member.Instance)];
+    private readonly NodeInstance[] _alive = [.. members.Where(IsReady).Select(static member => member.Instance)];
+    private readonly NodeInstance[] _suspected = [.. members.Where(static member => !IsReady(member)).Select(static member => member.Instance)];
 
     public string Name => name;
 
@@ -76,4 +90,6 @@ internal sealed class QueueGroupRoute(string name, ClusterMember[] members)
     public NodeInstance Candidate(int turn, int attempt) => attempt < _alive.Length
         ? _alive[((uint)turn + attempt) % _alive.Length]
         : _suspected[((uint)turn + attempt - _alive.Length) % _suspected.Length];
+
+    private static bool IsReady(ClusterMember member) => member.State != MemberState.Suspect && !Audience.IsBystander(member);
 }

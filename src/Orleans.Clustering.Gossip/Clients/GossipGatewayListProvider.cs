@@ -51,7 +51,9 @@ internal partial class GossipGatewayListProvider(
         try
         {
             var table = await node.Table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
-            _cachedGateways = [.. table.Rows.Where(SiloRow.IsSilo).Select(SiloLastSeen.EntryOf).Where(IsGateway).Select(ToUri)];
+            var silos = table.Rows.Where(SiloRow.IsSilo).Select(SiloLastSeen.EntryOf).ToList();
+            MembershipFeed.Give(node, silos.Select(static silo => (silo.SiloAddress, silo.Status)));
+            _cachedGateways = [.. silos.Where(IsGateway).Select(ToUri)];
             _isStale = false;
         }
         catch (Exception e) when (e is TableUnavailableException or TableSupersededException or GossipStateException)

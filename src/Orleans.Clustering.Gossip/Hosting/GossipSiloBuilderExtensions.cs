@@ -41,6 +41,7 @@ public static class GossipSiloBuilderExtensions
         services.AddSingleton<IMembershipTable>(static provider => provider.GetRequiredService<GossipMembershipTable>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<SiloNode>());
         services.AddSingleton<IHealthCheckParticipant>(static provider => provider.GetRequiredService<SiloNode>());
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MembershipFeed>();
         services.AddSingleton<DeathVotes>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, DeathReporter>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, DebuggerWatch>();

@@ -15,6 +15,11 @@ internal sealed partial class HandlerLifecycle(
 
     private void Subscribe(ILifecycleObservable lifecycle)
     {
+        if (!options.Value.Client)
+        {
+            lifecycle.Subscribe(nameof(HandlerLifecycle), ServiceLifecycleStage.BecomeActive - 1, node.Messages.HostLink.BeginServingAsync);
+        }
+
         lifecycle.Subscribe(nameof(HandlerLifecycle), ServiceLifecycleStage.Active, OpenAsync, CloseAsync);
 
         // A start that fails never reaches that stage, and the node's stop would wait for the messages that wait for it.
@@ -28,23 +33,24 @@ internal sealed partial class HandlerLifecycle(
     private Task OpenAsync(CancellationToken cancellationToken)
     {
         handlers.Open(node);
-        return AnnounceAsync(static update => update.Delete(IMessageHost.PausedKey), cancellationToken);
+        return AnnounceAsync(() => node.UpdateAsync(static update => update.Delete(IMessageHost.PausedKey), cancellationToken));
     }
 
     private async Task CloseAsync(CancellationToken cancellationToken)
     {
-        await AnnounceAsync(static update => update.Set(IMessageHost.PausedKey, "stopping"), cancellationToken).ConfigureAwait(false);
+        await AnnounceAsync(() => node.UpdateAsync(static update => update.Set(IMessageHost.PausedKey, "stopping"), cancellationToken)).ConfigureAwait(false);
+        await AnnounceAsync(() => node.Messages.HostLink.EndServingAsync(cancellationToken)).ConfigureAwait(false);
 
         // Half the time, because a handler may wait for its token, and the node waits again before it cancels that.
         await handlers.CloseAsync().WaitAsync(options.Value.StopTimeout / 2, node.Time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task AnnounceAsync(Action<NodeUpdate> change, CancellationToken cancellationToken)
+    private async Task AnnounceAsync(Func<Task> announce)
     {
         try
         {
-            await (options.Value.Client ? Task.CompletedTask : node.UpdateAsync(change, cancellationToken)).ConfigureAwait(false);
+            await (options.Value.Client ? Task.CompletedTask : announce()).ConfigureAwait(false);
         }
         catch (Exception e) when (e is GossipException or OperationCanceledException)
         {

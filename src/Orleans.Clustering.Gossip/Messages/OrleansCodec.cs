@@ -6,7 +6,7 @@ using Orleans.Serialization;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Writes objects as a grain call does. The node uses it for those that its default codec cannot carry whole.</summary>
+/// <summary>Writes objects as a grain call does.</summary>
 internal sealed class OrleansCodec(IServiceProvider services) : IMessageCodec
 {
     public PayloadKind Kind => PayloadKind.Orleans;
@@ -15,6 +15,18 @@ internal sealed class OrleansCodec(IServiceProvider services) : IMessageCodec
 
     /// <summary>Resolved at its first use, because codecs can need services that depend on the node.</summary>
     private Serializer Serializer => field ??= services.GetRequiredService<Serializer>();
+
+    public void Check<T>(JsonTypeInfo<T>? contract)
+    {
+        try
+        {
+            Check(typeof(T));
+        }
+        catch (Exception e) when (e is not PayloadException)
+        {
+            throw new PayloadException($"Orleans' serializer cannot write {typeof(T)}: {e.Message}", e);
+        }
+    }
 
     public void Encode<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract)
     {
@@ -40,5 +52,16 @@ internal sealed class OrleansCodec(IServiceProvider services) : IMessageCodec
             var cause = string.Concat(e.Message.Take(1000).Select(static letter => letter is >= ' ' and <= '~' ? letter : '?'));
             throw new PayloadException($"Orleans' serializer cannot read the payload as {typeof(T)} ({e.GetType().Name}): {cause}");
         }
+    }
+
+    /// <summary>Orleans looks for the codec of a collection's elements only when it writes one.</summary>
+    private void Check(Type type)
+    {
+        if (!Serializer.CanSerialize(type))
+        {
+            throw new PayloadException($"Orleans' serializer cannot write {type}. Give it [GenerateSerializer].");
+        }
+
+        Array.ForEach(type.IsArray ? [type.GetElementType()!] : type.Namespace.AsSpan().StartsWith("System.") ? type.GenericTypeArguments : [], Check);
     }
 }

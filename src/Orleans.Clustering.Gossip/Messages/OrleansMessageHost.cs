@@ -1,10 +1,13 @@
 using Gossip;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Runs the application's handlers while the silo or client can call grains, with the <see cref="RequestContext"/> of each sender.</summary>
-internal sealed partial class OrleansMessageHost(OrleansCodec codec, ILogger<OrleansMessageHost> logger) : IMessageHost
+internal sealed partial class OrleansMessageHost(OrleansCodec codec, IServiceProvider services, ILogger<OrleansMessageHost> logger) : IMessageHost
 {
     /// <summary>Its value is the dictionary of the context, written by Orleans' serializer, as Base64.</summary>
     private const string ContextHeader = "orleans.request-context";
@@ -16,6 +19,13 @@ internal sealed partial class OrleansMessageHost(OrleansCodec codec, ILogger<Orl
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _calls;
     private bool _hasWarned;
+
+    /// <summary>Ends before the call of a grain that sends, so that its caller gets the result, which names the silent silo.</summary>
+    public TimeSpan? DefaultTimeout => ResponseTimeout - TimeSpan.FromTicks(Math.Min(ResponseTimeout.Ticks / 10, TimeSpan.TicksPerSecond));
+
+    private TimeSpan ResponseTimeout => services.GetService<IServiceProviderIsService>()?.IsService(typeof(SiloNode)) == false
+        ? services.GetRequiredService<IOptions<ClientMessagingOptions>>().Value.ResponseTimeout
+        : services.GetRequiredService<IOptions<SiloMessagingOptions>>().Value.ResponseTimeout;
 
     /// <summary>Lets the messages that have waited, and all later ones, reach their handlers.</summary>
     public void Open(GossipNode node) => _opened.TrySetResult(node);

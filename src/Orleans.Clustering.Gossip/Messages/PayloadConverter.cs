@@ -10,12 +10,17 @@ internal sealed class PayloadConverter : IConverter<MessagePayload, PayloadData>
 {
     public MessagePayload ConvertFromSurrogate(in PayloadData surrogate)
     {
-        var payload = MessagePayload.From(surrogate.Encoded, new Verbatim(surrogate.Kind)).WithReplyHeaders(surrogate.ReplyHeaders);
+        var payload = (surrogate.AllForms is { } forms ? MessageHostLink.Unpack(forms) : MessagePayload.From(surrogate.Encoded, new Verbatim(surrogate.Kind)))
+            .WithReplyHeaders(surrogate.ReplyHeaders);
         return surrogate.ReplyType is { } type ? payload.WithReplyType(type) : payload;
     }
 
-    public PayloadData ConvertToSurrogate(in MessagePayload value) =>
-        new(value.Kind, value.Encoded.ToArray(), value.ReplyType, value.ReplyHeaders.Count == 0 ? null : new(value.ReplyHeaders, StringComparer.Ordinal));
+    public PayloadData ConvertToSurrogate(in MessagePayload value) => new(
+        value.Kind,
+        value.Encoded.ToArray(),
+        value.ReplyType,
+        value.ReplyHeaders.Count == 0 ? null : new(value.ReplyHeaders, StringComparer.Ordinal),
+        MessageHostLink.Pack(value));
 
     private sealed class Verbatim(PayloadKind kind) : IMessageCodec
     {
@@ -30,4 +35,4 @@ internal sealed class PayloadConverter : IConverter<MessagePayload, PayloadData>
 }
 
 [GenerateSerializer, Immutable, Alias("gossip.MessagePayload")]
-internal record struct PayloadData(PayloadKind Kind, byte[] Encoded, int? ReplyType, Dictionary<string, string>? ReplyHeaders);
+internal record struct PayloadData(PayloadKind Kind, byte[] Encoded, int? ReplyType, Dictionary<string, string>? ReplyHeaders, byte[]? AllForms);

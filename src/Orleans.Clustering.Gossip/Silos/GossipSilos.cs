@@ -5,7 +5,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>
 /// Maps Orleans silos to their gossip nodes and back, and looks up the tags of silos. It answers from this process's current view of the cluster,
-/// without a network call. It can be injected into grains, grain services and clients.
+/// without a network call. It can be injected into grains, grain services and clients. A silo is dead when Orleans has declared it so.
 /// </summary>
 public sealed class GossipSilos
 {
@@ -47,14 +47,15 @@ public sealed class GossipSilos
     /// <param name="tag">The tag, which is case-sensitive.</param>
     /// <returns>The silos.</returns>
     /// <exception cref="GossipStateException">The node was not started.</exception>
-    public IEnumerable<SiloAddress> WithTag(string tag) => _node.View.WithTag(tag).Select(SiloAddressMetadata.SiloOf).OfType<SiloAddress>();
+    public IEnumerable<SiloAddress> WithTag(string tag) =>
+        _node.Messages.HostLink.Silos.Where(member => member.HasTag(tag)).Select(SiloAddressMetadata.SiloOf).OfType<SiloAddress>();
 
     private global::Gossip.ClusterMember? Find(SiloAddress silo)
     {
-        var (view, index) = (_node.View, _index);
-        if (index?.View != view)
+        var (silos, index) = (_node.Messages.HostLink.Silos, _index);
+        if (index?.Silos != silos)
         {
-            _index = index = new Index(view);
+            _index = index = new Index(silos);
         }
 
         return index.Members.GetValueOrDefault(silo);
@@ -64,11 +65,11 @@ public sealed class GossipSilos
     /// The members, indexed by silo address. The index is built once per view, because views rarely change, whereas every grain placement looks up
     /// every silo.
     /// </summary>
-    private sealed class Index(ClusterView view)
+    private sealed class Index(IReadOnlyList<global::Gossip.ClusterMember> silos)
     {
-        public ClusterView View { get; } = view;
+        public IReadOnlyList<global::Gossip.ClusterMember> Silos { get; } = silos;
 
-        public Dictionary<SiloAddress, global::Gossip.ClusterMember> Members { get; } = view.Present
+        public Dictionary<SiloAddress, global::Gossip.ClusterMember> Members { get; } = silos
             .Select(static member => (Silo: SiloAddressMetadata.SiloOf(member), Member: member))
             .Where(static item => item.Silo is not null)
             .GroupBy(static item => item.Silo!)

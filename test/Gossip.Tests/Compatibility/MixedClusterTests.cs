@@ -78,6 +78,8 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
         Assert.Equal(SendOutcome.NoHandler, named.Outcome);
         Assert.Contains(commit == ReleasedWithNames ? "System.Version" : "upgrade that node", named.Error, StringComparison.Ordinal);
 
+        await ours[0].Store.SetAsync("during", new Note("both-forms"), cancellationToken: Token);
+        Assert.Equal("both-forms", await second.DoAsync("note during"));
         await ours[0].Store.SetAsync("during", "green", cancellationToken: Token);
         Assert.Equal("green", await second.DoAsync("get during"));
         Assert.Null(await ours[0].Locks.TryAcquireAsync("job", cancellationToken: Token));
@@ -302,6 +304,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     private static GossipOptions Options(LocalCluster cluster, string key, string seed, Action<GossipOptions> configure) => cluster.Options(options =>
     {
         options.Seeds.Add(seed);
+        options.MessageTypes.AddCodec(new Messaging.StandInForOrleans()); // so that our nodes write both forms, as silos do
         options.MessageTypes.Register<Note>(300);
         options.MessageTypes.Register<Question>(301);
         options.MessageTypes.Register<Answer>(302);

@@ -58,6 +58,10 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
     /// <summary>The features that other nodes see.</summary>
     public string[] Features { get; set; }
 
+    public Gossip.Engine.NodeFeatures FeatureFlags { get; set; }
+
+    public MetadataMap Metadata { get; set; } = MetadataMap.Empty;
+
     public override void Defer(IThreadPoolWorkItem work)
     {
         if (Gathers)
@@ -204,6 +208,8 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
         Tags = node.Tags,
         SystemFacts = node.Facts,
         Features = node.Features,
+        FeatureFlags = node.FeatureFlags,
+        Metadata = node.Metadata,
     };
 }
 

@@ -25,6 +25,17 @@ public sealed class WorldTests
         Assert.Matches($"VIOLATION .*{rule}", (await WorldProcess.RunAsync($"caches 1 3 {bug}")).Output);
 
     [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    public Task Messages_reach_each_active_silo_through_rollouts_and_hiccups() => PlayAsync($"silos 1 {LongAttribute.Size(sample: 1, whole: 12)}");
+
+    [Theory]
+    [InlineData("no-membership")]
+    [InlineData("no-notice")]
+    [Long(IsPatient = true)]
+    public async Task Success_without_an_active_silo_is_found(string bug) =>
+        Assert.Matches("VIOLATION .*succeeded, but", (await WorldProcess.RunAsync($"silos 1 2 {bug}")).Output);
+
+    [Fact]
     [Long(IsPatient = true)]
     public Task Scripts_of_listed_pods_violate_no_rule_and_planted_faults_are_found() => PlayAsync("pods");
 

@@ -100,8 +100,7 @@ public sealed class MessagePackCodec : IMessageCodec, IContractCodec
         }
         catch (Exception e) when (e is not PayloadException)
         {
-            throw e.GetBaseException() as PayloadException
-                ?? new PayloadException($"{typeof(T)} could not be written as MessagePack: {e.GetBaseException().Message}", e);
+            throw CannotWrite<T>(e);
         }
     }
 
@@ -182,6 +181,27 @@ public sealed class MessagePackCodec : IMessageCodec, IContractCodec
             throw new PayloadException($"The payload is not valid MessagePack: {UntrustedText.Clean(e.Message)}", UntrustedText.SafeOrNull(e));
         }
     }
+
+    /// <summary>Writes the common form of a <see cref="PayloadBundle"/>, which leaves out what is <c>[NonSerialized]</c>.</summary>
+    internal MessagePayload EncodeBesideOrleans<T>(T value, JsonTypeInfo<T>? contract, out int? firstObject)
+    {
+        try
+        {
+            var buffer = MessagePayload.Rent();
+            var writer = new MessagePackWriter(buffer, _maxDepth) { BesideOrleans = buffer };
+            GetRootSlot(contract).Write(ref writer, value);
+            writer.Flush();
+            firstObject = writer.FirstObject;
+            return MessagePayload.TakeFrom(buffer, Kind);
+        }
+        catch (Exception e) when (e is not PayloadException)
+        {
+            throw CannotWrite<T>(e);
+        }
+    }
+
+    private static PayloadException CannotWrite<T>(Exception error) => error.GetBaseException() as PayloadException
+        ?? new PayloadException($"{typeof(T)} could not be written as MessagePack: {error.GetBaseException().Message}", error);
 
     private MessagePackContracts GetContracts(JsonTypeInfo? contract) => contract is null
         ? _withoutContract

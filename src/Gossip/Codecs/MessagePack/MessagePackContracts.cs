@@ -79,7 +79,7 @@ internal sealed class MessagePackContracts : IFormatterResolver
         + "Add a MessagePackConverter for it to the MessagePackCodec, or register the message with JsonCodec.Default.", inner);
 
     /// <summary>Whether the type has MessagePack-CSharp attributes.</summary>
-    private static bool IsAnnotated(Type type) =>
+    public static bool IsAnnotated(Type type) =>
         type.IsDefined(typeof(MessagePackObjectAttribute), inherit: true) || type.IsDefined(typeof(UnionAttribute), inherit: false)
             || type.IsDefined(typeof(MessagePackFormatterAttribute), inherit: true);
 

@@ -45,6 +45,21 @@ public ref struct MessagePackWriter
         _maxDepth = maxDepth;
     }
 
+    /// <summary>The output, if it becomes the common form of a <see cref="Codecs.PayloadBundle"/>. Otherwise null.</summary>
+    internal ArrayBufferWriter<byte>? BesideOrleans { get; init; }
+
+    /// <inheritdoc cref="Codecs.PayloadBundle.FirstObject"/>
+    internal int? FirstObject { get; private set; }
+
+    internal void NoteObject()
+    {
+        if (BesideOrleans is { } output && FirstObject is null)
+        {
+            Flush();
+            FirstObject = output.WrittenCount;
+        }
+    }
+
     /// <summary>Commits all written bytes to the buffer.</summary>
     public void Flush() => Inner.Flush();
 

@@ -61,6 +61,7 @@ internal sealed class ObjectConverter : MessagePackConverter
         PayloadContracts.ThrowIfDerived(Type, value);
         _info.OnSerializing?.Invoke(value);
         writer.Enter();
+        writer.NoteObject();
         if (_writesAllProperties)
         {
             WriteHeader(ref writer, _serializedProperties.Length);
@@ -129,7 +130,8 @@ internal sealed class ObjectConverter : MessagePackConverter
         List<(ObjectProperty Property, object? Value)> included = new(_serializedProperties.Length);
         foreach (var property in _serializedProperties)
         {
-            if (property.Get(value) is var propertyValue && property.ShouldSerialize(value, propertyValue))
+            var isWithheld = property.IsNonSerialized && writer.BesideOrleans is not null;
+            if (!isWithheld && property.Get(value) is var propertyValue && property.ShouldSerialize(value, propertyValue))
             {
                 included.Add((property, propertyValue));
             }

@@ -25,6 +25,7 @@ internal sealed class ObjectProperty
         EncodedName = encoded.WrittenSpan.ToArray();
         _slot = new MessagePackSlot(contracts, info.PropertyType);
         _get = info.Get;
+        IsNonSerialized = OrleansMembers.IsNonSerialized(info);
         _shouldSerialize = info.ShouldSerialize;
         if (info.AssociatedParameter is not { } parameter)
         {
@@ -61,7 +62,10 @@ internal sealed class ObjectProperty
     public bool CanSerialize => _get is not null;
 
     /// <summary>Whether the property may be omitted from the map, depending on its value.</summary>
-    public bool IsOptional => _shouldSerialize is not null;
+    public bool IsOptional => _shouldSerialize is not null || IsNonSerialized;
+
+    /// <inheritdoc cref="OrleansMembers.IsNonSerialized"/>
+    public bool IsNonSerialized { get; }
 
     public object? Get(object owner) => _get!(owner);
 

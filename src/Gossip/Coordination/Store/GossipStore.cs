@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gossip.Coordination;
+using Gossip.Messaging;
 using Gossip.Runtime;
 using Gossip.Transport;
 
@@ -28,6 +29,7 @@ public sealed class GossipStore : IGossipStore
     private readonly MessageTypeRegistry _types;
     private readonly SmallStoreEviction _eviction;
     private Counter _evictions;
+    private bool _hasWarnedOfOneForm;
 
     internal GossipStore(INodeContext node, CoordinationSource source, MessageTypeRegistry types)
     {
@@ -69,12 +71,12 @@ public sealed class GossipStore : IGossipStore
     public async Task<StoreEntry?> SetAsync(string key, MessagePayload value, SetOptions? options = null, CancellationToken cancellationToken = default)
     {
         var result = await WriteAsync(CreateTransaction().Set(key, value, options), cancellationToken).ConfigureAwait(false);
-        return result is null ? null : ToPublicEntry(new StoredEntry(key, value.Kind, value.Encoded, result.Version));
+        return result is null ? null : StoreEntry.Create(key, value, result.Version, _types);
     }
 
     /// <inheritdoc/>
     public Task<StoreEntry?> SetAsync<T>(string key, T value, SetOptions? options = null, CancellationToken cancellationToken = default) =>
-        SetAsync(key, StoreEntry.Encode(value, _types), options, cancellationToken);
+        SetAsync(key, StoreEntry.Encode(value, _types, _node.Silos.View), options, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<bool> DeleteAsync(string key, long? ifVersion = null, CancellationToken cancellationToken = default)
@@ -136,14 +138,35 @@ public sealed class GossipStore : IGossipStore
     internal async ValueTask MakeRoomForCacheAsync(int bytes, CancellationToken cancellationToken) =>
         _evictions.Add(await _eviction.MakeRoomAsync(bytes, cancellationToken).ConfigureAwait(false));
 
-    private StoreTransaction CreateTransaction() => new(_types);
+    private StoreTransaction CreateTransaction() => new(_types, _node.Silos.View);
 
     private StoreEntry? ToPublicEntry(StoredEntry? entry) => entry is null ? null : new StoreEntry(entry, _types);
 
     /// <summary>Commits a transaction. Returns null if a condition did not hold.</summary>
-    private async Task<CoordinationResult?> WriteAsync(StoreTransaction transaction, CancellationToken cancellationToken)
+    private Task<CoordinationResult?> WriteAsync(StoreTransaction transaction, CancellationToken cancellationToken) =>
+        transaction.BundledKey is null ? WriteAsync(transaction, transaction.Build(), cancellationToken) : WriteBundlesAsync(transaction, cancellationToken);
+
+    /// <summary>The limits are promised for one form of a value. A write that exceeds one has changed nothing.</summary>
+    private async Task<CoordinationResult?> WriteBundlesAsync(StoreTransaction transaction, CancellationToken cancellationToken)
     {
-        var write = transaction.Build();
+        try
+        {
+            return await WriteAsync(transaction, transaction.BuildWithBundles(), cancellationToken).ConfigureAwait(false);
+        }
+        catch (CoordinationLimitException e)
+        {
+            var result = await WriteAsync(transaction, transaction.Build(), cancellationToken).ConfigureAwait(false);
+            if (!Interlocked.Exchange(ref _hasWarnedOfOneForm, true))
+            {
+                _node.Logger.OrleansFormLeftOut($"The value of '{transaction.BundledKey}'", e.Message);
+            }
+
+            return result;
+        }
+    }
+
+    private async Task<CoordinationResult?> WriteAsync(StoreTransaction transaction, WriteStore write, CancellationToken cancellationToken)
+    {
         var coordination = await _source(cancellationToken).ConfigureAwait(false);
         var result = transaction.HasLostLock
             ? new CoordinationResult(CoordinationOutcome.Ended, 0)

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Globalization;
 using Gossip.Coordination;
+using Gossip.Messaging;
 
 namespace Gossip;
 
@@ -12,8 +13,13 @@ public sealed class StoreEntry
     /// <summary>Creates an entry, for a test. <see cref="MessagePayload.From{T}(T)"/> encodes its value, but the store keeps a whole number as text.</summary>
     public StoreEntry(string key, MessagePayload value, long version = 1) => (Key, Value, Version, _types) = (key, value, version, new MessageTypeRegistry());
 
-    internal StoreEntry(StoredEntry entry, MessageTypeRegistry types) =>
-        (Key, Value, Version, _types) = (entry.Key, new MessagePayload(entry.Kind, entry.Value), entry.Version, types);
+    internal StoreEntry(StoredEntry entry, MessageTypeRegistry types)
+        : this(entry.Key, StoredBundle.Open(entry.Kind, entry.Value), entry.Version, types)
+    {
+    }
+
+    private StoreEntry(string key, MessagePayload value, long version, MessageTypeRegistry types) =>
+        (Key, Value, Version, _types) = (key, value, version, types);
 
     /// <summary>Gets the key.</summary>
     public string Key { get; }
@@ -30,7 +36,7 @@ public sealed class StoreEntry
     /// <summary>Creates an entry that reads its value with a node's types and codecs, for a library that carries entries between processes.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static StoreEntry Create(string key, MessagePayload value, long version, MessageTypeRegistry types) =>
-        new(new StoredEntry(key, value.Kind, value.Encoded, version), types);
+        new(key, value.Bundle is { } bundle ? new(bundle) : StoredBundle.Open(value.Kind, value.Encoded), version, types);
 
     /// <summary>Reads the value as text. This also works for a number that <see cref="GossipStore.IncrementAsync"/> wrote.</summary>
     /// <returns>The text.</returns>
@@ -54,8 +60,28 @@ public sealed class StoreEntry
     public override string ToString() => $"{Key} (version {Version})";
 
     /// <summary>Encodes the value of an entry. A whole number becomes text, which an increment can change, unless its type is registered.</summary>
-    internal static MessagePayload Encode<T>(T value, MessageTypeRegistry types) =>
+    internal static MessagePayload Encode<T>(T value, MessageTypeRegistry types, ClusterView view) =>
         value is sbyte or byte or short or ushort or int or uint or long or (ulong and <= (ulong)long.MaxValue) && types.NumberOrNull<T>() is null
             ? MessagePayload.FromText(string.Create(CultureInfo.InvariantCulture, $"{value}"))
-            : types.EncodeValue(value).Payload;
+            : SpareOlderSilos<T>(types.EncodeValue(value).Payload, types, view);
+
+    /// <summary>A silo of version 0.4 reads only the common form. While one runs, a value that it would then get changed is stored as it stores it.</summary>
+    private static MessagePayload SpareOlderSilos<T>(MessagePayload payload, MessageTypeRegistry types, ClusterView view)
+    {
+        if (typeof(T) == typeof(MessagePayload) || payload.Bundle is not { WasOrleansOnly: true } bundle
+            || !view.Present.Any(PayloadReaders.IsSiloWithoutBundles))
+        {
+            return payload;
+        }
+
+        try
+        {
+            var asRead = types.Orleans?.Write(types.Decode<T>(bundle.Common), namesType: !bundle.Names.IsEmpty);
+            return asRead?.Encoded.Span.SequenceEqual(bundle.Orleans.Span) == true ? payload : bundle.SingleForm;
+        }
+        catch (PayloadException)
+        {
+            return bundle.SingleForm;
+        }
+    }
 }

@@ -18,11 +18,16 @@ public class StoreTransaction
     private readonly List<StoreCondition> _conditions = [];
     private readonly Dictionary<string, StoreEdit> _edits = new(StringComparer.Ordinal);
     private readonly List<GossipLock> _locks = [];
+    private readonly ClusterView _view = ClusterView.Empty;
+    private Dictionary<string, MessagePayload>? _bundles; // by key: the values in both forms, whereas the edits have one
 
     /// <summary>Creates an empty transaction, for a test of the callback that fills it.</summary>
     public StoreTransaction() => _types = new MessageTypeRegistry();
 
-    internal StoreTransaction(MessageTypeRegistry types) => _types = types;
+    internal StoreTransaction(MessageTypeRegistry types, ClusterView view) => (_types, _view) = (types, view);
+
+    /// <summary>The key of a value that has two forms, or null.</summary>
+    internal string? BundledKey => _bundles?.Keys.First();
 
     /// <summary>The size of the changes in bytes.</summary>
     internal long Size { get; private set; }
@@ -83,12 +88,9 @@ public class StoreTransaction
     {
         options ??= new SetOptions();
         CoordinationLimitException.ValidateName(key, "the key");
-        if (value.Size > GossipStore.MaxValueSize)
-        {
-            throw new CoordinationLimitException(
-                $"The size in bytes of the value of '{key}'", value.Size, GossipStore.MaxValueSize, "Keep large data elsewhere, and store only its location.");
-        }
-
+        var bundle = value.Bundle;
+        value = bundle?.SingleForm ?? value;
+        var size = CheckedSize(key, value);
         if (options.TimeToLive is { } time && (time <= TimeSpan.Zero || time > GossipStore.MaxTimeToLive))
         {
             throw new ArgumentOutOfRangeException(
@@ -103,14 +105,20 @@ public class StoreTransaction
             _locks.Add(boundLock);
         }
 
-        return AddEdit(new SetEntry(key, value.Kind, value.Encoded, options.TimeToLive ?? default, options.BoundTo?.Token ?? 0), value.Size);
+        AddEdit(new SetEntry(key, value.Kind, value.Encoded, options.TimeToLive ?? default, options.BoundTo?.Token ?? 0), size);
+        if (bundle is { FirstObject: not null } or { WasOrleansOnly: true })
+        {
+            (_bundles ??= new(StringComparer.Ordinal))[key] = StoredBundle.Pack(bundle);
+        }
+
+        return this;
     }
 
     /// <summary>Writes an entry whose value is text, a number, bytes, or an object of your own.</summary>
     /// <typeparam name="T">The type. It needs no registration, except with trimming.</typeparam>
     /// <inheritdoc cref="Set(string, MessagePayload, SetOptions?)"/>
     /// <exception cref="PayloadException">The value cannot be encoded, or could not be read back.</exception>
-    public virtual StoreTransaction Set<T>(string key, T value, SetOptions? options = null) => Set(key, StoreEntry.Encode(value, _types), options);
+    public virtual StoreTransaction Set<T>(string key, T value, SetOptions? options = null) => Set(key, StoreEntry.Encode(value, _types, _view), options);
 
     /// <summary>Removes an entry, if it exists.</summary>
     /// <param name="key">The key. A transaction can change each key only once.</param>
@@ -137,6 +145,26 @@ public class StoreTransaction
                 ? throw new CoordinationLimitException("The size of the transaction in bytes", Size, MaxSize, "Write less data in one transaction.")
             : new WriteStore([.. _conditions], [.. _edits.Values]);
     }
+
+    /// <summary>Builds the write with both forms of its values. Throws <see cref="CoordinationLimitException"/> if only one form fits.</summary>
+    internal WriteStore BuildWithBundles()
+    {
+        var whole = new StoreTransaction(_types, _view);
+        whole._conditions.AddRange(_conditions);
+        foreach (var edit in _edits.Values)
+        {
+            _ = edit is not SetEntry set ? whole.AddEdit(edit)
+                : _bundles!.TryGetValue(set.Key, out var both) ? whole.AddEdit(set with { Kind = both.Kind, Value = both.Encoded }, CheckedSize(set.Key, both))
+                : whole.AddEdit(set, set.Value.Length);
+        }
+
+        return whole.Build();
+    }
+
+    private static int CheckedSize(string key, in MessagePayload value) => value.Size <= GossipStore.MaxValueSize
+        ? value.Size
+        : throw new CoordinationLimitException(
+            $"The size in bytes of the value of '{key}'", value.Size, GossipStore.MaxValueSize, "Keep large data elsewhere, and store only its location.");
 
     private StoreTransaction AddCondition(StoreConditionKind kind, string key, long number = 0)
     {

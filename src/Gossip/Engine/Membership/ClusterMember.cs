@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Text.Json.Serialization;
+using Gossip.Engine;
 using Gossip.Primitives;
 
 namespace Gossip;
@@ -83,6 +84,12 @@ public sealed record ClusterMember
     /// <c>feature-N</c>, where N is its bit number.
     /// </summary>
     public IReadOnlyList<string> Features { get; init; } = [];
+
+    /// <summary><see cref="Features"/>, for checks on the way of each message.</summary>
+    internal NodeFeatures FeatureFlags { get; init; }
+
+    /// <summary>What the member's silo is to the application's messages. Set only in the view for those messages.</summary>
+    internal SiloRole Role { get; init; }
 
     internal string? OwnName { get; init; }
 

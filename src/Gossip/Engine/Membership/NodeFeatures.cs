@@ -32,8 +32,11 @@ internal enum NodeFeatures : ulong
     /// <summary>The node answers probes on a second connection, and uses that connection for nothing else.</summary>
     ProbeBypass = 64,
 
+    /// <summary>The node reads bundles of payloads, and takes notice of silos that start or stop. As a silo, it gives such notice.</summary>
+    SiloMessages = 128,
+
     /// <summary>All features of this version of the library.</summary>
-    All = KeyChanges | ReceiptRows | Coordination | InterestChanges | Lanes | LargeStore | ProbeBypass,
+    All = KeyChanges | ReceiptRows | Coordination | InterestChanges | Lanes | LargeStore | ProbeBypass | SiloMessages,
 }
 
 /// <summary>The feature names that <see cref="ClusterMember.Features"/> reports.</summary>
@@ -46,6 +49,7 @@ internal static class FeatureNames
     public const string Lanes = "lanes";
     public const string LargeStore = "large-store";
     public const string ProbeBypass = "probe-bypass";
+    public const string SiloMessages = "silo-messages";
 
     private const int Bits = 64;
 
@@ -70,6 +74,7 @@ internal static class FeatureNames
                     NodeFeatures.Lanes => Lanes,
                     NodeFeatures.LargeStore => LargeStore,
                     NodeFeatures.ProbeBypass => ProbeBypass,
+                    NodeFeatures.SiloMessages => SiloMessages,
                     _ => string.Create(CultureInfo.InvariantCulture, $"feature-{bit}"), // a feature of a later version
                 });
             }

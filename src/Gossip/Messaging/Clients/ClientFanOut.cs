@@ -101,8 +101,9 @@ internal sealed class ClientFanOut(INodeContext host, MessageSender sender, int 
 
     private async Task RequestAsync(NodeInstance member, ImmutableArray<NodeInstance> clients, TimeSpan timeout)
     {
+        var content = sender.Readers.For(member.Id, payload);
         var message = new ClientMessage(
-            clients, type, (int)payload.Kind, payload.Encoded, timeout * ForwardingShare, options.Delivery, options.WhenFull, options.MayCompress);
+            clients, type, (int)content.Kind, content.Encoded, timeout * ForwardingShare, options.Delivery, options.WhenFull, options.MayCompress);
         var request = new RequestOptions { Headers = options.Headers, Timeout = timeout, MayCompress = options.MayCompress };
         var (_, answer) = await sender.RequestAsync(member.Id, ClientMessage.RequestType, MessagePayload.FromBytes(message.Encode()), request, token)
             .ConfigureAwait(false);

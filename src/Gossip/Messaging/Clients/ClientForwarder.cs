@@ -47,7 +47,7 @@ internal sealed class ClientForwarder(INodeContext host, MessageSender sender)
             WhenFull = message.WhenFull,
             MayCompress = message.MayCompress,
         };
-        var payload = new MessagePayload((PayloadKind)message.Codec, message.Payload);
+        var payload = BundleFormat.Open((PayloadKind)message.Codec, message.Payload);
         var results = await SendAsync(message.Clients, message.Type, payload, options, cancellationToken).ConfigureAwait(false);
         var outcomes = results.Select(static result =>
             new ClientOutcome(result.Target, result.Outcome, result.Error is { } error ? MessageLimits.Truncate(error, ClientOutcome.MaxErrorBytes) : null));

@@ -96,7 +96,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         var handler = message.Handler;
         lock (_gate)
         {
-            if (message.Shared is null && !TryTakePlace(handler, message.Context.Size))
+            if (message.Shared is null && !TryTakePlace(handler, message.Context.HeldBytes))
             {
                 return false;
             }
@@ -329,8 +329,8 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         message.Handler.Unfinished--;
         if (message.Shared is not { } shared || --shared.Unfinished == 0)
         {
-            _bytes -= message.Context.Size;
-            (message.Shared?.Account ?? message.Handler).Bytes -= message.Context.Size;
+            _bytes -= message.Context.HeldBytes;
+            (message.Shared?.Account ?? message.Handler).Bytes -= message.Context.HeldBytes;
         }
     }
 

@@ -17,6 +17,12 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
 
     public MessageHandler Run => run;
 
+    /// <summary>The name of a handler of a .NET type, for errors. Only such handlers can share their type. Null for all others.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>The type number under which the handler is registered. 0 for a subscription.</summary>
+    public int Type { get; set; }
+
     /// <summary>Takes the messages instead of <see cref="Run"/>, and queues them for other handlers. Null for most handlers.</summary>
     public MessageRouter? Router { get; init; }
 

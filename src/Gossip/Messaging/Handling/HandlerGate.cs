@@ -60,7 +60,7 @@ internal sealed class HandlerGate(int limit)
         for (var bytes = 0L; count < batch.Length && bytes < MaxBatchBytes && _waiting.TryDequeue(out var next); count++)
         {
             batch[count] = next;
-            bytes += next.Context.Size;
+            bytes += next.Context.HeldBytes;
         }
 
         return count;

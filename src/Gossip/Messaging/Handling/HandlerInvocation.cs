@@ -10,6 +10,7 @@ namespace Gossip.Messaging;
 internal sealed class HandlerInvocation(
     INodeContext host,
     InboundPipeline pipeline,
+    PayloadReaders readers,
     PayloadCompression compression,
     PartSender parts,
     SizeLimit maxReply,
@@ -155,8 +156,11 @@ internal sealed class HandlerInvocation(
 
     private bool IsObserved => GossipTracing.HasListeners || host.Hooks.WantsHandlers();
 
-    private void AnswerInline(InlineRequestHandler handler, in MessageOrigin origin, in Envelope envelope) => Respond(
-        origin.Answers!, envelope.Mode, envelope.Address.Sequence, new Answer(SendOutcome.Handled, Reply: handler(origin.Sender, envelope.Payload)));
+    private void AnswerInline(InlineRequestHandler handler, in MessageOrigin origin, in Envelope envelope)
+    {
+        var reply = readers.For(origin.Sender.Id, handler(origin.Sender, BundleFormat.CommonOf((PayloadKind)envelope.Codec, envelope.Payload)));
+        Respond(origin.Answers!, envelope.Mode, envelope.Address.Sequence, new Answer(SendOutcome.Handled, Reply: reply));
+    }
 
     private void OnInlineFailed(in MessageOrigin origin, in Envelope envelope, Exception error)
     {
@@ -227,6 +231,7 @@ internal sealed class HandlerInvocation(
             return default;
         }
 
+        reply = ForRequester(message.Context, message.Answers, reply);
         if (PartSender.IsLarge(reply))
         {
             return new ValueTask(FinishAsync(message, new ValueTask<MessagePayload>(reply), measurement, activity: null, token));
@@ -284,6 +289,10 @@ internal sealed class HandlerInvocation(
         }
     }
 
+    private MessagePayload ForRequester(MessageContext context, AnswerPath? answers, in MessagePayload reply) => reply.Bundle is null || answers is OwnAnswer
+        ? reply
+        : readers.For(AnswerTarget(context.Sender, answers).Id, readers.Fit(reply.ReplyType ?? context.Type, reply, isOneFrame: false));
+
     private Answer CreateHandledAnswer(MessageContext context, AnswerPath? answers, in MessagePayload reply)
     {
         CountHandled(context);
@@ -297,7 +306,7 @@ internal sealed class HandlerInvocation(
     {
         try
         {
-            var reply = await running.ConfigureAwait(false);
+            var reply = ForRequester(context, answers, await running.ConfigureAwait(false));
             MessageLimits.CheckPayload(reply, maxReply);
             return CreateHandledAnswer(context, answers, reply);
         }
@@ -321,7 +330,7 @@ internal sealed class HandlerInvocation(
             counters.CountHandlerError();
             GossipTracing.Fail(activity, e);
             handler.LogFailure(host.Logger, context, e);
-            return Answer.Failed(e);
+            return Answer.Failed(e, answers is CombinedAnswer ? handler.Name : null);
         }
     }
 }

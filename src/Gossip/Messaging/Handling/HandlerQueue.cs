@@ -17,12 +17,36 @@ internal sealed class HandlerQueue(
     /// <summary>Queues a message. Returns false, without answering, if there is no room or the handler is closed.</summary>
     public bool TryEnqueue(in InboundMessage message) => dispatcher.TryEnqueue(message);
 
-    /// <inheritdoc cref="HandlerDispatcher.TryShare"/>
-    public SharedPlace? TryShare(HandlerEntry account, int size, int copies) => dispatcher.TryShare(account, size, copies);
+    /// <summary>Queues a message for several handlers, whose outcomes become one answer. If there is no room, returns the reason without answering.</summary>
+    public Answer? TryEnqueueCopies(HandlerEntry[] handlers, MessageContext context, Arrival arrival, bool hasGroups = false)
+    {
+        // The place stays taken until the slowest handler begins, so it counts against that one's share of the queue.
+        var slowest = handlers.MaxBy(static handler => handler.Unfinished)!;
+        if (dispatcher.TryShare(slowest, context.HeldBytes, handlers.Length) is not { } place)
+        {
+            return GetRefusal(slowest, context);
+        }
+
+        if (arrival.Answers is { } answers)
+        {
+            var noun = context.Topic is null ? "handlers" : "subscriptions";
+            arrival = arrival with { Answers = new CombinedAnswer(answers, handlers.Length, noun, hasGroups, counters) };
+        }
+
+        foreach (var handler in handlers)
+        {
+            if (!TryEnqueue(new InboundMessage(handler, context.Topic is null ? context.As(handler.Type) : context, arrival) { Shared = place }))
+            {
+                Reject(context.Sender, context.Id, arrival, GetRefusal(handler, context));
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Gets the answer to a message that a handler did not accept.</summary>
     public Answer GetRefusal(HandlerEntry handler, MessageContext context) => !handler.IsClosed
-        ? Answer.Refused(dispatcher.GetRefusalReason(handler, context.Size) ?? Refusal.Overloaded)
+        ? Answer.Refused(dispatcher.GetRefusalReason(handler, context.HeldBytes) ?? Refusal.Overloaded)
         : context.Topic is null ? Answer.NoHandler(context.Type) : new Answer(SendOutcome.NoHandler, "the subscription has ended");
 
     /// <summary>Answers a message that reaches no handler.</summary>

@@ -21,42 +21,65 @@ internal delegate void MessageRouter(in RoutedMessage message, in MessagePayload
 internal readonly record struct RoutedMessage(
     NodeInstance Sender, ulong Id, DateTimeOffset Created, IReadOnlyDictionary<string, string> Headers, Arrival Arrival, object? BoxedSender = null);
 
-/// <summary>
-/// The registered handlers. Each message type can have one message handler and one request handler. Handlers can be added and removed at any time.
-/// </summary>
-internal sealed class HandlerTable(HandlerQueue queue)
+/// <summary>The registered handlers. Each message type can have message handlers and one request handler. They can be added and removed at any time.</summary>
+internal sealed class HandlerTable(HandlerQueue queue, MessageTypeRegistry types)
 {
-    private readonly ConcurrentDictionary<int, HandlerEntry> _handlers = new(); // by type and verb
+    private readonly ConcurrentDictionary<int, HandlerEntry[]> _handlers = new(); // by type and verb
+    private readonly Lock _gate = new(); // for changes
 
-    /// <summary>The number of waiting messages for each application handler, by message type.</summary>
+    /// <summary>The number of waiting messages for the application's handlers, by message type.</summary>
     public IEnumerable<(int Type, int Waiting)> Waiting => _handlers
-        .Select(static pair => (Type: pair.Key >>> 1, pair.Value.Waiting))
+        .Select(static pair => (Type: pair.Key >>> 1, pair.Value.Sum(static handler => handler.Waiting)))
         .Where(static handler => handler.Type >= MessageTypeNumber.FirstLibrary);
 
-    public HandlerEntry? Find(int type, MessageVerb verb) => _handlers.TryGetValue(Key(type, verb), out var entry) ? entry : null;
+    public HandlerEntry[] Find(int type, MessageVerb verb) => _handlers.TryGetValue(Key(type, verb), out var entries) ? entries : [];
+
+    /// <summary>Finds the handlers of a value's own type and its bases, for a type without handlers. A request gets only the most specific one.</summary>
+    public HandlerEntry[] FindRelated(in MessagePayload payload, MessageVerb verb) =>
+    [
+        .. (payload.Bundle?.EachName() ?? []).Select(name => types.FindByName(name)?.Number ?? 0)
+            .Where(static type => type >= MessageTypeNumber.FirstUser).Distinct()
+            .SelectMany(type => Find(type, verb)).Take(verb == MessageVerb.Request ? 1 : int.MaxValue),
+    ];
 
     /// <summary>Adds a handler until the returned registration is disposed.</summary>
-    /// <exception cref="MessageTypeException">The type already has a handler of this kind (message or request).</exception>
+    /// <exception cref="MessageTypeException">The type already has a handler of this kind (message or request), and they cannot share it.</exception>
     public IDisposable Add(int type, MessageVerb verb, MessageHandler handler, HandlerOptions? options = null, InlineHandler? inline = null) =>
         Add(type, verb, new HandlerEntry(handler, HandlerOptions.Validate(options)) { Inline = inline });
 
     /// <inheritdoc cref="Add(int, MessageVerb, MessageHandler, HandlerOptions?, InlineHandler?)"/>
-    public IDisposable Add(int type, MessageVerb verb, HandlerEntry entry) => _handlers.TryAdd(Key(type, verb), entry)
-        ? new Registration(_handlers, queue, $"message type {MessageTypeNames.Describe(type)}", new(Key(type, verb), entry))
-        : throw new MessageTypeException(
-            $"Message type {MessageTypeNames.Describe(type)} already has a {(verb == MessageVerb.Request ? "request" : "message")} handler: "
-            + "dispose the first registration, or use another type.");
+    public IDisposable Add(int type, MessageVerb verb, HandlerEntry entry)
+    {
+        entry.Type = type;
+        lock (_gate)
+        {
+            HandlerEntry[] all = [.. Find(type, verb), entry];
+            _handlers[Key(type, verb)] = all.Length == 1 || Array.TrueForAll(all, static handler => handler.Name is not null)
+                ? all
+                : throw new MessageTypeException(
+                    $"Message type {MessageTypeNames.Describe(type)} already has a {(verb == MessageVerb.Request ? "request" : "message")} handler: "
+                    + "dispose the first registration, or use another type. Only Handle<T> and AddGossipHandler can share a type.");
+        }
+
+        return new Registration(queue, $"message type {MessageTypeNames.Describe(type)}", () => Remove(entry, verb) ? queue.Close(entry) : Task.CompletedTask);
+    }
 
     private static int Key(int type, MessageVerb verb) => (type << 1) | (verb == MessageVerb.Request ? 1 : 0);
 
-    private sealed class Registration(ConcurrentDictionary<int, HandlerEntry> table, HandlerQueue queue, string name, KeyValuePair<int, HandlerEntry> entry)
-        : IDisposable, IAsyncDisposable
+    private bool Remove(HandlerEntry entry, MessageVerb verb)
     {
-        public void Dispose() => queue.Wait(Close(), name);
+        lock (_gate)
+        {
+            var (key, all) = (Key(entry.Type, verb), Find(entry.Type, verb));
+            var others = Array.FindAll(all, handler => handler != entry);
+            return others.Length < all.Length && (others.Length == 0 ? _handlers.TryRemove(key, out _) : _handlers.TryUpdate(key, others, all));
+        }
+    }
 
-        public async ValueTask DisposeAsync() => await queue.WaitAsync(Close(), name).ConfigureAwait(false);
+    private sealed class Registration(HandlerQueue queue, string name, Func<Task> close) : IDisposable, IAsyncDisposable
+    {
+        public void Dispose() => queue.Wait(close(), name);
 
-        // Removes the entry only if it is still this handler, so that disposing twice cannot remove a handler that was added later.
-        private Task Close() => table.TryRemove(entry) ? queue.Close(entry.Value) : Task.CompletedTask;
+        public async ValueTask DisposeAsync() => await queue.WaitAsync(close(), name).ConfigureAwait(false);
     }
 }

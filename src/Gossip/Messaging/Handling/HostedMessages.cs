@@ -9,9 +9,34 @@ internal sealed class HostedMessages(INodeContext node)
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     private long _warnsAgainAt = long.MinValue;
+    private SendOptions? _sending;
+    private RequestOptions? _requesting;
 
     /// <summary>Set before any handler is added.</summary>
-    public IMessageHost? Host { get; set; }
+    public IMessageHost? Host
+    {
+        get;
+        set
+        {
+            field = value;
+            if (value?.DefaultTimeout is { Ticks: > 0 } timeout)
+            {
+                timeout = timeout < MessageLimits.MaxTimeout ? timeout : MessageLimits.MaxTimeout;
+                (_sending, _requesting) = (new() { Timeout = timeout }, new() { Timeout = timeout });
+            }
+        }
+    }
+
+    /// <summary>Gets the options of a call, with the host's timeout if they set none.</summary>
+    public SendOptions Complete(int type, SendOptions? options) => _sending is null || type < MessageTypeNumber.Unregistered ? options ?? SendOptions.Default
+        : options is { ChosenTimeout: null } ? options with { Timeout = _sending.Timeout }
+        : options ?? _sending;
+
+    /// <inheritdoc cref="Complete(int, SendOptions?)"/>
+    public RequestOptions Complete(int type, RequestOptions? options) =>
+        _requesting is null || type < MessageTypeNumber.Unregistered ? options ?? RequestOptions.Default
+        : options is { ChosenTimeout: null } ? options with { Timeout = _requesting.Timeout }
+        : options ?? _requesting;
 
     public KeyValuePair<string, string>? CaptureContext(int type) => type >= MessageTypeNumber.Unregistered ? Host?.CaptureContext() : null;
 

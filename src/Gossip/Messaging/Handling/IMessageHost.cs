@@ -9,9 +9,12 @@ namespace Gossip;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMessageHost
 {
-    /// <summary>The metadata key that a host sets while it runs no handlers. A target that picks one member then prefers the others.</summary>
+    /// <summary>The metadata key that a host sets while it runs no handlers. Senders then prefer the other members.</summary>
     /// <remarks>The value <c>stopping</c> says that the node is about to stop.</remarks>
-    const string PausedKey = "gossip.paused";
+    const string PausedKey = Runtime.SiloRules.PausedKey;
+
+    /// <summary>The timeout of the messages, requests and publications whose options set none. Null for the library's 5 s. Read once.</summary>
+    TimeSpan? DefaultTimeout => null;
 
     /// <summary>Gets a header with the caller's ambient context, for a message that is being sent. Null if there is none.</summary>
     KeyValuePair<string, string>? CaptureContext();

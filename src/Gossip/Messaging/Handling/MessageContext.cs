@@ -29,7 +29,7 @@ public sealed class MessageContext
     /// <summary>The id and generation of the node that sent the message.</summary>
     public required NodeInstance Sender { get; init; }
 
-    /// <summary>The message type number: the registered one, or <see cref="MessageTypeNumber.FromName"/> of the type's name.</summary>
+    /// <summary>The number of the handler's message type: the registered one, or <see cref="MessageTypeNumber.FromName"/> of the type's name.</summary>
     public required int Type { get; init; }
 
     /// <summary>The kind of the message: a one-way message, a request or a stream.</summary>
@@ -64,6 +64,9 @@ public sealed class MessageContext
     /// <summary>The number that the publisher gave a publication, or 0.</summary>
     internal ulong PublicationNumber { get; init; }
 
+    /// <summary>The memory that the content holds in a queue, with all its forms.</summary>
+    internal int HeldBytes => Payload.Bundle is { } bundle ? Math.Max(bundle.Size, bundle.ReceivedBytes) : Size;
+
     /// <summary>The size of the encoded content in bytes.</summary>
     public int Size => Payload.Size;
 
@@ -84,4 +87,17 @@ public sealed class MessageContext
     /// <returns>The value, never null.</returns>
     /// <exception cref="PayloadException">The content cannot be read as <typeparamref name="T"/>.</exception>
     public T Read<T>() => _types.Decode<T>(Payload);
+
+    /// <summary>Gets the message for the handler of a related type. Middleware that guards a type must see the type whose handler runs.</summary>
+    internal MessageContext As(int type) => type == Type ? this : new(_types)
+    {
+        Sender = Sender,
+        Type = type,
+        Verb = Verb,
+        Id = Id,
+        Created = Created,
+        Delivery = Delivery,
+        Headers = Headers,
+        Payload = Payload,
+    };
 }

@@ -4,7 +4,7 @@ namespace Gossip.Messaging;
 /// The calls to one node, from their beginning to their outcome. A call waits until it has one of the <see cref="MessagingOptions.MaxPending"/> slots. A
 /// message also waits for room in the other node's window. The call then starts: it is written into the outgoing lane.
 /// </summary>
-internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWindow window, LaneOutbox outbox)
+internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWindow window, LaneOutbox outbox, StallDetector stall)
 {
     /// <summary>The size of unsent and unacknowledged frames, in bytes, at which posted messages are refused.</summary>
     private const long MaxPostedBytes = 64L << 20;
@@ -33,11 +33,14 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
     /// <summary>Whether a posted message would be sent without waiting, if there is a slot.</summary>
     public bool HasRoomToPost => _waiting.Count == 0 && window.HasSpace && lane.Bytes < MaxPostedBytes;
 
+    /// <summary>Whether the other node is silent, and its calls must leave the remaining slots to others. One call may always try to reach it.</summary>
+    private bool IsOverShare => stall.IsStalled && _started.Count > 0 && !context.HasSpareSlot;
+
     /// <summary>Starts a call. If a limit is reached, queues or refuses the call instead, and returns false.</summary>
     public bool Begin(PendingCall call, in LaneMessage message, QueueFullMode whenFull, LaneTime time)
     {
         call.Deadline = time.Now + call.Timeout.Ticks;
-        var hasSlot = _waiting.Last is not { Value.HasSlot: false } && context.TryAcquireSlot();
+        var hasSlot = _waiting.Last is not { Value.HasSlot: false } && !IsOverShare && context.TryAcquireSlot();
         if (hasSlot && (call.Mode == MessageMode.Request || (_waiting.Count == 0 && window.HasSpace)))
         {
             Start(call, message, time);
@@ -94,6 +97,11 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
         var count = _waiting.Count;
         while (_waiting.First is { Value: var first })
         {
+            if (!first.HasSlot && IsOverShare)
+            {
+                break; // the next packet or timer of this lane tries again
+            }
+
             first.HasSlot = first.HasSlot || context.TryAcquireSlot();
             outbox.Effects.IsStarved |= !first.HasSlot;
             if (!first.HasSlot || (first.Call.Mode == MessageMode.Reliable && !window.HasSpace))

@@ -21,6 +21,12 @@ internal sealed class LaneContext(MessagingOptions options, MessagingCounters co
     /// <summary>The number of messages to one node that can wait for a slot with <see cref="QueueFullMode.DropOldest"/>.</summary>
     public int MaxDroppable => options.SendQueue;
 
+    /// <inheritdoc cref="LaneHeader.ReadsBundles"/>
+    public bool AsksForBundles { get; set; }
+
+    /// <summary>Whether more than half of the slots are free. The other half is kept for the nodes that answer.</summary>
+    public bool HasSpareSlot => Volatile.Read(ref _freeSlots) > options.MaxPending / 2;
+
     public bool HasFreeSlot => Volatile.Read(ref _freeSlots) > 0;
 
     public bool AreAllSlotsFree => Volatile.Read(ref _freeSlots) >= options.MaxPending;

@@ -40,7 +40,7 @@ internal sealed class LaneEngine
         _backoff = new LaneBackoff(Outbox);
         _ackRequests = new AckRequests(Outbox);
         _stall = new StallDetector(Outbox);
-        Calls = new LaneCalls(context, _out, _window, Outbox);
+        Calls = new LaneCalls(context, _out, _window, Outbox, _stall);
         Answers = new AnswerBatch(_out, Outbox);
     }
 
@@ -425,6 +425,7 @@ internal sealed class LaneEngine
             IsEstablished = _out.IsEstablished,
             IsAckRequested = isAckRequested,
             Probe = probe,
+            ReadsBundles = _context.AsksForBundles,
             Window = _context.Window > SendWindow.MinSize ? _context.Window : 0,
         };
         lane.Write(ref writer);

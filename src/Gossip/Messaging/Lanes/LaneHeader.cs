@@ -31,6 +31,7 @@ internal struct LaneHeader
     private const int WindowField = 17;
     private const int IsRefusalField = 18;
     private const int ProbeField = 19;
+    private const int ReadsBundlesField = 20;
 
     /// <summary>The number of the lane. A node gives each new lane a higher number, and a lane with a higher number replaces the previous lane.</summary>
     public ulong Lane;
@@ -76,6 +77,9 @@ internal struct LaneHeader
 
     /// <summary>Whether the packet's sender refuses <see cref="AckedLane"/>, because it has forgotten that lane or has restarted.</summary>
     public bool IsRefusal;
+
+    /// <summary>Whether the sender reads bundles. An Orleans client says so, because its first request can arrive before its features.</summary>
+    public bool ReadsBundles;
 
     private NodeId _target;
     private ulong _generation;
@@ -137,6 +141,7 @@ internal struct LaneHeader
         writer.Number(WindowField, Window);
         writer.Flag(IsRefusalField, IsRefusal);
         writer.Number(ProbeField, _probe);
+        writer.Flag(ReadsBundlesField, ReadsBundles);
         writer.End(mark);
     }
 
@@ -194,6 +199,9 @@ internal struct LaneHeader
                 break;
             case ProbeField:
                 reader.Read(ref _probe);
+                break;
+            case ReadsBundlesField:
+                reader.Read(ref ReadsBundles);
                 break;
             default:
                 break;

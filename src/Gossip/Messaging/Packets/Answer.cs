@@ -35,9 +35,9 @@ internal readonly record struct Answer(
 
     public static Answer Refused(string reason) => new(SendOutcome.Refused, reason);
 
-    public static Answer Failed(Exception error) => new(
+    public static Answer Failed(Exception error, string? handler = null) => new(
         SendOutcome.Failed,
-        MessageLimits.Truncate(UntrustedText.Clean(error.Message), MessageLimits.MaxErrorBytes),
+        MessageLimits.Truncate(UntrustedText.Clean(handler is null ? error.Message : $"{handler}: {error.Message}"), MessageLimits.MaxErrorBytes),
         MessageLimits.Truncate(error.GetType().FullName ?? error.GetType().Name, MessageLimits.MaxErrorTypeBytes));
 
     /// <summary>Gets the result of a send that had only this target.</summary>
@@ -88,6 +88,10 @@ internal static class Refusal
         $"{UnknownCodecPrefix} {id}: add it to GossipOptions.MessageTypes on every node that may receive it, or use another codec";
 
     public static string UnknownCompression(int id) => $"{UnknownCompressionPrefix} {id}: add it to MessagingOptions.Compressors on every node";
+
+    /// <summary>Whether a reason shows that no handler began. Not every one does: a reply that cannot be delivered or read is refused, too.</summary>
+    public static bool IsBeforeHandling(string? reason) =>
+        reason is Stopping or WrongGeneration or Expired || reason?.StartsWith(Overloaded, StringComparison.Ordinal) == true;
 
     /// <summary>Whether the reason is an unknown codec or compression. A retry cannot succeed until the missing codec or compressor is added.</summary>
     public static bool IsUnknownEncoding(string? reason) =>

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
@@ -19,6 +20,9 @@ internal static class MessageTypeNames
     /// <summary>The reserved number that a named message shows to earlier versions, which then answer that they have no handler.</summary>
     public const int Placeholder = 63;
 
+    /// <summary>The most names that a value carries for its type and its bases.</summary>
+    public const int MaxOfValue = 64;
+
     /// <summary>The names that this process has used, for errors and logs. No other node can add to them.</summary>
     private static readonly ConcurrentDictionary<int, string> Known = new();
 
@@ -29,6 +33,34 @@ internal static class MessageTypeNames
         : type.CustomAttributes.FirstOrDefault(static found => found.AttributeType.FullName is "Orleans.AliasAttribute")?.ConstructorArguments
             is [{ Value: string alias }] ? alias
         : type.FullName!;
+
+    public static bool IsOfFramework(Type type) => type.IsArray || type.Namespace.AsSpan() is "System" || type.Namespace.AsSpan().StartsWith("System.");
+
+    /// <summary>Gets the <see cref="Codecs.PayloadBundle.Names"/> of a value. Bases of the framework, such as IEquatable, select no handler.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A trimmed program sends only the names of the interfaces that it uses.")]
+    public static byte[] OfValue(Type own, Type declared)
+    {
+        List<Type> bases = [];
+        for (var type = own.BaseType; type is not null; type = type.BaseType)
+        {
+            bases.Add(type);
+        }
+
+        var interfaces = own.GetInterfaces();
+        bases.AddRange(interfaces.OrderBy(type => interfaces.Count(type.IsAssignableFrom)).ThenBy(Of, StringComparer.Ordinal)); // the most specific first
+        Type[] all = [.. bases.Where(static type => !IsOfFramework(type)).Take(MaxOfValue - 2).Prepend(own).Append(declared).Distinct()];
+        var names = new byte[all.Length == 1 ? 0 : all.Length * sizeof(int)];
+        for (var i = 0; i < names.Length; i += sizeof(int))
+        {
+            BinaryPrimitives.WriteInt32LittleEndian(names.AsSpan(i), NumberOf(all[i / sizeof(int)]));
+        }
+
+        return names;
+    }
+
+    public static int NumberOf<T>() => Named<T>.Number;
+
+    public static int NumberOf(Type type) => NumberOf(Of(type));
 
     public static int NumberOf(string name)
     {
@@ -48,4 +80,9 @@ internal static class MessageTypeNames
 
     /// <summary>Gets the name of a type if this process knows it, and otherwise its number.</summary>
     public static string Describe(int type) => Known.TryGetValue(type, out var name) ? name : type.ToString(CultureInfo.InvariantCulture);
+
+    private static class Named<T>
+    {
+        public static int Number => field != 0 ? field : field = NumberOf(Of(typeof(T)));
+    }
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gossip.Codecs;
 using Gossip.Messaging;
@@ -26,6 +27,7 @@ public sealed class MessageTypeRegistry
     private IMessageCodec _default = MessagePackCodec.Default;
     private readonly Dictionary<int, Type> _byNumber = [];
     private readonly ConcurrentDictionary<Type, TypeFormat> _byType = [];
+    private readonly ConcurrentDictionary<int, TypeFormat> _byName = [];
 
     internal MessageTypeRegistry()
     {
@@ -148,6 +150,18 @@ public sealed class MessageTypeRegistry
         }
     }
 
+    /// <summary>Orleans' serializer, if the node has it.</summary>
+    internal TypeCheckingCodec? Orleans => (TypeCheckingCodec?)FindCodec((int)PayloadKind.Orleans);
+
+    /// <summary>Finds a type that this node has registered, sent or handled, by the number of its name.</summary>
+    internal TypeFormat? FindByName(int name) => _byName.GetValueOrDefault(name);
+
+    /// <summary>Gets the format of a type that a contract lists. Null for null, and where an unregistered type has no contract.</summary>
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Native AOT turns IsReflectionEnabledByDefault off.")]
+    internal TypeFormat? FormatOf(Type? type) => type is null || !JsonSerializer.IsReflectionEnabledByDefault ? null : _byName.GetOrAdd(
+        MessageTypeNames.NumberOf(type),
+        _byType.GetOrAdd(type, (TypeFormat)Activator.CreateInstance(typeof(TypeFormat<>).MakeGenericType(type), this, false, null, null)!));
+
     internal int NumberOf<T>() => Numbered<T>().Number;
 
     /// <summary>Gets the number that the application chose for a type. Null if the type is known by a name.</summary>
@@ -181,14 +195,14 @@ public sealed class MessageTypeRegistry
     {
         if (RuntimeHelpers.IsReferenceOrContainsReferences<T>())
         {
-            return Decode<T>(new MessagePayload(kind, source.ToArray()));
+            return Decode<T>(BundleFormat.Open(kind, source.ToArray()));
         }
 
         var copy = ArrayPool<byte>.Shared.Rent(source.Length);
         try
         {
             source.CopyTo(copy);
-            return Decode<T>(new MessagePayload(kind, copy.AsMemory(0, source.Length)));
+            return Decode<T>(BundleFormat.Open(kind, copy.AsMemory(0, source.Length)));
         }
         finally
         {
@@ -197,7 +211,8 @@ public sealed class MessageTypeRegistry
     }
 
     /// <summary>Whether this node accepts payloads of a codec. A node without Orleans accepts Orleans' too, because it may forward them to a client.</summary>
-    internal bool IsKnownCodec(int codec) => (PayloadKind)codec is PayloadKind.Bytes or PayloadKind.Text or PayloadKind.Orleans || FindCodec(codec) is not null;
+    internal bool IsKnownCodec(int codec) =>
+        (PayloadKind)codec is PayloadKind.Bytes or PayloadKind.Text or PayloadKind.Orleans or BundleFormat.Kind || FindCodec(codec) is not null;
 
     internal IMessageCodec? FindCodec(int number) => number is >= 0 and <= MaxCodec ? Volatile.Read(ref _codecs[number]) : null;
 
@@ -222,7 +237,8 @@ public sealed class MessageTypeRegistry
             var format = FormatOf<T>();
             if (format.Number == 0)
             {
-                format.Number = MessageTypeNames.NumberOf(MessageTypeNames.Of(typeof(T)));
+                format.Number = MessageTypeNames.NumberOf<T>();
+                _byName.TryAdd(format.Number, format);
                 _byNumber.TryAdd(format.Number, typeof(T)); // two versions of a type can have one name
             }
 
@@ -253,7 +269,7 @@ public sealed class MessageTypeRegistry
                 AddCodec(codec);
             }
 
-            _byType[type] = format;
+            _byType[type] = _byName[MessageTypeNames.NumberOf<T>()] = format;
             _byNumber.Add(number, type);
         }
     }

@@ -36,7 +36,7 @@ internal sealed class PayloadFormats(MessageTypeRegistry types, PayloadCompressi
             return false;
         }
 
-        payload = new MessagePayload((PayloadKind)codec, decoded);
+        payload = BundleFormat.Open((PayloadKind)codec, decoded);
         return true;
     }
 }

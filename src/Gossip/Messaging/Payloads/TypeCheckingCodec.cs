@@ -14,22 +14,54 @@ internal sealed class TypeCheckingCodec(IMessageCodec orleans) : IMessageCodec
 
     public string Name => orleans.Name;
 
-    public void Encode<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract)
+    /// <summary>Gets the reason why Orleans can write no value of a type, or null.</summary>
+    public string? FindRefusal<T>()
     {
-        BinaryPrimitives.WriteInt32LittleEndian(output.GetSpan(sizeof(int)), typeof(T).IsValueType || value?.GetType() == typeof(T) ? Named<T>.Number : 0);
-        output.Advance(sizeof(int));
-        orleans.Encode(output, value, contract);
+        try
+        {
+            orleans.Check<T>(contract: null);
+            return null;
+        }
+        catch (PayloadException e)
+        {
+            return e.Message;
+        }
     }
 
+    /// <summary>Writes a value. With <paramref name="namesType"/>, a reader of a base type can create it too.</summary>
+    public MessagePayload Write<T>(T value, bool namesType)
+    {
+        var buffer = MessagePayload.Rent();
+        WriteName(buffer, value);
+        if (namesType && IsDeclaredType(value))
+        {
+            orleans.Encode<object?>(buffer, value, contract: null);
+        }
+        else
+        {
+            orleans.Encode(buffer, value, contract: null);
+        }
+
+        return MessagePayload.TakeFrom(buffer, Kind);
+    }
+
+    public void Encode<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract) => output.Write(Write(value, namesType: false).Encoded.Span);
+
+    /// <summary>Reads a value that is known to have this type, or to be derived from it.</summary>
+    public T DecodeUnchecked<T>(ReadOnlyMemory<byte> encoded) => orleans.Decode<T>(encoded[Math.Min(sizeof(int), encoded.Length)..], contract: null);
+
     public T Decode<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract) =>
-        BinaryPrimitives.TryReadInt32LittleEndian(encoded.Span, out var written) && (written == 0 || written == Named<T>.Number)
-            ? orleans.Decode(encoded[sizeof(int)..], contract)
+        BinaryPrimitives.TryReadInt32LittleEndian(encoded.Span, out var written) && (written == 0 || written == MessageTypeNames.NumberOf<T>())
+            ? DecodeUnchecked<T>(encoded)
             : throw new PayloadException(
                 $"The payload was written as type {MessageTypeNames.Describe(written)}, and cannot be read as {typeof(T)}. "
                 + "If that type was renamed, give it its former full name with [Alias].");
 
-    private static class Named<T>
+    private static bool IsDeclaredType<T>(T value) => typeof(T).IsValueType || value?.GetType() == typeof(T);
+
+    private static void WriteName<T>(ArrayBufferWriter<byte> output, T value)
     {
-        public static int Number => field != 0 ? field : field = MessageTypeNames.NumberOf(MessageTypeNames.Of(typeof(T)));
+        BinaryPrimitives.WriteInt32LittleEndian(output.GetSpan(sizeof(int)), IsDeclaredType(value) ? MessageTypeNames.NumberOf<T>() : 0);
+        output.Advance(sizeof(int));
     }
 }

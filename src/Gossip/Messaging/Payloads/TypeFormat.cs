@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Text.Json.Serialization.Metadata;
 using Gossip.Codecs;
 
@@ -13,23 +14,31 @@ internal abstract class TypeFormat(IMessageCodec? codec)
 
     public IMessageCodec? Codec => codec;
 
+    public abstract Type Type { get; }
+
     /// <summary>Throws a <see cref="MessageTypeException"/> if the type cannot be written with a codec.</summary>
     public abstract void Check(IMessageCodec candidate);
+
+    public abstract object? DecodeObject(in MessagePayload payload);
 }
 
 /// <inheritdoc/>
-/// <remarks>
-/// Orleans' serializer writes only what the type's codec would refuse or damage. All else stays readable for the tool, for nodes without Orleans, and for
-/// earlier versions.
-/// </remarks>
+/// <remarks>A node with Orleans writes a value in each form that can hold it (see <see cref="PayloadBundle"/>), and the reader takes its own.</remarks>
 internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered, JsonTypeInfo<T>? registered, IMessageCodec? codec) : TypeFormat(codec)
 {
+    private readonly ConcurrentDictionary<Type, byte[]> _namesOfDerived = new(concurrencyLevel: 1, capacity: 1);
+    private byte[]? _ownNames;
     private volatile Plan? _plan;
+    private volatile string? _orleansRefusal; // empty if Orleans knows the type
+
+    public override Type Type => typeof(T);
+
+    private Plan CurrentPlan => PlanFor(Codec ?? types.DefaultCodec);
 
     public override void Check(IMessageCodec candidate)
     {
         // Orleans' serializer is not asked yet: it may need services that depend on the node.
-        if (!MessagePayload.IsBuiltInType<T>() && PlanFor(candidate).Refusal is { } refusal && OrleansBeside(candidate) is null)
+        if (!MessagePayload.IsBuiltInType<T>() && PlanFor(candidate) is { Refusal: { } refusal } plan && (plan.IsAlone || types.Orleans is null))
         {
             throw new MessageTypeException(
                 isRegistered ? $"{typeof(T)} cannot be registered with codec '{candidate.Name}'. {refusal.Message}" : refusal.Message, refusal);
@@ -44,7 +53,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         return payload;
     }
 
-    /// <summary>Encodes a value into a reusable buffer. The payload is valid only until <see cref="MessagePayload.Return"/> is called.</summary>
+    /// <summary>Encodes a value, perhaps into a reusable buffer. The payload is then valid only until <see cref="MessagePayload.Return"/> is called.</summary>
     public MessagePayload Borrow(T value, out ArrayBufferWriter<byte>? buffer)
     {
         buffer = null;
@@ -53,82 +62,151 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
             return payload;
         }
 
-        var plan = PlanFor(Codec ?? types.DefaultCodec);
-        var (orleans, prefersOrleans) = (OrleansBeside(plan.Codec), plan.PrefersOrleans);
-        try
+        var plan = CurrentPlan;
+        if (OrleansBeside(plan) is { } orleans)
         {
-            if (orleans is not null && !prefersOrleans && plan.HoldsObjects)
-            {
-                var before = OrleansMembers.Written;
-                payload = Write(value, plan, orleans: null, out buffer);
-                if (OrleansMembers.Written == before)
-                {
-                    return payload;
-                }
-
-                prefersOrleans = true; // the reader would get a dictionary in place of each such object
-            }
-
-            return Write(value, plan, prefersOrleans ? orleans : null, out buffer);
+            return WriteBoth(value, plan, orleans);
         }
-        catch (PayloadException first) when (orleans is not null)
+
+        if (plan.Obstacle is { } obstacle)
         {
-            // Only the object shows a derived type or a cycle, and Orleans' serializer knows no type without its attributes.
-            try
-            {
-                return Write(value, plan, prefersOrleans ? null : orleans, out buffer);
-            }
-            catch (PayloadException second)
-            {
-                throw new PayloadException($"{first.Message} {second.Message}", first);
-            }
+            throw new PayloadException($"{obstacle} {_orleansRefusal}".TrimEnd(), plan.Refusal?.InnerException);
         }
+
+        // A struct gets no names here, so that posting it allocates nothing.
+        return !plan.IsAlone && !typeof(T).IsValueType && !MessageTypeNames.IsOfFramework(value!.GetType()) && NamesOf(value) is [_, ..] names
+            ? new(new PayloadBundle(MessagePayload.From(value, plan.Codec, plan.Contract), Orleans: default, names))
+            : MessagePayload.Borrow(value, plan.Codec, plan.Contract, out buffer);
     }
+
+    public override object? DecodeObject(in MessagePayload payload) => Decode(payload);
 
     public T Decode(in MessagePayload payload)
     {
+        if (payload.Bundle is { } bundle && bundle.IsOf(MessageTypeNames.NumberOf<T>()))
+        {
+            var exact = payload.Kind == PayloadKind.Orleans ? bundle.Common.Encoded : bundle.Orleans;
+            if (!exact.IsEmpty && OrleansBeside(CurrentPlan) is { } orleans)
+            {
+                return orleans.DecodeUnchecked<T>(exact);
+            }
+
+            if (FindDerived(bundle.EachName().FirstOrDefault()) is { } derived)
+            {
+                return (T)derived.DecodeObject(bundle.Common)!;
+            }
+        }
+
         var reader = (Codec?.Kind == payload.Kind ? Codec : types.FindCodec((int)payload.Kind)) ?? throw new PayloadException(
             payload.Kind == PayloadKind.Orleans
                 ? $"The payload was written by Orleans' serializer, so only a silo or an Orleans client can read it as {typeof(T)}."
                 : $"The payload is {payload.Kind} and cannot be read as {typeof(T)}.");
-        return payload.Read(reader, isRegistered || payload.Kind == PayloadKind.Orleans ? registered
-            : PlanFor(Codec ?? types.DefaultCodec) is { Refusal: null } plan && plan.Codec == reader ? plan.Contract
-            : PayloadContracts.ForUnregistered<T>(reader));
+        return payload.Read(reader, isRegistered || payload.Kind == PayloadKind.Orleans ? registered : ContractFor(reader));
     }
 
-    private static MessagePayload Write(T value, Plan plan, IMessageCodec? orleans, out ArrayBufferWriter<byte> buffer) =>
-        orleans is not null ? MessagePayload.Borrow(value, orleans, contract: null, out buffer)
-        : (plan.Refusal?.Message ?? plan.Loss) is { } reason ? throw new PayloadException(reason, plan.Refusal?.InnerException)
-        : MessagePayload.Borrow(value, plan.Codec, plan.Contract, out buffer);
+    private JsonTypeInfo<T>? ContractFor(IMessageCodec reader) => CurrentPlan switch
+    {
+        { Refusal: null } plan when plan.Codec == reader => plan.Contract,
 
-    /// <summary>A codec that the application wrote, or chose for this type, is never bypassed: it may encrypt, or have readers of its own.</summary>
-    private IMessageCodec? OrleansBeside(IMessageCodec chosen) =>
-        types.FindCodec((int)PayloadKind.Orleans) is { } orleans && Codec is null && chosen is IContractCodec ? orleans : null;
+        // The value may be older than a member that only Orleans can write.
+        var plan when OrleansBeside(plan) is not null => PayloadContracts.ForUnregistered<T>(codec: null),
+        _ => PayloadContracts.ForUnregistered<T>(reader),
+    };
+
+    private MessagePayload WriteBoth(T value, Plan plan, TypeCheckingCodec orleans)
+    {
+        var (names, writtenBefore, obstacle) = (NamesOf(value), OrleansMembers.Written, plan.Obstacle);
+        MessagePayload? common = null, exact = null;
+        int? firstObject = null;
+        try
+        {
+            common = obstacle is not null ? null
+                : plan.WritesBoth ? MessagePackCodec.Default.EncodeBesideOrleans(value, plan.Contract, out firstObject)
+                : MessagePayload.From(value, plan.Codec, plan.Contract);
+        }
+        catch (PayloadException e)
+        {
+            obstacle = e.Message; // only the object shows a derived type or a cycle
+        }
+
+        var wasOrleansOnly = common is null || plan.OrleansCarriesMore || (plan.HoldsObjects && OrleansMembers.Written != writtenBefore);
+        try
+        {
+            exact = plan.WritesBoth || wasOrleansOnly ? orleans.Write(value, namesType: names.Length > 0) : null;
+        }
+        catch (PayloadException e) when (common is null)
+        {
+            throw new PayloadException($"{obstacle} {e.Message}", e);
+        }
+        catch (PayloadException)
+        {
+            // It holds an object that no grain call can carry.
+        }
+
+        var only = exact ?? common!.Value;
+        return plan.WritesBoth && common is { } shown && exact is not null
+            ? new(new PayloadBundle(shown, only.Encoded, names) { FirstObject = firstObject, WasOrleansOnly = wasOrleansOnly })
+            : names.Length > 0 ? new(new PayloadBundle(only, Orleans: default, names)) : only;
+    }
+
+    private byte[] NamesOf(T value) => typeof(T).IsValueType || value!.GetType() == typeof(T)
+        ? _ownNames ??= MessageTypeNames.OfValue(typeof(T), typeof(T))
+        : _namesOfDerived.GetOrAdd(value.GetType(), static own => MessageTypeNames.OfValue(own, typeof(T)));
+
+    /// <summary>Finds a derived type that this node has registered, or that the contract lists. No name from the wire loads a type.</summary>
+    private TypeFormat? FindDerived(int name)
+    {
+        var listed = CurrentPlan.Contract?.PolymorphismOptions?.DerivedTypes.Select(static each => each.DerivedType);
+        var found = types.FindByName(name) ?? types.FormatOf(listed?.FirstOrDefault(type => MessageTypeNames.NumberOf(type) == name));
+        return !CurrentPlan.IsAlone && found is { Codec: null } && found != this && typeof(T).IsAssignableFrom(found.Type) ? found : null;
+    }
+
+    private TypeCheckingCodec? OrleansBeside(Plan plan) =>
+        !plan.IsAlone && types.Orleans is { } orleans && (_orleansRefusal ??= orleans.FindRefusal<T>() ?? "").Length == 0 ? orleans : null;
 
     private Plan PlanFor(IMessageCodec chosen) => _plan is { } plan && plan.Codec == chosen ? plan : _plan = CreatePlan(chosen);
 
     private Plan CreatePlan(IMessageCodec chosen)
     {
+        var plan = new Plan(chosen, IsAlone: Codec is not null || chosen is not IContractCodec);
         try
         {
             var contract = isRegistered ? registered : PayloadContracts.ForUnregistered<T>(chosen);
             if (chosen is not IContractCodec inspected)
             {
                 chosen.Check(contract);
-                return new Plan(chosen, contract, PrefersOrleans: false);
+                return plan with { Contract = contract };
             }
 
             var check = inspected.CreateCheck(contract);
             check.Check(typeof(T));
-            return new Plan(chosen, contract, check.OrleansCarriesMore, check.HoldsObjects, Loss: check.Loss);
+            var writesBoth = chosen == MessagePackCodec.Default && !check.Types.Any(MessagePackContracts.IsAnnotated);
+            return new Plan(chosen, plan.IsAlone, contract, writesBoth, check.OrleansCarriesMore, check.HoldsObjects) { Obstacle = check.Loss };
         }
         catch (PayloadException e)
         {
-            return new Plan(chosen, Contract: null, PrefersOrleans: true, Refusal: e);
+            return plan with { Refusal = e, Obstacle = e.Message };
         }
     }
 
     /// <summary>What a codec can do with the type. A check walks all members, which is too slow for each value.</summary>
+    /// <param name="Codec">The codec.</param>
+    /// <param name="IsAlone">Whether the application wrote the codec, or chose it for this type. It is never bypassed, because it may encrypt.</param>
+    /// <param name="Contract">The contract.</param>
+    /// <param name="WritesBoth">Whether the application has left the format to the library. Otherwise it gets the one form that version 0.4 wrote.</param>
+    /// <param name="OrleansCarriesMore">See <see cref="ContractCheck.OrleansCarriesMore"/>.</param>
+    /// <param name="HoldsObjects">See <see cref="ContractCheck.HoldsObjects"/>.</param>
     private sealed record Plan(
-        IMessageCodec Codec, JsonTypeInfo<T>? Contract, bool PrefersOrleans, bool HoldsObjects = false, PayloadException? Refusal = null, string? Loss = null);
+        IMessageCodec Codec,
+        bool IsAlone,
+        JsonTypeInfo<T>? Contract = null,
+        bool WritesBoth = false,
+        bool OrleansCarriesMore = false,
+        bool HoldsObjects = false)
+    {
+        public PayloadException? Refusal { get; init; }
+
+        /// <summary>Why the codec cannot write the type, or null.</summary>
+        public string? Obstacle { get; init; }
+    }
 }

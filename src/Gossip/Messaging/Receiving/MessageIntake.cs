@@ -20,6 +20,9 @@ internal sealed class MessageIntake(
     PayloadFormats formats,
     MessagingCounters counters)
 {
+    /// <summary>Stands for the handlers of a bundle until it is read, because only its content names the related types.</summary>
+    private readonly HandlerEntry _undecided = new(static (_, _) => default, new HandlerOptions());
+
     private volatile bool _stopping;
 
     /// <summary>Refuses new messages from now on. Answers to this node's own messages are still accepted.</summary>
@@ -40,7 +43,7 @@ internal sealed class MessageIntake(
     /// </summary>
     public HandlerEntry? FindInline(in Envelope envelope) =>
         envelope is { Compression: PayloadCompression.None, Parts.IsEmpty: true }
-        && handlers.Find(envelope.Type, envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message) is { } handler
+        && handlers.Find(envelope.Type, envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message) is [var handler]
         && handler is { Inline: not null, Unfinished: 0 } or { InlineRequest: not null }
         && types.IsKnownCodec(envelope.Codec)
         && invocation.MayRunInline(envelope.Type)
@@ -75,7 +78,18 @@ internal sealed class MessageIntake(
     }
 
     /// <summary>Whether a message must reach its handler after the earlier ones.</summary>
-    public bool IsOrdered(in Envelope envelope) => handlers.Find(envelope.Type, MessageVerb.Message)?.Ordering.Orders(envelope) == true;
+    public bool IsOrdered(in Envelope envelope)
+    {
+        foreach (var handler in handlers.Find(envelope.Type, MessageVerb.Message))
+        {
+            if (handler.Ordering.Orders(envelope))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>
     /// Takes room for a message that waits outside the handler queue, and keeps its parts until its timeout. Returns false if there is no room.
@@ -98,7 +112,9 @@ internal sealed class MessageIntake(
     public bool TryAccept(in MessageOrigin origin, in Envelope envelope, object? boxedSender = null)
     {
         var verb = envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message;
-        var handler = handlers.Find(envelope.Type, verb);
+        var found = handlers.Find(envelope.Type, verb);
+        var handler = found is [var first, ..] ? first
+            : envelope is { Codec: (int)BundleFormat.Kind, Type: >= MessageTypeNumber.FirstUser } ? _undecided : null;
         if (GetRejection(origin, envelope, handler) is { } answer)
         {
             Reject(origin, envelope, answer);
@@ -114,12 +130,25 @@ internal sealed class MessageIntake(
             return false;
         }
 
+        if (found is [] && (found = handlers.FindRelated(payload, verb)) is [])
+        {
+            Reject(origin, envelope, Answer.NoHandler(envelope.Type));
+            return false;
+        }
+
+        return TryEnqueue(origin, envelope, payload, found, targetDispatcher, boxedSender);
+    }
+
+    private bool TryEnqueue(
+        in MessageOrigin origin, in Envelope envelope, in MessagePayload payload, HandlerEntry[] found, HandlerDispatcher targetDispatcher, object? boxedSender)
+    {
+        var (handler, isLibraryRequest) = (found[0], targetDispatcher == libraryDispatcher);
         var (id, needsAnswer) = (envelope.Address.Sequence, envelope.Mode != MessageMode.BestEffort);
         var cancellation = envelope.Mode == MessageMode.Request
             ? invocation.Requests.Open(new RequestKey(origin.Sender, id, origin.Answers is LanePeer), origin.Arrived, envelope.Timeout)
             : null;
         var arrival = new Arrival(envelope.Mode, envelope.Timeout, origin.Arrived, needsAnswer ? origin.Answers : null, cancellation);
-        if (handler!.Router is { } route)
+        if (handler.Router is { } route)
         {
             counters.CountReceived();
             route(new RoutedMessage(origin.Sender, id, envelope.Created, envelope.ReadHeaders(), arrival, boxedSender), payload);
@@ -129,15 +158,21 @@ internal sealed class MessageIntake(
         var context = new MessageContext(types)
         {
             Sender = origin.Sender,
-            Type = envelope.Type,
-            Verb = verb,
+            Type = handler.Type,
+            Verb = envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message,
             Id = id,
             Created = envelope.Created,
             Delivery = needsAnswer ? Delivery.Reliable : Delivery.BestEffort,
             Headers = envelope.ReadHeaders(),
             Payload = payload,
         };
-        if (!targetDispatcher.TryEnqueue(new InboundMessage(handler, context, arrival, boxedSender)))
+        if (found.Length > 1 && queue.TryEnqueueCopies(found, context, arrival) is { } refusal)
+        {
+            queue.Reject(origin.Sender, id, arrival, refusal);
+            return false;
+        }
+
+        if (found.Length == 1 && !targetDispatcher.TryEnqueue(new InboundMessage(handler, context, arrival, boxedSender)))
         {
             queue.Reject(origin.Sender, id, arrival, isLibraryRequest ? Answer.Refused(Refusal.Overloaded) : queue.GetRefusal(handler, context));
             return false;

@@ -11,22 +11,30 @@ internal sealed class MessageSender(
     INodeContext host,
     LaneTable lanes,
     IFallbackSender fallback,
+    PayloadReaders readers,
     PayloadCompression compression,
     BestEffortSender bestEffort,
     OwnDelivery own,
     SizeLimit maxMessage)
 {
-    private readonly ResolutionCache<object, ImmutableArray<Target.Recipient>> _targets = new();
+    private static readonly Func<SendResult, SendResult> Unchanged = static result => result;
+
+    private readonly RecipientCache _targets = new();
+    private readonly RecipientCache _libraryTargets = new(); // they have another view
+    private readonly Func<SendResult, SendResult> _excuse = host.Silos.Excuse;
+
+    public PayloadReaders Readers => readers;
 
     /// <summary>Sends the parts of large payloads, each as a request of this sender.</summary>
     public PartSender Parts => LazyInitializer.EnsureInitialized(
         ref field, () => new PartSender((to, type, part, options, token) => RequestAsync(to, type, part, options, token).AsTask(), host.TimeProvider));
 
     /// <summary>Gets the recipients of a target. A tag or filter is evaluated once for each view.</summary>
-    public ImmutableArray<Target.Recipient> Resolve(Target target) => target.Resolve(host, _targets);
+    public ImmutableArray<Target.Recipient> Resolve(Target target, int type) =>
+        target.Resolve(host, host.ViewFor(type), type < MessageTypeNumber.Unregistered ? _libraryTargets : _targets);
 
     /// <summary>Whether a target without recipients matches this node.</summary>
-    public bool SkipsSender(Target target) => !Resolve(target.IncludingSelf()).IsEmpty;
+    public bool SkipsSender(Target target, int type) => Resolve(target.IncludingSelf(), type).Any(static recipient => recipient.IsLocal);
 
     /// <summary>Sends a message. Bad input throws at once, not through the returned task.</summary>
     public ValueTask<SendResult> SendAsync(Target target, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
@@ -43,7 +51,7 @@ internal sealed class MessageSender(
         cancellationToken.ThrowIfCancellationRequested();
         if (target.SingleNodeId is { IsNone: false } id)
         {
-            var view = host.View;
+            var view = host.ViewFor(type);
             return id == view.Local.Id
                 ? new(SendResult.WithoutSender)
                 : SendAsync(Target.Recipient.Of(view, id).ResolveClient(host.Clients), type, payload, options, cancellationToken);
@@ -55,13 +63,24 @@ internal sealed class MessageSender(
             return new(new ClientFanOut(host, this, type, payload.Copy(), options, cancellationToken).SendAsync());
         }
 
-        var recipients = Resolve(target);
-        return recipients.IsEmpty ? new(SkipsSender(target) ? SendResult.WithoutSender : SendResult.Empty)
+        var recipients = Resolve(target, type);
+        if (target.IsGroup && options.Delivery == Delivery.Reliable)
+        {
+            recipients = Audience.Awaited(recipients, out var bystanders);
+            foreach (var bystander in bystanders)
+            {
+                _ = SendAsync(bystander.ToTarget(), type, payload.Copy(), Audience.ForBystanders(options), CancellationToken.None).AsTask();
+            }
+        }
+
+        return recipients.IsEmpty ? new(SkipsSender(target, type) ? SendResult.WithoutSender : SendResult.Empty)
             : target.MayIncludeSender && recipients.Any(static recipient => recipient.IsLocal)
                 ? SendAlsoHereAsync(target, recipients, type, payload, options, cancellationToken)
                 : target.IsAll ? BroadcastAsync(recipients, type, payload, options, cancellationToken)
-            : SendAsync(recipients, type, payload, options, static result => result, ref measurement, cancellationToken);
+            : SendAsync(recipients, type, payload, options, JudgeOf(target, type), ref measurement, cancellationToken);
     }
+
+    private Func<SendResult, SendResult> JudgeOf(Target target, int type) => target.IsGroup && type >= MessageTypeNumber.Unregistered ? _excuse : Unchanged;
 
     private ValueTask<SendResult> SendToOthersAsync(
         Target target, ImmutableArray<Target.Recipient> others, int type, in MessagePayload payload, SendOptions options, CancellationToken token) =>
@@ -77,7 +96,7 @@ internal sealed class MessageSender(
         CallMeasurement none = default;
         return recipients.IsEmpty ? new(SendResult.Empty)
             : recipients.Length == 1 ? SendAsync(recipients.ItemRef(0), type, payload, options, cancellationToken)
-            : SendAsync(recipients, type, payload, options, static result => result, ref none, cancellationToken);
+            : SendAsync(recipients, type, payload, options, Unchanged, ref none, cancellationToken);
     }
 
     /// <summary>The same for at least one recipient. It converts the result, and may take over the measurement.</summary>
@@ -90,7 +109,13 @@ internal sealed class MessageSender(
         ref CallMeasurement measurement,
         CancellationToken cancellationToken)
     {
-        var content = options.MayCompress ? compression.CompressFor(recipients, payload) : payload;
+        if (readers.Differ(recipients, payload))
+        {
+            return ConvertAsync(SendEachAsync(recipients, type, payload, options, cancellationToken), convert);
+        }
+
+        var content = readers.For(recipients.ItemRef(0), payload);
+        content = options.MayCompress ? compression.CompressFor(recipients, content) : content;
         if (options.Delivery == Delivery.BestEffort || PartSender.IsLarge(content))
         {
             var sending = options.Delivery != Delivery.BestEffort ? SendLargeAsync(recipients, type, content, options, cancellationToken)
@@ -106,6 +131,13 @@ internal sealed class MessageSender(
         static async ValueTask<TResult> ConvertAsync(ValueTask<SendResult> sending, Func<SendResult, TResult> convert) =>
             convert(await sending.ConfigureAwait(false));
     }
+
+    private ValueTask<SendResult> SendEachAsync(
+        ImmutableArray<Target.Recipient> recipients, int type, MessagePayload payload, SendOptions options, CancellationToken token) =>
+        SendResult.JoinAsync(recipients.Select(recipient => SendAsync(recipient, type, payload, options, token)));
+
+    private MessagePayload ContentFor(in Target.Recipient recipient, in MessagePayload payload, bool mayCompress) =>
+        mayCompress ? compression.CompressFor(recipient.Member, readers.For(recipient, payload)) : readers.For(recipient, payload);
 
     private void Begin(JointSend call, ImmutableArray<Target.Recipient> to, in LaneMessage message, SendOptions options, long now, CancellationToken token)
     {
@@ -127,7 +159,7 @@ internal sealed class MessageSender(
     private ValueTask<SendResult> SendAsync(
         in Target.Recipient recipient, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
-        var content = options.MayCompress ? compression.CompressFor(recipient.Member, payload) : payload;
+        var content = ContentFor(recipient, payload, options.MayCompress);
         return options.Delivery == Delivery.BestEffort ? bestEffort.SendAsync(recipient, type, content, options, cancellationToken)
             : PartSender.IsLarge(content) ? SendLargeAsync([recipient], type, content, options, cancellationToken)
             : SendReliablyAsync(
@@ -141,26 +173,26 @@ internal sealed class MessageSender(
     /// <param name="to">The node.</param>
     /// <param name="type">The type number.</param>
     /// <param name="payload">The content.</param>
-    /// <param name="options">The options, of which only the timeout is used.</param>
+    /// <param name="timeout">The timeout.</param>
     /// <param name="isObserved">Whether middleware, a span or a histogram must see the message, so that it must take the normal path.</param>
-    public bool? TryPost(NodeId to, int type, in MessagePayload payload, SendOptions options, bool isObserved)
+    public bool? TryPost(NodeId to, int type, in MessagePayload payload, TimeSpan timeout, bool isObserved)
     {
-        var view = host.View;
+        var view = host.ViewFor(type);
         var recipient = Target.Recipient.Of(view, to).ResolveClient(host.Clients);
         if (to == view.Local.Id || !recipient.IsPresent || lanes.Find(recipient) is not { } peer)
         {
             return null;
         }
 
-        if (isObserved || PartSender.IsLarge(payload))
+        if (isObserved || PartSender.IsLarge(payload) || !readers.Fits(payload, isOneFrame: true))
         {
             return peer.HasRoomToPost ? null : false;
         }
 
         MessageLimits.CheckPayload(payload, maxMessage);
-        return compression.ShouldCompress(payload)
-            ? TryPost(peer, type, compression.CompressFor(recipient.Member, payload), options.Timeout)
-            : TryPost(peer, type, payload, options.Timeout); // a separate call, so that the payload struct is not copied, which is slow
+        return compression.ShouldCompress(payload) || payload.Bundle is not null
+            ? TryPost(peer, type, ContentFor(recipient, payload, mayCompress: true), timeout)
+            : TryPost(peer, type, payload, timeout); // a separate call, so that the payload struct is not copied, which is slow
 
         static bool TryPost(LanePeer peer, int type, in MessagePayload payload, TimeSpan timeout) =>
             peer.TryPost(new LaneMessage(MessageMode.Reliable, type, payload, timeout), timeout);
@@ -192,7 +224,7 @@ internal sealed class MessageSender(
     {
         MessageLimits.Check(payload, options.Headers, options.Timeout, maxMessage);
         cancellationToken.ThrowIfCancellationRequested();
-        var view = host.View;
+        var view = host.ViewFor(type);
         if (to == view.Local.Id)
         {
             return new((view.Local.Instance, new Answer(SendOutcome.Unreachable, "a node does not send to itself")));
@@ -204,7 +236,7 @@ internal sealed class MessageSender(
             return new((recipient.Instance, refusal));
         }
 
-        var content = options.MayCompress ? compression.CompressFor(recipient.Member, payload) : payload;
+        var content = ContentFor(recipient, payload, options.MayCompress);
         return PartSender.IsLarge(content)
             ? RequestLargeAsync(recipient, type, content, options, cancellationToken)
             : RequestAsync(
@@ -286,16 +318,16 @@ internal sealed class MessageSender(
         var here = own.Begin(mode, type, payload, options.Headers, options.Timeout);
         var others = await SendToOthersAsync(target, recipients.RemoveAt(position), type, payload, options, cancellationToken).ConfigureAwait(false);
         var answer = await own.EndAsync(here, cancellationToken).ConfigureAwait(false);
-        return new SendResult(others.Targets.Insert(position, new TargetResult(host.Self, answer.Outcome, answer.Error)));
+        return JudgeOf(target, type)(new(others.Targets.Insert(position, new TargetResult(host.Self, answer.Outcome, answer.Error))));
     }
 
     private async ValueTask<SendResult> BroadcastAsync(
         ImmutableArray<Target.Recipient> recipients, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
-        var result = options.Delivery == Delivery.BestEffort
-            && await bestEffort.TryBroadcastAsync(type, payload, options, cancellationToken).ConfigureAwait(false) is { } outcome
+        var result = options.Delivery == Delivery.BestEffort && !readers.Differ(recipients, payload)
+            && await bestEffort.TryBroadcastAsync(type, readers.For(recipients[0], payload), options, cancellationToken).ConfigureAwait(false) is { } outcome
                 ? new SendResult([.. recipients.Select(recipient => new TargetResult(recipient.Instance, outcome.Outcome, outcome.Error))])
-                : await SendAsync(recipients, type, payload, options, cancellationToken).ConfigureAwait(false);
+                : JudgeOf(Target.All, type)(await SendAsync(recipients, type, payload, options, cancellationToken).ConfigureAwait(false));
         if (host.Hooks.Wants(typeof(BroadcastSent)))
         {
             host.Hooks.Publish(new BroadcastSent(type, payload.Size, result));

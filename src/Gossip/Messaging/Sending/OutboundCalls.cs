@@ -1,10 +1,10 @@
 using System.Runtime.CompilerServices;
-using Microsoft.Extensions.Logging;
+using Gossip.Runtime;
 
 namespace Gossip.Messaging;
 
 /// <summary>Starts the application's messages and requests on their <see cref="OutboundPath{TOptions, TResult}"/>.</summary>
-internal sealed class OutboundCalls(MessagingService messaging, ILogger logger)
+internal sealed class OutboundCalls(MessagingService messaging, INodeContext host)
 {
     private static readonly SendOptions PostOptions = new() { WhenFull = QueueFullMode.Fail };
 
@@ -15,12 +15,15 @@ internal sealed class OutboundCalls(MessagingService messaging, ILogger logger)
     private readonly RequestPath _requests = new(messaging);
     private bool _hasLoggedSkip;
 
+    private AnySilo AnySilo => field ??= new(host, _sender, _sends, this);
+
     public ValueTask<SendResult> SendCoreAsync(
         Target target, int type, MessagePayload payload, SendOptions? options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(target);
         messaging.ThrowIfStopping();
-        var sending = _sends.RunAsync(new(target, Topic: null, type, payload, options ?? SendOptions.Default), cancellationToken);
+        var call = new OutboundCall<SendOptions>(target, Topic: null, type, payload, messaging.Hosted.Complete(type, options));
+        var sending = target is OneOf && IsForSilos(type) ? AnySilo.SendAsync(call, cancellationToken) : _sends.RunAsync(call, cancellationToken);
 
         // Only a send to one node has ever been a pooled task. Programs may block on the others, or await them twice.
         return target.IsSingleNode ? sending : sending.Preserve();
@@ -37,7 +40,7 @@ internal sealed class OutboundCalls(MessagingService messaging, ILogger logger)
             return Task.FromException<MessagePayload>(e);
         }
 
-        return _requests.RunAsync(new(to, Topic: null, type, payload, options ?? RequestOptions.Default), cancellationToken).AsTask();
+        return _requests.RunAsync(new(to, Topic: null, type, payload, messaging.Hosted.Complete(type, options)), cancellationToken).AsTask();
     }
 
     /// <summary>
@@ -49,7 +52,7 @@ internal sealed class OutboundCalls(MessagingService messaging, ILogger logger)
         messaging.ThrowIfStopping();
         var series = _instruments.Find(MessageOperation.Send, type, topic: null);
         var isObserved = !_outbound.IsEmpty || GossipTracing.HasListeners || series is { IsSampleDue: true } || messaging.Hosted.CaptureContext(type).HasValue;
-        var isPosted = _sender.TryPost(to, type, payload, PostOptions, isObserved);
+        var isPosted = _sender.TryPost(to, type, payload, messaging.Hosted.Complete(type, (SendOptions?)null).Timeout, isObserved);
         if (isPosted == true)
         {
             series?.CountCall();
@@ -70,13 +73,20 @@ internal sealed class OutboundCalls(MessagingService messaging, ILogger logger)
         return true;
     }
 
-    public Target ChooseOne(Target target)
+    /// <summary>Sends a request to one of the members of a target.</summary>
+    public Task<MessagePayload> RequestAnyAsync(Target target, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(target);
+        return target.IsSingleNode ? RequestCoreAsync(target, type, payload, options, cancellationToken)
+            : IsForSilos(type) ? AnySilo.RequestAsync(target, type, payload, messaging.Hosted.Complete(type, options), cancellationToken)
+            : RequestCoreAsync(ChooseOne(target, type).ToTarget(), type, payload, options, cancellationToken);
+    }
+
+    public Target.Recipient ChooseOne(Target target, int type)
+    {
         messaging.ThrowIfStopping();
-        return !target.SingleNodeId.IsNone ? target
-            : _sender.Resolve(Target.Random(target)) is [{ Instance.Id.IsNone: false } chosen] ? chosen.ToTarget()
-            : throw new MemberUnreachableException(_sender.SkipsSender(target)
+        return _sender.Resolve(Target.Random(target), type) is [{ Instance.Id.IsNone: false } chosen] ? chosen
+            : throw new MemberUnreachableException(_sender.SkipsSender(target, type)
                 ? $"No other member matches the target of the request: {SendResult.OnlySender}."
                 : "No other member matches the target of the request. Check the members' tags and states.");
     }
@@ -91,19 +101,25 @@ internal sealed class OutboundCalls(MessagingService messaging, ILogger logger)
     {
         messaging.ThrowIfStopping();
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var requests = _sender.Resolve(target).Select(recipient => AskAsync(recipient, linkedSource.Token)).ToArray();
-        if (requests.Length == 0 && type >= MessageTypeNumber.FirstUser && !_hasLoggedSkip && _sender.SkipsSender(target))
+        var recipients = target.IsGroup ? Audience.Awaited(_sender.Resolve(target, type), out _) : _sender.Resolve(target, type);
+        var requests = recipients.Select(recipient => AskAsync(recipient, linkedSource.Token)).ToArray();
+        if (requests.Length == 0 && type >= MessageTypeNumber.FirstUser && !_hasLoggedSkip && _sender.SkipsSender(target, type))
         {
             // An empty sequence has no place for the reason.
             (_hasLoggedSkip, var name) = (true, MessageTypeNames.Describe(type));
-            logger.SenderSkipped(name);
+            host.Logger.SenderSkipped(name);
         }
 
         try
         {
+            var excused = 0;
             await foreach (var completed in Task.WhenEach(requests).WithCancellation(cancellationToken).ConfigureAwait(false))
             {
-                yield return await completed.ConfigureAwait(false);
+                var reply = await completed.ConfigureAwait(false);
+                if (!(target.IsGroup && IsForSilos(type) && IsExcused(reply.Target, reply.Error) && ++excused < requests.Length))
+                {
+                    yield return reply;
+                }
             }
         }
         finally
@@ -113,6 +129,11 @@ internal sealed class OutboundCalls(MessagingService messaging, ILogger logger)
 
         async Task<GatheredReply<TReply>> AskAsync(Target.Recipient recipient, CancellationToken token)
         {
+            if (recipient is { Member.Role: Engine.SiloRole.Unknown, Refusal: { } refusal })
+            {
+                return new GatheredReply<TReply>(recipient.Instance, refusal.ToException(recipient.Instance, type, timeout: default));
+            }
+
             try
             {
                 var reply = await RequestCoreAsync(recipient.ToTarget(), type, payload, options, token).ConfigureAwait(false);
@@ -124,4 +145,10 @@ internal sealed class OutboundCalls(MessagingService messaging, ILogger logger)
             }
         }
     }
+
+    private bool IsForSilos(int type) => type >= MessageTypeNumber.Unregistered && host.Silos.HasSilos;
+
+    private bool IsExcused(NodeInstance target, GossipException? error) =>
+        error is RequestRefusedException or MemberUnreachableException or RequestTimeoutException
+        && host.Silos.Excuses(target, SendOutcome.Refused, (error as RequestRefusedException)?.Reason);
 }

@@ -16,6 +16,7 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     private readonly OutboundPipeline _middleware = messaging.Outbound;
     private readonly TimeProvider _time = messaging.Time;
     private readonly HostedMessages _hosted = messaging.Hosted;
+    private readonly PayloadReaders _readers = messaging.Sender.Readers;
 
     /// <summary>Starts a call. All errors are reported through the returned task.</summary>
     public ValueTask<TResult> RunAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken)
@@ -54,6 +55,9 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
 
     protected abstract TResult Unwrap(in OutboundResult result);
 
+    /// <summary>Whether the call cannot be sent in parts.</summary>
+    protected virtual bool IsOneFrame(in OutboundCall<TOptions> call) => false;
+
     /// <summary>Gets the first failure in a result, or null.</summary>
     protected virtual (SendOutcome Outcome, string? Error)? FindFailure(TResult result) => null;
 
@@ -90,6 +94,11 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
 
     private ValueTask<TResult> SendAsync(in OutboundCall<TOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken)
     {
+        if (!_readers.Fits(call.Payload, IsOneFrame(call)))
+        {
+            return SendAsync(call with { Payload = _readers.Fit(call.Type, call.Payload, IsOneFrame(call)) }, ref measurement, cancellationToken);
+        }
+
         try
         {
             return _hosted.CaptureContext(call.Type) is { } context
@@ -155,6 +164,8 @@ internal abstract class OneWayPath<TResult>(MessagingService messaging, MessageO
         Delivery = call.Options.Delivery,
         Timeout = call.Options.Timeout,
     };
+
+    protected override bool IsOneFrame(in OutboundCall<SendOptions> call) => call.Topic is not null || call.Options.Delivery == Delivery.BestEffort;
 
     protected override SendOptions Apply(SendOptions options, OutboundMessage changed) =>
         options with { Headers = changed.Headers, Delivery = changed.Delivery, Timeout = changed.Timeout };

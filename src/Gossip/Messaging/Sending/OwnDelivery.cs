@@ -12,7 +12,8 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
     public OwnCall Begin(MessageMode mode, int type, in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, TimeSpan timeout)
     {
         var verb = mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message;
-        if (messaging.Handlers.Find(type, verb) is not { } handler)
+        var found = messaging.Handlers.Find(type, verb) is [_, ..] exact ? exact : messaging.Handlers.FindRelated(payload, verb);
+        if (found is not [var handler, ..])
         {
             return new OwnCall(Answer.NoHandler(type));
         }
@@ -20,7 +21,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
         var context = new MessageContext(messaging.Types)
         {
             Sender = host.Self,
-            Type = type,
+            Type = handler.Type,
             Verb = verb,
             Id = (ulong)Interlocked.Increment(ref _lastId),
             Created = host.TimeProvider.GetUtcNow(),
@@ -31,9 +32,10 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
         var answer = mode == MessageMode.BestEffort ? null : new OwnAnswer();
         var cancellation = mode == MessageMode.Request ? new CancellationTokenSource() : null; // the handler may outlive this call
         var arrival = new Arrival(mode, timeout, host.TimeProvider.GetTicks(), answer, cancellation);
-        return messaging.Queue.TryEnqueue(new InboundMessage(handler, context, arrival))
-            ? new OwnCall(new Answer(SendOutcome.Sent), arrival)
-            : new OwnCall(messaging.Queue.GetRefusal(handler, context));
+        var refusal = found.Length > 1 ? messaging.Queue.TryEnqueueCopies(found, context, arrival)
+            : messaging.Queue.TryEnqueue(new InboundMessage(handler, context, arrival)) ? null
+            : messaging.Queue.GetRefusal(handler, context);
+        return refusal is null ? new OwnCall(new Answer(SendOutcome.Sent), arrival) : new OwnCall(refusal.Value);
     }
 
     /// <summary>Gets the outcome of a call. It needs a timer only if the handler has not ended yet.</summary>

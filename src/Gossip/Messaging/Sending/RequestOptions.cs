@@ -12,7 +12,8 @@ public sealed record RequestOptions
     /// The longest time to wait for the reply. When it expires, the remote handler's token is cancelled, too. Greater than zero, and at most one hour.
     /// Default: 5 s.
     /// </summary>
-    public TimeSpan Timeout { get; init; } = Messaging.MessageLimits.DefaultTimeout;
+    /// <remarks>On a silo or an Orleans client, a timeout that you do not set ends a little before Orleans' <c>ResponseTimeout</c>.</remarks>
+    public TimeSpan Timeout { get => ChosenTimeout ?? Messaging.MessageLimits.DefaultTimeout; init => ChosenTimeout = value; }
 
     /// <summary>
     /// Whether the request may be compressed (see <see cref="MessagingOptions.Compressors"/>). Set it to false for content that is already compressed, or if
@@ -29,4 +30,6 @@ public sealed record RequestOptions
 
     /// <inheritdoc cref="Messaging.PendingCall.FailsFast"/>
     internal bool FailsFast { get; init; }
+
+    internal TimeSpan? ChosenTimeout { get; private init; }
 }

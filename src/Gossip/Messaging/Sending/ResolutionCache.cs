@@ -1,11 +1,15 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Gossip.Messaging;
 
+/// <summary>Keeps the recipients of targets for one view.</summary>
+internal sealed class RecipientCache : ResolutionCache<object, ImmutableArray<Target.Recipient>>;
+
 /// <summary>Keeps what tags, topics or targets resolve to, until the state changes that they were resolved in. Thread-safe; reads take no lock.</summary>
 /// <param name="comparer">Compares the keys, or null.</param>
-internal sealed class ResolutionCache<TKey, TValue>(IEqualityComparer<TKey>? comparer = null)
+internal class ResolutionCache<TKey, TValue>(IEqualityComparer<TKey>? comparer = null)
     where TKey : class
 {
     /// <summary>The number of keys and recipients at which the cache starts anew. It bounds the memory, also when other nodes choose the keys.</summary>

@@ -12,7 +12,8 @@ public sealed record SendOptions
     public IReadOnlyDictionary<string, string>? Headers { get; init; }
 
     /// <summary>The longest time to wait for the outcome at each target. Greater than zero, and at most one hour. Default: 5 s.</summary>
-    public TimeSpan Timeout { get; init; } = Messaging.MessageLimits.DefaultTimeout;
+    /// <remarks>On a silo or an Orleans client, a timeout that you do not set ends a little before Orleans' <c>ResponseTimeout</c>.</remarks>
+    public TimeSpan Timeout { get => ChosenTimeout ?? Messaging.MessageLimits.DefaultTimeout; init => ChosenTimeout = value; }
 
     /// <summary>The behaviour when the queue for outgoing messages is full. Default: <see cref="QueueFullMode.Wait"/>.</summary>
     public QueueFullMode WhenFull { get; init; } = QueueFullMode.Wait;
@@ -27,4 +28,6 @@ public sealed record SendOptions
     /// Whether a reliable message to an unreachable target fails after a few attempts, before its timeout. Set by senders that can try another target.
     /// </summary>
     internal bool FailsFast { get; init; }
+
+    internal TimeSpan? ChosenTimeout { get; private init; }
 }

@@ -64,6 +64,7 @@ public sealed class SendResult
     /// <summary>
     /// Whether the message succeeded at every target. False if there was no target, whereas <c>PublishResult.Succeeded</c> is true without a subscriber.
     /// </summary>
+    /// <remarks>For a reliable message from a silo or an Orleans client, true means that each active silo that the target matches has handled it.</remarks>
     public bool Succeeded { get; }
 
     /// <summary>Formats the outcome at each target, for people and logs.</summary>
@@ -78,6 +79,10 @@ public sealed class SendResult
     internal static SendResult Empty { get; } = new([]);
 
     internal static SendResult WithoutSender { get; } = new([]) { SkippedSender = true };
+
+    /// <summary>Starts several sends before it returns, and joins their results in that order.</summary>
+    internal static async ValueTask<SendResult> JoinAsync(IEnumerable<ValueTask<SendResult>> sends) =>
+        new([.. (await Task.WhenAll(sends.Select(static send => send.AsTask())).ConfigureAwait(false)).SelectMany(static result => result.Targets)]);
 
     internal static string Describe(NodeInstance target, SendOutcome outcome, string? error) =>
         error is null ? $"{target}: {outcome}" : $"{target}: {outcome} ({UntrustedText.Clean(error)})";

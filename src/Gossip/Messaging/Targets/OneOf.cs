@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
+using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Messaging;
 
 /// <summary>
-/// A target that chooses one recipient for each message. It ignores recipients that are dead, have left or are not members. It chooses a suspected or
-/// leaving member only if no alive member is available, and among those it prefers one whose host runs handlers.
+/// A target that chooses one recipient for each message, among those that are most likely to answer. It ignores recipients that are dead, have left or are
+/// not members.
 /// </summary>
 internal sealed class OneOf(Target among, Func<ulong, int, int> choose) : Target
 {
@@ -20,18 +21,32 @@ internal sealed class OneOf(Target among, Func<ulong, int, int> choose) : Target
 
     internal override bool MayIncludeSender => among.MayIncludeSender;
 
-    internal override ImmutableArray<Recipient> Resolve(INodeContext host, ResolutionCache<object, ImmutableArray<Recipient>> cache) =>
-        Choose(among.Resolve(host, cache));
+    internal override ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache) =>
+        Choose(among.Resolve(host, view, cache));
 
     internal override IEnumerable<Recipient> Select(ClusterView view) => Choose([.. among.Select(view)]);
 
+    internal override Target Without(NodeId id) => new OneOf(among.Without(id), choose) { _calls = _calls };
+
     private protected override Target AddSender() => new OneOf(among.IncludingSelf(), choose);
+
+    /// <summary>Lower is better, and null is never chosen.</summary>
+    private static int? RankOf(ClusterMember? member) => member switch
+    {
+        not { IsPresent: true } => null,
+        { Role: SiloRole.Stopping or SiloRole.Dead } => 3,
+        { State: MemberState.Alive } => member.Metadata.ContainsKey(IMessageHost.PausedKey) ? 1 : 0,
+        _ => 2,
+    };
 
     private ImmutableArray<Recipient> Choose(ImmutableArray<Recipient> all)
     {
-        var alive = all.RemoveAll(static recipient => recipient.Member is not { State: MemberState.Alive }); // usually the same array
-        var serving = alive.RemoveAll(static recipient => recipient.Member!.Metadata.ContainsKey(IMessageHost.PausedKey));
-        var candidates = !serving.IsEmpty ? serving : !alive.IsEmpty ? alive : all.RemoveAll(static recipient => recipient.Member is not { IsPresent: true });
+        var candidates = all.RemoveAll(static recipient => RankOf(recipient.Member) != 0); // usually the same array
+        if (candidates.IsEmpty && all.Min(static recipient => RankOf(recipient.Member)) is { } best)
+        {
+            candidates = all.RemoveAll(recipient => RankOf(recipient.Member) != best);
+        }
+
         return candidates.IsEmpty ? [] : [candidates[choose((ulong)Interlocked.Increment(ref _calls), candidates.Length)]];
     }
 }

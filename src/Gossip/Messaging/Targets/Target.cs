@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
+using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
@@ -12,6 +13,7 @@ namespace Gossip;
 /// leaving (<see cref="ClusterMember.IsPresent"/>). The sender itself is a recipient only with <see cref="IncludingSelf"/>, or as the
 /// <see cref="Owner"/> of a key. A target can be kept and reused.
 /// </summary>
+/// <remarks>For a silo or an Orleans client, a silo stays present until Orleans declares it dead. A send does not wait for silos that start or stop.</remarks>
 public abstract class Target
 {
     private Target? _withSender;
@@ -176,11 +178,18 @@ public abstract class Target
     /// <summary>The node id if the target was created with <see cref="Node"/>, otherwise the default value.</summary>
     internal virtual NodeId SingleNodeId => default;
 
-    /// <summary>Gets the recipients of a message: members, and any connected clients that the target lists by id.</summary>
-    internal IEnumerable<Recipient> Select(INodeContext host) => Select(host.View).Select(recipient => recipient.ResolveClient(host.Clients));
+    /// <summary>Whether the target stands for all members that meet a condition, and not for certain ones.</summary>
+    internal bool IsGroup => this is Members;
 
-    /// <summary>Gets the same as <see cref="Select(INodeContext)"/>. A target that depends only on the view keeps the result in the cache.</summary>
-    internal virtual ImmutableArray<Recipient> Resolve(INodeContext host, ResolutionCache<object, ImmutableArray<Recipient>> cache) => [.. Select(host)];
+    /// <summary>
+    /// Gets the recipients of a message: members, and any connected clients that the target lists by id. A target that depends only on the view keeps the
+    /// result in the cache.
+    /// </summary>
+    internal virtual ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache) =>
+        [.. Select(view).Select(recipient => recipient.ResolveClient(host.Clients))];
+
+    /// <summary>Gets the same target without a node.</summary>
+    internal virtual Target Without(NodeId id) => new Remainder(this, id);
 
     /// <summary>Gets the recipients. Except for the owners of a key, they are ordered by node id.</summary>
     internal abstract IEnumerable<Recipient> Select(ClusterView view);
@@ -203,6 +212,8 @@ public abstract class Target
         {
             null when IsClient => null,
             null => new Answer(SendOutcome.Unreachable, "the node is not known"),
+            { Role: SiloRole.Unknown } silo => new Answer(
+                SendOutcome.Unreachable, $"Orleans lists the silo {silo.Name} as active, but gossip has not brought its tags: check its gossip port"),
             { IsPresent: false } member => new Answer(SendOutcome.Left, $"the member's state is {member.State}"),
             _ => null,
         };
@@ -237,6 +248,9 @@ public abstract class Target
         internal override bool MayIncludeSender => true;
 
         internal override IEnumerable<Recipient> Select(ClusterView view) => view.GetOwners(tag).Find(key, count).Select(static owner => new Recipient(owner));
+
+        // The owners must be those that the node's own view names.
+        internal override ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache) => [.. Select(host.View)];
     }
 
     private sealed class AllClients : Target
@@ -260,9 +274,8 @@ public abstract class Target
         /// <summary>Equal for targets that select the same members.</summary>
         public virtual object Key => this;
 
-        internal override ImmutableArray<Recipient> Resolve(INodeContext host, ResolutionCache<object, ImmutableArray<Recipient>> cache)
+        internal override ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache)
         {
-            var view = host.View;
             var known = cache.For(view, changes: 0);
             if (!known.TryGet(Key, out var recipients))
             {
@@ -277,7 +290,7 @@ public abstract class Target
         {
             foreach (var member in view.Members)
             {
-                if (member.IsPresent && (MayIncludeSender || member.Id != view.Local.Id) && Includes(member))
+                if (member.Role == SiloRole.Unknown || (member.IsPresent && (MayIncludeSender || member.Id != view.Local.Id) && Includes(member)))
                 {
                     yield return new Recipient(member);
                 }
@@ -300,8 +313,8 @@ public abstract class Target
         public override bool Includes(ClusterMember member) => others.Includes(member);
 
         // A client is in its own view, and may have the members' tags because it shares their configuration.
-        internal override ImmutableArray<Recipient> Resolve(INodeContext host, ResolutionCache<object, ImmutableArray<Recipient>> cache) =>
-            host.SpreadsFacts ? base.Resolve(host, cache) : others.Resolve(host, cache);
+        internal override ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache) =>
+            host.SpreadsFacts ? base.Resolve(host, view, cache) : others.Resolve(host, view, cache);
     }
 
     private sealed class Tagged(string tag) : Members

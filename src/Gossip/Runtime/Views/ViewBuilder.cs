@@ -43,6 +43,7 @@ internal static class ViewBuilder
         IsLocal = member.Slot == MemberTable.LocalSlot,
         Protocol = member.Versions,
         Features = FeatureNames.Of(member.Features),
+        FeatureFlags = member.Features,
         Tags = member.Facts.Tags,
         Metadata = member.Facts.Metadata,
         SystemFacts = member.Facts.System,

@@ -61,6 +61,9 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
         }
     }
 
+    /// <summary>Fetches a member's subscriptions up to a version that gossip may not have announced yet. Gives up if the member does not answer.</summary>
+    public Task LearnAsync(NodeInstance member, ulong version) => TryFetchAllAsync(member, () => VersionOf(member) < version);
+
     public Interest[] List(NodeInstance member, int limit)
     {
         lock (_gate)
@@ -318,5 +321,6 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
 
     private bool IsMember(NodeInstance instance) => IsPresent(instance) && !_replaced.Contains(instance);
 
-    private bool IsPresent(NodeInstance instance) => host.View.Find(instance.Id) is { IsPresent: true, IsLocal: false } member && member.Instance == instance;
+    private bool IsPresent(NodeInstance instance) =>
+        host.Silos.View.Find(instance.Id) is { IsPresent: true, IsLocal: false } member && member.Instance == instance;
 }

@@ -126,9 +126,9 @@ internal sealed class TopicRequestDelivery
             Created = request.Created,
             Delivery = Delivery.Reliable,
             Headers = request.Headers,
-            Payload = MessagePayload.FromBytes(body.Encode()),
+            Payload = request.Payload,
         };
-        _forwardings.Add(context, new Forwarding(consumers, arrival.Arrived + arrival.Timeout.Ticks));
+        _forwardings.Add(context, new Forwarding(body, consumers, arrival.Arrived + arrival.Timeout.Ticks));
         return new InboundMessage(_forwarder, context, arrival);
     }
 
@@ -136,13 +136,14 @@ internal sealed class TopicRequestDelivery
     private async ValueTask<MessagePayload> ForwardAsync(MessageContext context, CancellationToken cancellationToken)
     {
         _forwardings.TryGetValue(context, out var forwarding);
-        var (consumers, deadline) = forwarding!;
+        var (body, consumers, deadline) = forwarding!;
         var result = consumers.Any(static consumer => consumer is RequestConsumer) ? Answer.Refused(TopicRequests.ClientUnreachable) : NoHandler;
         foreach (var client in consumers.OfType<ForwardingConsumer>().Select(static consumer => consumer.Client).Distinct())
         {
             var timeout = TimeSpan.FromTicks(Math.Max(1, deadline - _host.TimeProvider.GetTicks()));
             var options = new RequestOptions { Headers = context.Headers, Timeout = timeout, FailsFast = true };
-            var (_, answer) = await _messages.Sender.RequestAsync(client.Id, context.Type, context.Payload, options, cancellationToken).ConfigureAwait(false);
+            var payload = body.EncodeFor(client.Id, _messages.Sender.Readers);
+            var (_, answer) = await _messages.Sender.RequestAsync(client.Id, context.Type, payload, options, cancellationToken).ConfigureAwait(false);
             result = answer.Outcome switch
             {
                 SendOutcome.NoHandler => result,
@@ -159,5 +160,5 @@ internal sealed class TopicRequestDelivery
         return result.Outcome == SendOutcome.Handled ? result.Reply : throw new AnswerException(result);
     }
 
-    private sealed record Forwarding(TopicConsumer[] Consumers, long Deadline);
+    private sealed record Forwarding(Publication Body, TopicConsumer[] Consumers, long Deadline);
 }

@@ -55,13 +55,12 @@ internal sealed class TopicRequestPath(
         string announced, Publication request, RequestOptions options, long deadline, CancellationToken cancellationToken)
     {
         (NodeInstance Node, Answer Answer) result = (default, new Answer(SendOutcome.NoHandler));
-        if (publisher.RouteOf(announced).Groups.FirstOrDefault(static group => group.Name == TopicRequests.Group) is not { } nodes)
+        if (publisher.RouteOf(announced, request.Type).Groups.FirstOrDefault(static group => group.Name == TopicRequests.Group) is not { } nodes)
         {
             return result;
         }
 
         var turn = unchecked((int)host.Self.Id.LowBits + _turns.Next(announced)); // requesters do not all start with the same node
-        MessagePayload? body = null;
         for (var attempt = 0; attempt < nodes.Count; attempt++)
         {
             var node = nodes.Candidate(turn, attempt);
@@ -78,7 +77,7 @@ internal sealed class TopicRequestPath(
 
             var (target, answer) = node == host.Self
                 ? (node, await delivery.RequestOwnAsync(request, rest, cancellationToken).ConfigureAwait(false))
-                : await _sender.RequestAsync(node.Id, TopicMessage.Publication, body ??= MessagePayload.FromBytes(request.Encode()), rest, cancellationToken)
+                : await _sender.RequestAsync(node.Id, TopicMessage.Publication, request.EncodeFor(node.Id, _sender.Readers), rest, cancellationToken)
                     .ConfigureAwait(false);
             answer = answer switch
             {

@@ -35,13 +35,9 @@ internal static class TopicRequests
                 $"'{text}' is too long for requests. Use at most {TopicLimits.MaxTopicBytes - Prefix.Length} bytes and {TopicLimits.MaxLevels - 1} levels.");
     }
 
-    /// <summary>
-    /// Whether an answer shows that no handler began the request. Not every refusal does: a reply that cannot be delivered or read is refused, too.
-    /// </summary>
+    /// <summary>Whether an answer shows that no handler began the request.</summary>
     public static bool IsNotBegun(in Answer answer) => answer.Outcome is SendOutcome.NoHandler or SendOutcome.Unreachable
-        || (answer is { Outcome: SendOutcome.Refused, Error: { } reason }
-            && (reason is Refusal.Stopping or Refusal.WrongGeneration or Refusal.Expired or ClientUnreachable
-                || reason.StartsWith(Refusal.Overloaded, StringComparison.Ordinal)));
+        || (answer.Outcome == SendOutcome.Refused && (answer.Error == ClientUnreachable || Refusal.IsBeforeHandling(answer.Error)));
 }
 
 /// <summary>The handler of the requests to a pattern.</summary>

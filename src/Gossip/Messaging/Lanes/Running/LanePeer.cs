@@ -50,6 +50,9 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
 
     public NodeInstance Instance { get; }
 
+    /// <inheritdoc cref="LaneHeader.ReadsBundles"/>
+    public bool ReadsBundles { get; set; }
+
     public WorkChain Callers => _table.Callers;
 
     /// <summary>Sends the best-effort messages to the other node. They do not use the lanes.</summary>

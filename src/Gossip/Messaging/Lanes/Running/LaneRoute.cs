@@ -67,7 +67,7 @@ internal sealed class LaneRoute(INodeContext host, NodeInstance target)
     /// <summary>Queues a packet for the member's endpoint. Returns null when the other node is not in the cluster view.</summary>
     private bool? TryQueueForMember(ReadOnlySpan<byte> packet)
     {
-        if (host.View.Find(target.Id) is not { } member)
+        if (host.Silos.View.Find(target.Id) is not { } member)
         {
             return null;
         }

@@ -72,6 +72,9 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
         return recipient.Member?.Features.Contains(FeatureNames.Lanes, StringComparer.Ordinal) == true ? GetOrCreatePeer(recipient.Instance) : null;
     }
 
+    /// <inheritdoc cref="LaneHeader.ReadsBundles"/>
+    public bool ReadsBundles(NodeId node) => _peers.TryGetValue(node, out var peer) && peer.ReadsBundles;
+
     /// <summary>Handles a packet that begins with the header of a lane.</summary>
     public void OnPacket(in MessageOrigin origin, ReadOnlySpan<byte> header, ReadOnlySpan<byte> messages, MessageIntake intake)
     {
@@ -91,6 +94,7 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
         {
             if (lane.Probe == PathProbe.None)
             {
+                peer.ReadsBundles = lane.ReadsBundles;
                 peer.OnPacket(lane, origin with { Answers = peer }, messages, intake);
             }
             else

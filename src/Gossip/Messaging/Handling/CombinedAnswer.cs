@@ -1,22 +1,21 @@
-using Gossip.Messaging;
-
-namespace Gossip.Topics;
+namespace Gossip.Messaging;
 
 /// <summary>
-/// Collects the outcomes of a publication at several subscriptions of this node, and answers the publisher once: <c>Handled</c> if all handled it,
+/// Collects the outcomes of a message at several handlers or subscriptions of this node, and answers the sender once: <c>Handled</c> if all handled it,
 /// <c>Refused</c> or <c>NoHandler</c> if none began, and otherwise <c>Failed</c>.
 /// </summary>
-/// <param name="publisher">The return path to the publisher.</param>
-/// <param name="count">The number of subscriptions.</param>
-/// <param name="hasGroups">Whether some are in queue groups. Otherwise a subscription that has ended meanwhile misses nothing, and does not count.</param>
+/// <param name="sender">The return path to the sender.</param>
+/// <param name="count">The number of handlers.</param>
+/// <param name="noun">What an error calls them.</param>
+/// <param name="hasGroups">Whether some are in queue groups. Otherwise a handler that has ended meanwhile misses nothing, and does not count.</param>
 /// <param name="counters">The counters.</param>
-internal sealed class CombinedAnswer(AnswerPath publisher, int count, bool hasGroups, MessagingCounters counters) : AnswerPath
+internal sealed class CombinedAnswer(AnswerPath sender, int count, string noun, bool hasGroups, MessagingCounters counters) : AnswerPath
 {
     private readonly int _count = count;
     private int _open = count;
     private List<Answer>? _failures;
 
-    public override AnswerPath? Outlet => publisher.Outlet;
+    public override AnswerPath? Outlet => sender.Outlet;
 
     public override void AddHandled(ulong sequence) => OnAnswered(sequence);
 
@@ -31,7 +30,7 @@ internal sealed class CombinedAnswer(AnswerPath publisher, int count, bool hasGr
         OnAnswered(sequence);
     }
 
-    public override void Send(bool mayDefer) => publisher.Send(mayDefer);
+    public override void Send(bool mayDefer) => sender.Send(mayDefer);
 
     private void OnAnswered(ulong sequence)
     {
@@ -42,7 +41,7 @@ internal sealed class CombinedAnswer(AnswerPath publisher, int count, bool hasGr
 
         if (_failures is null || Combine(_failures) is not { } failure)
         {
-            publisher.AddHandled(sequence);
+            sender.AddHandled(sequence);
             return;
         }
 
@@ -51,18 +50,20 @@ internal sealed class CombinedAnswer(AnswerPath publisher, int count, bool hasGr
             counters.CountRefused();
         }
 
-        publisher.Add(MessageMode.Reliable, sequence, failure);
+        sender.Add(MessageMode.Reliable, sequence, failure);
     }
 
     private Answer? Combine(List<Answer> failures)
     {
-        if (failures.Count == _count && failures.TrueForAll(static failure => QueueGroupRoute.AllowsFailover(failure.Outcome)))
+        if (failures.Count == _count
+            && failures.TrueForAll(static failure => failure.Outcome is SendOutcome.Unreachable or SendOutcome.NoHandler or SendOutcome.Refused))
         {
             return failures.MaxBy(static failure => failure.Outcome == SendOutcome.Refused);
         }
 
         var counted = _count - (hasGroups ? 0 : failures.RemoveAll(static failure => failure.Outcome == SendOutcome.NoHandler));
+        var errors = string.Join("; ", failures.Select(static failure => failure.Error).Distinct(StringComparer.Ordinal));
         return failures.Count == 0 ? null : new Answer(
-            SendOutcome.Failed, MessageLimits.Truncate($"{failures.Count} of {counted} subscriptions: {failures[0].Error}", MessageLimits.MaxErrorBytes));
+            SendOutcome.Failed, MessageLimits.Truncate($"{failures.Count} of {counted} {noun}: {errors}", MessageLimits.MaxErrorBytes));
     }
 }

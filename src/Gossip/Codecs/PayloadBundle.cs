@@ -1,0 +1,38 @@
+using System.Buffers.Binary;
+
+namespace Gossip.Codecs;
+
+/// <summary>A value in the forms that its readers need. A <see cref="MessagePayload"/> shows only the common form, and carries the rest unseen.</summary>
+/// <param name="Common">The form for readers without Orleans, of another type, or of the bytes. It is Orleans' form if no other can hold the value.</param>
+/// <param name="Orleans">The form for a silo or an Orleans client that reads the value's type. Empty if there is no second form.</param>
+/// <param name="Names">
+/// The numbers of the names of the value's own type and then of its bases, as four bytes each, little-endian. Empty if there is only the declared type.
+/// </param>
+internal sealed record PayloadBundle(MessagePayload Common, ReadOnlyMemory<byte> Orleans, ReadOnlyMemory<byte> Names)
+{
+    /// <summary>The position of the first object in the common form, where a stored value keeps the rest. Null if it has no object.</summary>
+    public int? FirstObject { get; init; }
+
+    /// <summary>Whether version 0.4 wrote this value in Orleans' form, so that its silos expect that form.</summary>
+    public bool WasOrleansOnly { get; init; }
+
+    /// <summary>The size of the received bytes that the bundle refers to, with fields that this version skips.</summary>
+    public int ReceivedBytes { get; init; }
+
+    /// <summary>The one form that version 0.4 wrote.</summary>
+    public MessagePayload SingleForm => WasOrleansOnly && !Orleans.IsEmpty ? new(PayloadKind.Orleans, Orleans) : Common;
+
+    public int Size => Common.Size + Orleans.Length + Names.Length;
+
+    public IEnumerable<int> EachName()
+    {
+        for (var rest = Names; BinaryPrimitives.TryReadInt32LittleEndian(rest.Span, out var name); rest = rest[sizeof(int)..])
+        {
+            yield return name;
+        }
+    }
+
+    /// <summary>Whether the value has the type with this name, or is derived from it.</summary>
+    public bool IsOf(int name) =>
+        (BinaryPrimitives.TryReadInt32LittleEndian(Orleans.Span, out var written) && written == name) || EachName().Contains(name);
+}

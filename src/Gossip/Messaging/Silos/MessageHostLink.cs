@@ -1,0 +1,49 @@
+using System.ComponentModel;
+using Gossip.Engine;
+using Gossip.Messaging;
+using Gossip.Runtime;
+
+namespace Gossip;
+
+/// <summary>Lets an <see cref="IMessageHost"/> decide which silos get the application's messages. For the Orleans provider, and not for applications.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class MessageHostLink
+{
+    private readonly INodeContext _node;
+    private readonly SiloNotices _notices;
+    private volatile Tuple<ClusterView, ClusterMember[]>? _silos;
+
+    internal MessageHostLink(INodeContext node, SiloNotices notices) => (_node, _notices) = (node, notices);
+
+    /// <summary>The members whose silos have neither left nor been declared dead by Orleans. It is the same object until they change.</summary>
+    public IReadOnlyList<ClusterMember> Silos => (_node.Silos.View is var view && _silos is { } known && known.Item1 == view
+        ? known
+        : _silos = new(view, [.. view.Present.Where(static member => member.Role is not (SiloRole.None or SiloRole.Dead))])).Item2;
+
+    /// <summary>Starts the subscriptions that must exist when the silo begins to serve.</summary>
+    internal Func<CancellationToken, Task>? BeforeServing { get; set; }
+
+    /// <summary>Gets all forms of a payload as bytes, so that a grain call can carry them. Null if the payload has only the form that it shows.</summary>
+    public static byte[]? Pack(MessagePayload payload) => payload.Bundle is { } bundle ? BundleFormat.Encode(bundle).ToArray() : null;
+
+    /// <summary>Reverses <see cref="Pack"/>.</summary>
+    public static MessagePayload Unpack(byte[] packed) => BundleFormat.Open(BundleFormat.Kind, packed);
+
+    /// <summary>Sets the node's copy of Orleans' membership.</summary>
+    /// <param name="states">The state of each silo, by the value of its metadata key <c>orleans.silo</c>. Do not change it afterwards.</param>
+    public void Follow(IReadOnlyDictionary<string, MessageHostState> states)
+    {
+        ArgumentNullException.ThrowIfNull(states);
+        _node.Silos.Follow(states);
+    }
+
+    /// <summary>Makes all senders wait for this node from now on. Call it just before the silo becomes active. It waits for a silent node for 2 s.</summary>
+    public async Task BeginServingAsync(CancellationToken cancellationToken)
+    {
+        await (BeforeServing?.Invoke(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
+        await _notices.GiveAsync(isStopping: false, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Makes all senders go on without this node. Call it before the handlers close. It waits for a silent node for 2 s.</summary>
+    public Task EndServingAsync(CancellationToken cancellationToken) => _notices.GiveAsync(isStopping: true, cancellationToken);
+}

@@ -1,0 +1,94 @@
+using System.Collections.Concurrent;
+using System.Text.Json.Serialization;
+using Gossip.Engine;
+using Xunit;
+
+namespace Gossip.Tests.Messaging;
+
+/// <summary>Tests several handlers of a type, and handlers of base types, on nodes without Orleans.</summary>
+public sealed class RelatedHandlerTests
+{
+    private readonly TestCluster _cluster = TestCluster.Of(2);
+    private readonly ConcurrentQueue<string> _heard = [];
+
+    public RelatedHandlerTests()
+    {
+        _cluster.Nodes.ForEach(static node => node.FeatureFlags = NodeFeatures.All);
+        _cluster.Publish();
+    }
+
+    [JsonDerivedType(typeof(Card), "card")]
+    private interface IPayment;
+
+    private GossipMessaging Receiver => _cluster.Nodes[1].Messages;
+
+    [Fact]
+    public async Task Type_that_was_sent_keeps_its_handler_and_others_stand_in()
+    {
+        using (Hear<Card>())
+        {
+            Assert.Equal(["Card: Card { Number = 7 }"], await SendAsync<IPayment>(new Card(7)));
+            Hear<IPayment>();
+            Assert.Equal(["IPayment: Card { Number = 7 }"], await SendAsync<IPayment>(new Card(7)));
+            Assert.Equal(["Card: Card { Number = 7 }"], await SendAsync(new Card(7)));
+        }
+
+        Hear<Payment>();
+        Assert.Equal(["IPayment: Card { Number = 7 }", "Payment: Card { Number = 7 }"], await SendAsync(new Card(7)));
+    }
+
+    [Fact]
+    public async Task Middleware_sees_the_type_whose_handler_runs()
+    {
+        Hear<IPayment>();
+        Receiver.Use((context, next, token) => context.Type == Receiver.NumberOf<IPayment>() ? throw new InvalidOperationException("guarded") : next(context, token));
+
+        Assert.Equal(["guarded"], await SendAsync(new Card(7)));
+    }
+
+    [Fact]
+    public async Task Request_goes_to_the_most_specific_handler()
+    {
+        Receiver.HandleRequest<IPayment, string>(static (_, _, _) => new("interface"));
+        Receiver.HandleRequest<Payment, string>(static (payment, _, _) => new($"base: {payment}"));
+
+        var asking = _cluster.Nodes[0].Messages.RequestAsync<Card, string>(Target.All, new Card(7), cancellationToken: TestContext.Current.CancellationToken);
+        Assert.Equal("base: Card { Number = 7 }", await _cluster.Run(asking));
+    }
+
+    [Fact]
+    public async Task All_handlers_run_until_each_is_disposed_and_a_failure_names_its_own()
+    {
+        var (first, failing) = (Hear<int>(), Receiver.Handle<int>(Fail));
+        Assert.Equal([$"1 of 2 handlers: {GetType()}.Fail: broken", "Int32: 7"], await SendAsync(7));
+
+        failing.Dispose();
+        failing.Dispose();
+        Assert.Equal(["Int32: 7"], await SendAsync(7));
+
+        first.Dispose();
+        Assert.Equal(["no handler for message type System.Int32"], await SendAsync(7));
+        Assert.StartsWith("no handler", Assert.Single(await SendAsync(new Card(7))), StringComparison.Ordinal);
+    }
+
+    private static ValueTask Fail(int message, MessageContext context, CancellationToken token) => throw new InvalidOperationException("broken");
+
+    private IDisposable Hear<T>() => Receiver.Handle<T>((message, _, _) =>
+    {
+        _heard.Enqueue($"{typeof(T).Name}: {message}");
+        return default;
+    });
+
+    /// <summary>Returns what the handlers got, and the error.</summary>
+    private async Task<string[]> SendAsync<T>(T message)
+    {
+        _heard.Clear();
+        var sent = await _cluster.Run(_cluster.Nodes[0].Messages.SendAsync(Target.All, message).AsTask());
+        return [.. _heard.Append(sent.Targets[0].Error).OfType<string>().Order(StringComparer.Ordinal)];
+    }
+
+    [JsonDerivedType(typeof(Card), "card")]
+    private abstract record Payment : IPayment;
+
+    private sealed record Card(int Number) : Payment;
+}

@@ -1,0 +1,122 @@
+namespace Gossip.World;
+
+/// <summary>Silos and a client that send by tag through rollouts, hiccups that Orleans outlasts, and crashes. Each node's copy of Orleans' table is late.</summary>
+internal sealed class SiloStory(NodeWorld world, string? bug)
+{
+    /// <summary>Faults to plant: nodes that get no membership from Orleans, and silos that begin to serve without a notice.</summary>
+    public static readonly string[] Bugs = ["no-membership", "no-notice"];
+
+    private const int Events = 6;
+
+    /// <summary>The seconds after a harm in which connections and views recover.</summary>
+    private const double Recovery = 12;
+
+    private readonly List<PlayedSilo> _all = [];
+    private readonly Faults _faults = new(world);
+    private int[] _cutOff = [];
+
+    private SiloUsers Users => field ??= new(world, _all);
+
+    private List<PlayedSilo> Serving => _all.FindAll(static silo => silo.IsServing);
+
+    public async Task PlayAsync()
+    {
+        world.Network.BacksOff = world.Pick(false, true);
+        for (var count = 2 + world.Random.Next(3); count > 0; count--)
+        {
+            await StartSiloAsync();
+        }
+
+        var client = await StartAsync(isClient: true, seeds: Enumerable.Range(1, _all.Count + 1 + Events).Except([_all.Count + 1]));
+        world.Watch(Users.RunAsync(client));
+        for (var i = 0; i < Events; i++)
+        {
+            await world.PassAsync(world.Between(0.5, 3));
+            await world.Pick<Func<PlayedSilo, Task>>(ReplaceAsync, ReplaceAsync, PauseAsync, CutAsync, _ => CutAsync(null), CrashAsync)(world.Pick(Serving));
+        }
+
+        _all.ForEach(static silo => silo.IsAskedToStop = true);
+        world.Result = await world.UntilAsync(30, () => Users.Open == 0) ? $"{Users.Count} calls" : throw new ViolationException("progress", "a call does not end");
+    }
+
+    private async Task<PlayedSilo> StartAsync(bool isClient, IEnumerable<int> seeds)
+    {
+        var silo = new PlayedSilo(world, _all.Count + 1, isClient, seeds);
+        _all.Add(silo);
+        world.Note($"{silo} starts");
+        Users.Handle(silo);
+        _ = await world.UntilAsync(60, () => silo.Process.IsRunning) ? 0 : throw new ViolationException("progress", $"{silo} does not start");
+        world.Watch(FollowAsync(silo));
+        return silo;
+    }
+
+    private async Task StartSiloAsync()
+    {
+        var silo = await StartAsync(isClient: false, Serving.Select(static other => other.Process.Machine));
+        await world.PassAsync(world.Pick(0, 0.3, 8)); // a warm-up
+        await Users.SubscribeAsync(silo);
+        await (bug == "no-notice" ? Task.CompletedTask : silo.Node.Messages.HostLink.BeginServingAsync(CancellationToken.None));
+        world.Note($"{silo} is active");
+        silo.State = MessageHostState.Active;
+        await world.PassAsync(world.Between(0, 0.2));
+        silo.Open();
+        await silo.Node.UpdateAsync(static update => update.Delete(IMessageHost.PausedKey));
+        world.Watch(Users.RunAsync(silo));
+    }
+
+    private async Task FollowAsync(PlayedSilo node)
+    {
+        for (; !node.Process.IsEnding && bug != "no-membership"; await node.Process.PassAsync(node.IsClient ? 2 : 0.5))
+        {
+            if (!_cutOff.Contains(node.Process.Machine))
+            {
+                node.Node.Messages.HostLink.Follow(_all.Where(static silo => !silo.IsClient).ToDictionary(static silo => $"{silo}", static silo => silo.State));
+            }
+        }
+    }
+
+    private async Task ReplaceAsync(PlayedSilo old)
+    {
+        var starting = StartSiloAsync();
+        await world.Pick(starting, world.PassAsync(world.Between(0, 1)));
+        world.Note($"{old} stops");
+        old.IsAskedToStop = true;
+        await old.Node.UpdateAsync(static update => update.Set(IMessageHost.PausedKey, "stopping"));
+        await old.Node.Messages.HostLink.EndServingAsync(CancellationToken.None);
+        old.Close();
+        old.State = MessageHostState.Stopping;
+        await world.PassAsync(world.Pick(0.05, 5)); // its grains deactivate
+        old.State = MessageHostState.Dead;
+        await Task.WhenAll(old.Process.StopAsync(), starting);
+    }
+
+    private async Task PauseAsync(PlayedSilo silo)
+    {
+        var seconds = world.Between(1, 20);
+        Users.Harm(silo, seconds + Recovery);
+        await _faults.PauseAsync(silo.Process, seconds);
+        await world.PassAsync(Recovery);
+    }
+
+    /// <summary>Cuts off a silo, or with null each node.</summary>
+    private async Task CutAsync(PlayedSilo? silo)
+    {
+        var (seconds, machines) = (world.Between(1, 14), _all.ConvertAll(static each => each.Process.Machine));
+        Users.Harm(silo, seconds + Recovery);
+        _cutOff = silo is null ? [.. machines] : [silo.Process.Machine];
+        await _faults.CutAsync(_cutOff, [.. machines], seconds);
+        _cutOff = [];
+        await world.PassAsync(Recovery);
+    }
+
+    private async Task CrashAsync(PlayedSilo silo)
+    {
+        var untilDead = world.Pick(1, 15, 35);
+        Users.Harm(silo, untilDead + Recovery, isCrash: true);
+        _faults.Crash(silo.Process);
+        await world.PassAsync(untilDead);
+        silo.State = MessageHostState.Dead;
+        await world.PassAsync(Recovery);
+        await StartSiloAsync();
+    }
+}
