@@ -148,6 +148,7 @@ public sealed class BundleTests
     internal sealed record Renamed([property: Id(0)] int NetValue);
 }
 
+#pragma warning disable ORLEANS0004 // the omitted [Id] is the subject
 [GenerateSerializer]
 internal sealed class Login
 {
@@ -157,7 +158,6 @@ internal sealed class Login
     [field: NonSerialized]
     public string? Password { get; set; }
 
-#pragma warning disable ORLEANS0004 // the omission is the subject
     public int WithoutId { get; set; }
-#pragma warning restore ORLEANS0004
 }
+#pragma warning restore ORLEANS0004
