@@ -19,6 +19,7 @@ internal static class Absences
             await cluster.StopAsync(instance);
             await DemandTogetherAsync(cluster, [.. cluster.Instances.Except([instance])]);
             await cluster.StartAsync(instance);
+            await cluster.World.UntilAsync(Seconds, () => instance.Process.IsRunning);
             await DemandTogetherAsync(cluster, cluster.Instances);
             await Recovery.DemandWorkingAsync(cluster);
         }

@@ -41,6 +41,7 @@ public sealed class MessageHostLink
     public async Task BeginServingAsync(CancellationToken cancellationToken)
     {
         await (BeforeServing?.Invoke(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
+        await _node.AnnounceAsync(SiloRules.ServesKey, true, cancellationToken).ConfigureAwait(false);
         await _notices.GiveAsync(isStopping: false, cancellationToken).ConfigureAwait(false);
     }
 

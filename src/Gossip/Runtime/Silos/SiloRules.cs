@@ -7,6 +7,9 @@ internal static class SiloRules
 {
     public const string PausedKey = "gossip.paused";
 
+    /// <summary>The system fact of a silo that has given notice that it serves. It reaches a client that was changing its contact just then.</summary>
+    public const string ServesKey = "serves";
+
     private const string AddressKey = "orleans.silo";
 
     /// <summary>Gets the address by which Orleans knows a member's silo, or null.</summary>
@@ -20,7 +23,8 @@ internal static class SiloRules
         var paused = TextOf(member, PausedKey);
         var isSilo = paused is not null || notice != SiloRole.None || AddressOf(member) is not null;
         var isLeaving = member.State is MemberState.Leaving or MemberState.Left;
-        var owesNotice = notice == SiloRole.None && member.FeatureFlags.HasFlag(NodeFeatures.SiloMessages); // an older silo may serve at any moment
+        var hasGivenNotice = notice != SiloRole.None || member.SystemFacts.ContainsKey(ServesKey);
+        var owesNotice = !hasGivenNotice && member.FeatureFlags.HasFlag(NodeFeatures.SiloMessages); // an older silo may serve at any moment
         var role = !isSilo ? SiloRole.None
             : notice == SiloRole.Stopping || paused == "stopping" || state == MessageHostState.Stopping || isLeaving ? SiloRole.Stopping
             : state == MessageHostState.Dead ? SiloRole.Dead

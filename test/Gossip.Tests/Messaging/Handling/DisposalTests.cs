@@ -51,7 +51,7 @@ public class DisposalTests
                 handler.Dispose();
                 _story.Enqueue("disposed");
             });
-            SpinWait.SpinUntil(() => _b.Messages.Service.Handlers.Find(Type, MessageVerb.Message) is null);
+            SpinWait.SpinUntil(() => _b.Messages.Service.Handlers.Find(Type, MessageVerb.Message) is []);
             Thread.Sleep(50); // lets a faulty disposal return first; a correct one passes however long this takes
             _story.Enqueue("ended");
         });
