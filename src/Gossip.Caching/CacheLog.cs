@@ -46,7 +46,7 @@ internal static partial class CacheLog
         "{Node} runs version 0.3, and keeps a cache of its own. It shares no sessions or removals with this node. Upgrade it.")]
     public static partial void OldCache(this ILogger logger, string node);
 
-    [LoggerMessage(913, LogLevel.Warning, "The cache was split, and this node could not remove all keys that it wrote meanwhile from the other side. "
+    [LoggerMessage(913, LogLevel.Warning, "The cache was split, and this node could not merge all keys that were written meanwhile into the other side. "
         + "Older values may be back until they expire. Run an odd number of nodes.")]
     public static partial void NotReconciled(this ILogger logger, Exception? error);
 
@@ -55,4 +55,8 @@ internal static partial class CacheLog
 
     [LoggerMessage(915, LogLevel.Error, "The cache has stopped on this node, and its calls fail. Restart the process.")]
     public static partial void Failed(this ILogger logger, Exception error);
+
+    [LoggerMessage(EventId = 916, Message = "The cache was split, and this node has merged the keys that its side wrote meanwhile. {Kept} keep their value, "
+        + "{Conflicts} are removed because the other side may have written them too, and {Removals} stay removed.")]
+    public static partial void Merged(this ILogger logger, LogLevel level, int kept, int conflicts, int removals);
 }

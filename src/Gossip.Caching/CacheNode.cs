@@ -8,8 +8,6 @@ namespace Gossip.Caching;
 /// <summary>This node's part of the cache. It follows the gossip node from its construction on, and hands its entries over when the host stops.</summary>
 internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDisposable
 {
-    private const int RemovalsAtOnce = 64;
-
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromMinutes(1);
 
     private readonly CancellationTokenSource _stopping = new();
@@ -29,11 +27,12 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
         _handlers =
         [
             node.Messages.HandleInline(CacheWire.StatusType, Keeper.OnStatus),
-            node.Messages.HandleRequestInline(CacheWire.QuickType, (request, _) => server.Answer(request, isQuick: true)),
+            node.Messages.HandleRequestInline(CacheWire.QuickType, (request, asker) => server.Answer(request, isQuick: true, asker)),
             node.Messages.HandleRequest(CacheWire.BulkType, (request, _) => new(server.Answer(request.ReadBytes().Span, isQuick: false))),
         ];
         _sweeps = time.CreateTimer(_ => Entries.RemoveExpired(), null, SweepPeriod, SweepPeriod);
-        _running = RunAsync(new MemberWatch(node, Keeper, metrics, application, logger, time), _stopping.Token);
+        Watch = new MemberWatch(node, Keeper, metrics, application, logger, time);
+        _running = RunAsync(_stopping.Token);
     }
 
     public ClusterCache Cache { get; }
@@ -41,6 +40,8 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
     public EntryTable Entries { get; }
 
     public SeatKeeper Keeper { get; }
+
+    public MemberWatch Watch { get; }
 
     /// <summary>Comes before the web server and the gossip node stop. The node goes on using the other nodes' entries until it leaves.</summary>
     public async Task StoppingAsync(CancellationToken cancellationToken)
@@ -82,38 +83,15 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
         Array.ForEach(_handlers, static handler => handler.Dispose());
     }
 
-    private async Task RunAsync(MemberWatch watch, CancellationToken stopping)
+    private async Task RunAsync(CancellationToken stopping)
     {
-        var copier = new PartitionCopier(Keeper, Entries, _time);
-        var ended = await Task.WhenAny(watch.RunAsync(stopping), copier.RunAsync(stopping), ReconcileAsync(stopping)).ConfigureAwait(false);
+        var (copier, merger) = (new PartitionCopier(Keeper, Entries, _time), new SplitMerger(Keeper, Entries, Cache, _logger));
+        var ended = await Task.WhenAny(Watch.RunAsync(stopping), copier.RunAsync(stopping), merger.RunAsync(stopping)).ConfigureAwait(false);
         if (ended.Exception?.InnerException is { } error && !Keeper.HasEnded)
         {
             _logger.Failed(error);
         }
 
         await _stopping.CancelAsync().ConfigureAwait(false);
-    }
-
-    /// <summary>Removes what the <see cref="SplitJournal"/> has noted.</summary>
-    private async Task ReconcileAsync(CancellationToken stopping)
-    {
-        while (true)
-        {
-            var changed = Keeper.Changed;
-            if (Keeper.Journal.TakeDue() is var (keys, isWhole))
-            {
-                var removing = Parallel.ForEachAsync(
-                    keys,
-                    new ParallelOptions { MaxDegreeOfParallelism = RemovalsAtOnce, CancellationToken = stopping },
-                    (key, token) => Cache.WriteAsync(CacheItem.Removal(key), isEverywhere: key[0] is KeySpace.Hybrid or KeySpace.HybridTag, token));
-                await removing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (!isWhole || !removing.IsCompletedSuccessfully)
-                {
-                    _logger.NotReconciled(removing.Exception?.InnerException);
-                }
-            }
-
-            await changed.WaitAsync(stopping).ConfigureAwait(false);
-        }
     }
 }

@@ -31,25 +31,30 @@ public sealed class GossipClusteringOptions : GossipOptions
     public TimeSpan InitializationTimeout { get; set; } = TimeSpan.FromSeconds(DefaultInitializationSeconds);
 
     /// <summary>
-    /// Whether silos that gossip has declared dead are reported to Orleans, although they may only be paused or cut off. If false, Orleans' own probes have to
-    /// detect them, which takes a minute or more. A silo with a debugger attached neither reports nor is reported. Regardless of all this, a silo whose process
-    /// has ended is reported once two silos have found that its ports refuse connections. In a cluster of two, the survivor is enough. Default: true.
+    /// Whether silent silos are reported to Orleans. By default, a silo is reported if none of its ports answers for the time that Orleans gives it:
+    /// <c>NumMissedProbesLimit</c> times <c>ProbeTimeout</c>. A paused silo is left to Orleans' own probes. If you set false, so is any silent silo. If you set
+    /// true, the word of one silo declares a silent or paused silo dead after <see cref="ReportDeathsAfter"/>.
     /// </summary>
     /// <remarks>
-    /// The default is false with <see cref="GossipOptions.WebOnly"/> or a <see cref="GossipOptions.Dialer"/>, because a busy thread pool silences such links.
-    /// It is also false if <see cref="StopWithoutMajorityAfter"/> is too long to end a silo within <see cref="ReportDeathsAfter"/>.
+    /// A silo whose process has ended is always reported. With a debugger attached, a silo neither reports silence nor is reported for it. The default is false
+    /// with <see cref="GossipOptions.WebOnly"/> or a <see cref="GossipOptions.Dialer"/>, because a busy thread pool silences such links. It is also false if
+    /// you set a <see cref="ReportDeathsAfter"/> within which <see cref="StopWithoutMajorityAfter"/> cannot end a silo.
     /// </remarks>
     public bool ReportDeaths
     {
-        get => ConfiguredReportDeaths ?? (!WebOnly && Dialer is null && !(ReportDeathsAfter - MajorityWatch.LogFlushTime < StopWithoutMajorityAfter));
+        get => ConfiguredReportDeaths ?? (!WebOnly && Dialer is null && !(ConfiguredReportDeathsAfter - MajorityWatch.LogFlushTime < StopWithoutMajorityAfter));
         set => ConfiguredReportDeaths = value;
     }
 
     /// <summary>
-    /// With <see cref="ReportDeaths"/>, how long a silo that gossip has declared dead may take to recover before it is reported to Orleans. A garbage
-    /// collection or a virtual machine migration may only have paused the silo. Zero reports every death immediately. Must be at most one hour. Default: 6 s.
+    /// If you set this or <see cref="ReportDeaths"/>: how long a silo that gossip has declared dead may take to recover before it is reported to Orleans, even
+    /// if it is only paused. That replaces Orleans' times. Zero reports every death immediately. Must be at most one hour. Default: 6 s.
     /// </summary>
-    public TimeSpan ReportDeathsAfter { get; set; } = TimeSpan.FromSeconds(DefaultReportSeconds);
+    public TimeSpan ReportDeathsAfter
+    {
+        get => ConfiguredReportDeathsAfter ?? TimeSpan.FromSeconds(DefaultReportSeconds);
+        set => ConfiguredReportDeathsAfter = value;
+    }
 
     /// <summary>
     /// How long a silo may fail to reach a majority of the voters (the members that store the membership table) before it ends its own process. The purpose is
@@ -60,6 +65,9 @@ public sealed class GossipClusteringOptions : GossipOptions
 
     /// <summary>The value that the application gave <see cref="ReportDeaths"/>, or null.</summary>
     internal bool? ConfiguredReportDeaths { get; private set; }
+
+    /// <summary>The value that the application gave <see cref="ReportDeathsAfter"/>, or null.</summary>
+    internal TimeSpan? ConfiguredReportDeathsAfter { get; private set; }
 
     /// <summary>
     /// Whether a client fails to start if none of the seeds' host names can be resolved. The gateway list provider makes this check, so that it is repeated

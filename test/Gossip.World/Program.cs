@@ -17,6 +17,9 @@ Task<int> PlayAsync(string[] command) => command switch
     ["silos", var first, var count] => PlaySeedsAsync(first, count, "silos {0} 1", static world => new SiloStory(world, bug: null).PlayAsync()),
     ["silos", var first, var count, var bug] when SiloStory.Bugs.Contains(bug) =>
         PlaySeedsAsync(first, count, $"silos {{0}} 1 {bug}", world => new SiloStory(world, bug).PlayAsync()),
+    ["deaths", var first, var count] => PlaySeedsAsync(first, count, "deaths {0} 1", static world => DeathStory.PlayAsync(world, rule: "")),
+    ["deaths", var first, var count, var bug] when DeathStory.Rules.ContainsKey(bug) =>
+        PlaySeedsAsync(first, count, $"deaths {{0}} 1 {bug}", world => DeathStory.PlayAsync(world, bug)),
     ["caches"] => campaign.PlayAsync(CacheStories.All.Select(static story => new Play($"caches 1 1 {story.Key}", 1, story.Value))),
     ["caches", var first, var count] => PlaySeedsAsync(first, count, "caches {0} 1", world => CacheStories.PlayRandomAsync(world)),
     ["caches", var first, var count, var name] when CacheStories.All.TryGetValue(name, out var story) => PlaySeedsAsync(first, count, $"caches {{0}} 1 {name}", story),
@@ -45,6 +48,7 @@ static async Task<int> ExplainAsync()
           laptops FIRST COUNT          two nodes on one machine, which are killed and started again
           messages FIRST COUNT [BUG]   heavy messaging. Bugs to plant: {string.Join(", ", Plant.All.Keys)}
           silos FIRST COUNT [BUG]      messages by tag through rollouts, hiccups and crashes. Bugs to plant: {string.Join(", ", SiloStory.Bugs)}
+          deaths FIRST COUNT [BUG]     silos that report each other through crashes, pauses and cuts. Bugs to plant: {string.Join(", ", DeathStory.Rules.Keys.Skip(1))}
           caches FIRST COUNT [NAME]    the cache under overlapping faults, or in one story. Bugs to plant: {string.Join(", ", CacheBugs.All.Keys)}
           caches                       all stories of the cache: {string.Join(", ", CacheStories.All.Keys)}
           pods                         the scripts whose names begin with "pods-"

@@ -16,6 +16,9 @@ internal sealed class Site(SeverableNetwork network) : IAsyncDisposable
 
     public List<SiloProcess> Silos { get; } = [];
 
+    /// <inheritdoc cref="SiloSettings.IgnoresConnections"/>
+    public bool IgnoresConnections { get; set; }
+
     public static async Task<Site> CreateAsync() =>
         new(await SeverableNetwork.TryCreateAsync() ?? throw new InvalidOperationException("Network namespaces are needed: Linux, root and the package iproute2."));
 
@@ -31,6 +34,7 @@ internal sealed class Site(SeverableNetwork network) : IAsyncDisposable
             Address = Move(settings.Address, index),
             Seeds = [.. settings.Seeds.Select(Move)],
             Key = key,
+            IgnoresConnections = IgnoresConnections,
             Redis = usesRedis ? network.Left.Address : null,
         })));
         foreach (var silo in Silos)

@@ -23,6 +23,12 @@ internal sealed record SiloSettings(
     /// <summary>The key of the gossip node, or null. A silo with a key runs as in production, with metrics.</summary>
     public string? Key { get; init; }
 
+    /// <summary>The option of that name, or null for the default rule.</summary>
+    public TimeSpan? ReportDeathsAfter { get; init; }
+
+    /// <summary>Whether Orleans' <c>EnableConnectionLivenessCheck</c> is off, which makes its probes quicker.</summary>
+    public bool IgnoresConnections { get; init; }
+
     /// <summary>The address of the Redis server that keeps the table in place of gossip, or null.</summary>
     public string? Redis { get; init; }
 }

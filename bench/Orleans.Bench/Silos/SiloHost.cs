@@ -42,6 +42,7 @@ internal static class SiloHost
         var builder = Prepare(settings, logs, silo =>
         {
             silo.Configure<ClusterMembershipOptions>(options => options.NumMissedProbesLimit = settings.MissedProbes ?? options.NumMissedProbesLimit);
+            silo.Configure<ClusterMembershipOptions>(options => options.EnableConnectionLivenessCheck = !settings.IgnoresConnections);
             silo.AddGrainService<PriceService>();
             _ = settings.Redis is { } redis ? UseRedis(silo, redis) : UseGossip(silo, settings);
         });
@@ -67,6 +68,11 @@ internal static class SiloHost
         options.Table!.DataDirectory = settings.DataDirectory;
         options.Tags.Add(PriceSender.Tag);
         Array.ForEach(settings.Seeds, options.Seeds.Add);
+        if (settings.ReportDeathsAfter is { } after)
+        {
+            options.ReportDeathsAfter = after;
+        }
+
         if (settings.Key is { } key)
         {
             options.EncryptionKeys.Add(key);

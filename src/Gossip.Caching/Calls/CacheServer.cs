@@ -10,13 +10,13 @@ internal sealed class CacheServer(EntryTable entries, SeatKeeper keeper, TimePro
     public Action<string>? Invalidated { get; set; }
 
     /// <exception cref="InvalidDataException">The request is malformed, and nothing has changed.</exception>
-    public MessagePayload Answer(ReadOnlySpan<byte> bytes, bool isQuick)
+    public MessagePayload Answer(ReadOnlySpan<byte> bytes, bool isQuick, NodeInstance asker = default)
     {
-        var reply = CacheRequest.TryRead(bytes, out var request) ? Answer(request) : throw CacheWire.Malformed();
+        var reply = CacheRequest.TryRead(bytes, out var request) ? Answer(request, asker) : throw CacheWire.Malformed();
         return CacheWire.Encode(isQuick && reply.Items is [{ MaxEncodedBytes: > MaxQuickItem }] ? new(Outcome.Large, []) : reply);
     }
 
-    public CacheReply Answer(in CacheRequest request)
+    public CacheReply Answer(in CacheRequest request, NodeInstance asker = default)
     {
         if (keeper.Leased is not { } link || link.Table.Id != request.TableId)
         {
@@ -33,7 +33,8 @@ internal sealed class CacheServer(EntryTable entries, SeatKeeper keeper, TimePro
             case (Operation.Write, _):
                 return entries.Write(request.TableId, request.Items.AsSpan());
             case (Operation.Mark, _):
-                return CacheReply.Done with { Position = entries.Position, Stamp = entries.HighestStamp };
+                var mark = CacheReply.Done with { Position = entries.Position, Stamp = entries.HighestStamp }; // first, so that it misses no write
+                return request.Items is [var merged] ? mark with { Past = entries.PastOf(merged, asker) } : mark;
             case (Operation.Fill, [var computed]):
                 return new(entries.Fill(request.TableId, computed, request.Position, request.Replaces), []);
             case (Operation.Invalidate, [var written]):

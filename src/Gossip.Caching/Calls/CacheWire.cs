@@ -12,7 +12,7 @@ internal enum Operation
     Touch,
     Write,
 
-    /// <summary>Asks for the owner's position and stamp, before a value is computed.</summary>
+    /// <summary>Asks for the owner's position and stamp, before a value is computed. With an item, it also asks for its <see cref="Past"/>.</summary>
     Mark,
 
     /// <summary>Stores a computed value, unless its key or a tag was written after the position.</summary>
@@ -63,6 +63,9 @@ internal readonly partial record struct CacheReply(
     /// <summary>The stamps of the writes that must be repeated above <see cref="Stamp"/>.</summary>
     [Field(5)]
     public ImmutableArray<long> Outbid { get; init; } = [];
+
+    [Field(6)]
+    public Past Past { get; init; }
 
     public Exception? Error { get; init; }
 }

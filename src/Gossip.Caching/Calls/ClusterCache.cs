@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Gossip.Caching;
 
 /// <summary>Reads and writes keys at their owners, and tries again until the timeout. The adapters to .NET's interfaces call it. Thread-safe.</summary>
@@ -74,7 +76,6 @@ internal sealed class ClusterCache(
             }
 
             metrics.CountWrite();
-            keeper.Journal.OnWrite(item.Key);
             await (isEverywhere ? InvalidateOthersAsync(item.Key, start).WaitAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
         }
         finally
@@ -84,29 +85,18 @@ internal sealed class ClusterCache(
     }
 
     /// <summary>Notes the present at a key's owners, so that a value which is computed from now on is only stored if no write came between.</summary>
-    public async Task<Mark> MarkAsync(string key, CancellationToken cancellationToken)
-    {
-        await StartAsync(cancellationToken).ConfigureAwait(false);
-        var (start, mark) = (time.GetTimestamp(), default(Mark));
-        await RepeatAsync(AskAsync, start, cancellationToken).ConfigureAwait(false);
-        return mark!;
+    public Task<Mark> MarkAsync(string key, CancellationToken cancellationToken) => MarkAsync(key, [], cancellationToken);
 
-        async Task<CacheReply> AskAsync(CacheLink link)
-        {
-            var owners = link.PartitionOf(key).Writers;
-            var replies = await _attempts.AskEachAsync(link, owners, _ => new(Operation.Mark, link.Table.Id, []), start).ConfigureAwait(false);
-            var result = replies.DefaultIfEmpty(CacheReply.Refused).Aggregate(Attempts.Combine);
-            mark = new(link, owners, Array.ConvertAll(replies, static reply => reply.Position), NextStamp(result.Stamp));
-            return result;
-        }
-    }
+    /// <summary>The same for a value from a cache that has yielded. The mark then has its <see cref="Mark.Pasts"/>.</summary>
+    public Task<Mark> MarkAsync(CacheItem merged, CancellationToken cancellationToken) =>
+        MarkAsync(merged.Key, [CacheItem.Removal(merged.Key) with { Tags = merged.Tags }], cancellationToken);
 
     /// <summary>Stores a value that was computed after a miss, unless its key or a tag was written since the mark, or the table has changed.</summary>
     /// <returns>Whether all owners have stored it.</returns>
     public async Task<bool> TryFillAsync(CacheItem item, Mark since, bool isEverywhere, CancellationToken cancellationToken)
     {
-        var start = time.GetTimestamp();
-        var request = new CacheRequest(Operation.Fill, since.Link.Table.Id, [Own(item) with { Stamp = since.Stamp }], Replaces: isEverywhere);
+        var (start, replaces) = (time.GetTimestamp(), isEverywhere || since.Pasts is not []);
+        var request = new CacheRequest(Operation.Fill, since.Link.Table.Id, [Own(item) with { Stamp = since.Stamp }], Replaces: replaces);
         try
         {
             metrics.CountWrite();
@@ -139,6 +129,26 @@ internal sealed class ClusterCache(
         }
 
         return item.Value is { } value ? item with { Value = value.ToArray() } : item;
+    }
+
+    private async Task<Mark> MarkAsync(string key, ImmutableArray<CacheItem> asked, CancellationToken cancellationToken)
+    {
+        await StartAsync(cancellationToken).ConfigureAwait(false);
+        var (start, mark) = (time.GetTimestamp(), default(Mark));
+        await RepeatAsync(AskAsync, start, cancellationToken).ConfigureAwait(false);
+        return mark!;
+
+        async Task<CacheReply> AskAsync(CacheLink link)
+        {
+            var owners = link.PartitionOf(key).Writers;
+            var replies = await _attempts.AskEachAsync(link, owners, _ => new(Operation.Mark, link.Table.Id, asked), start).ConfigureAwait(false);
+            var result = replies.DefaultIfEmpty(CacheReply.Refused).Aggregate(Attempts.Combine);
+            mark = new(link, owners, Array.ConvertAll(replies, static reply => reply.Position), NextStamp(result.Stamp))
+            {
+                Pasts = asked.IsEmpty ? [] : Array.ConvertAll(replies, static reply => reply.Past),
+            };
+            return result;
+        }
     }
 
     private async Task StartOnceAsync(CancellationToken cancellationToken)
@@ -257,4 +267,8 @@ internal sealed class ClusterCache(
 }
 
 /// <summary>A moment at the owners of a key: the number of writes that each has seen, and a stamp above all of those.</summary>
-internal sealed record Mark(CacheLink Link, ulong Owners, long[] Positions, long Stamp);
+internal sealed record Mark(CacheLink Link, ulong Owners, long[] Positions, long Stamp)
+{
+    /// <summary>What each owner knows of a value that is being merged. Empty for a computed value.</summary>
+    public Past[] Pasts { get; init; } = [];
+}

@@ -26,6 +26,8 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
     /// <summary>For the keys that fall into each slot: the latest write whose entry is gone. Sessions have their own, so pages cannot cost one.</summary>
     private readonly long[] _forgotten = new long[2 * ForgottenSlots];
 
+    private readonly SplitJournal _journal = new();
+    private Leftovers? _leftovers;
     private ulong _tableId;
     private Seat? _seat;
     private long _tableStart;
@@ -47,11 +49,16 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
     private TimeSpan Now => time.GetElapsedTime(_start);
 
     /// <summary>Refuses the calls of earlier tables from now on, and drops the partitions that writes no longer reach here.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="seat">This node's seat in it.</param>
+    /// <param name="hasYielded">Whether the table is that of another cache, into which the latest writes must be merged.</param>
     /// <returns>The number of entries that were dropped.</returns>
-    public int Enter(PartitionTable? table, Seat? seat)
+    public int Enter(PartitionTable? table, Seat? seat, bool hasYielded = false)
     {
         lock (_gate)
         {
+            _leftovers = hasYielded ? new([.. _journal.Keys.Select(LatestOf)], _journal.IsWhole, _journal.Origin) : _leftovers;
+            _journal.Enter(table, seat, Position);
             var before = budget.Count;
             for (var i = 0; i < PartitionTable.Size; i++)
             {
@@ -67,6 +74,21 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
 
             (_tableId, _seat, _tableStart) = (seat is null ? 0 : table!.Id, seat, Position);
             return before - budget.Count;
+        }
+    }
+
+    public Leftovers? TakeLeftovers() => Interlocked.Exchange(ref _leftovers, null);
+
+    /// <summary>Tells a node whose cache has yielded whether this one has written a key meanwhile.</summary>
+    public Past PastOf(in CacheItem item, NodeInstance asker)
+    {
+        lock (_gate)
+        {
+            var (since, isWitness) = _journal.Recall(asker, KeySpace.PartitionOf(item.Key));
+            return PositionOf(item.Key) > since || IsTagRemoved(item, since) ? Past.Written
+                : isWitness ? Past.Unchanged
+                : Find(item.Key)?.WrittenAt is null ? Past.Unknown
+                : Past.Inherited;
         }
     }
 
@@ -99,6 +121,7 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
             var (now, reply) = (Now, CacheReply.Done);
             foreach (ref readonly var item in items)
             {
+                _journal.OnWrite(item.Key);
                 if (KeySpace.IsTag(item.Key))
                 {
                     foreach (var tagged in _tagged.GetValueOrDefault(item.Key)?.ToArray() ?? [])
@@ -133,6 +156,11 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
                 || (!replaces && existing is { HasValue: true, WrittenAt: not null } && !existing.IsExpired(Now)))
             {
                 return Outcome.Outdated;
+            }
+
+            if (item.Key[0] == KeySpace.Distributed)
+            {
+                _journal.OnWrite(item.Key); // not computed but merged, and this cache may yield in its turn
             }
 
             Put(item, PositionOf(item.Key), Now);
@@ -215,6 +243,8 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
     private Dictionary<string, CacheEntry> HomeOf(string key) => _partitions[KeySpace.IsTag(key) ? PartitionTable.Size : KeySpace.PartitionOf(key)];
 
     private CacheEntry? Find(string key) => HomeOf(key).TryGetValue(key, out var entry) ? entry : null;
+
+    private CacheItem LatestOf(string key) => Find(key) is { HasValue: true } entry && !entry.IsExpired(Now) ? entry.ToItem(Now) : CacheItem.Removal(key);
 
     private long PositionOf(string key) => Find(key)?.Position ?? _forgotten[Slot(key)];
 

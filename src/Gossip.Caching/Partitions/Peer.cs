@@ -7,9 +7,12 @@ internal enum Presence
 {
     /// <summary>Unknown, or declared dead for its silence. It may still run.</summary>
     Absent,
-    Present,
 
-    /// <summary>Its port is closed.</summary>
+    /// <summary>It answers no probes, and still has time to recover.</summary>
+    Suspected,
+    Running,
+
+    /// <summary>Its port is closed, or the platform has deleted it.</summary>
     Crashed,
 
     /// <summary>It has said that it leaves, so it serves no more.</summary>
@@ -50,6 +53,8 @@ internal sealed class Peer(NodeInstance node)
 
     public bool MayHaveGoneOn => PausedUntil > Status.Echo;
 
+    public bool IsPresent => Presence is Presence.Suspected or Presence.Running;
+
     public bool HasEnded => Presence >= Presence.Crashed;
 
     public bool IsSilent => QuietBeats >= CacheTiming.SilentBeats;
@@ -62,11 +67,12 @@ internal sealed class Peer(NodeInstance node)
 
     public bool IsSeated => Table?.Has(Status.SeatId) == true;
 
-    public bool IsStarved(TimeSpan ownDelay) => Status.Delay > CacheTiming.Beat + (ownDelay * 4);
+    /// <summary>A starved node finds no other one starved. It would take the only copy of the entries, and may be killed next.</summary>
+    public bool IsStarved(TimeSpan ownDelay) => ownDelay <= CacheTiming.Beat && Status.Delay > CacheTiming.Beat + (ownDelay * 4);
 
     public void OnPresence(TimeSpan now, Presence presence)
     {
-        if (presence == Presence.Present || presence > Presence || !HasEnded)
+        if (presence is Presence.Suspected or Presence.Running || presence > Presence || !HasEnded)
         {
             IsExcused = presence >= Presence.Crashed && (IsExcused || (!MayHaveGoneOn && now - Status.Echo <= CacheTiming.Lost));
             Presence = presence;

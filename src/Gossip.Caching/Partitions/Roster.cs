@@ -57,7 +57,7 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
     public IEnumerable<Peer> Peers => _peers.Values;
 
     /// <summary>Whether another node could take this one's entries.</summary>
-    public bool HasHeir => Peers.Any(static peer => !peer.Status.IsStopping && (peer.IsHeard || peer.Presence == Presence.Present));
+    public bool HasHeir => Peers.Any(static peer => !peer.Status.IsStopping && (peer.IsHeard || peer.IsPresent));
 
     private bool HasLease => _now < LeaseEnd;
 
@@ -79,7 +79,7 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
             }
         }
 
-        // Timers need the thread pool. While they are late, the statuses of the others keep the leases going.
+        // While the beats are late, the statuses of the others keep the leases going.
         _told = now - _sentAt > CacheTiming.Beat * 2 ? null : _told;
     }
 
@@ -93,7 +93,7 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
         foreach (var peer in announced.Union(_peers.Keys).ToList().Select(PeerOf))
         {
             peer.OnPresence(_now, presenceOf(peer.Node));
-            if (peer.Presence != Presence.Present && !peer.IsHeard && Table?.Seats.Any(seat => seat.Node == peer.Node) != true)
+            if (!peer.IsPresent && !peer.IsHeard && Table?.Seats.Any(seat => seat.Node == peer.Node) != true)
             {
                 _peers.Remove(peer.Node);
             }
@@ -281,7 +281,7 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
             }
         }
         else if ((_isAlone || UnservedBeats >= CacheTiming.ShortBeats)
-            && Peers.All(peer => peer.IsHeard ? peer.Status.TableId == 0 && peer.Status.SeatId > _seatId : isHopeless || peer.Presence != Presence.Present))
+            && Peers.All(peer => peer.IsHeard ? peer.Status.TableId == 0 && peer.Status.SeatId > _seatId : isHopeless || !peer.IsPresent))
         {
             Install(PartitionTable.Found(new(_seatId, self.Id, self.Generation, Slot: 0)));
         }
@@ -309,6 +309,10 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
         {
             _rest = _rest == default || _now - _restEnd > 10 * LongestRest ? FirstRest : 2 * _rest < LongestRest ? 2 * _rest : LongestRest;
             _restEnd = _now + _rest;
+        }
+        else if (reason == SeatEnd.Merged && _weight > 0)
+        {
+            _restEnd = _now + FirstRest; // so that its writes are merged at the owners that know what the other half wrote
         }
 
         LastSeatEnd = _isStopping && reason == SeatEnd.Expelled ? SeatEnd.HandedOver : reason;

@@ -33,7 +33,11 @@ internal sealed class TableVote(Council council)
 
         // Each further ballot gets more time, so two coordinators cannot outbid each other for ever.
         var round = Promised / PartitionTable.MaxSeats;
-        if (council.IsCoordinator && (Promised == 0 ? plan() is not null : Promised != _ownBallot && _idleBeats >= CacheTiming.ShortBeats + round))
+
+        // A plan from the first statuses under a new table may be void once the rest arrives. The vote would end in an equal table, and so would the next one.
+        var isInformed = _idleBeats > 0 || statuses.Count == council.Table.Seats.Length - 1;
+        if (council.IsCoordinator
+            && (Promised == 0 ? isInformed && plan() is not null : Promised != _ownBallot && _idleBeats >= CacheTiming.ShortBeats + round))
         {
             Promise(_ownBallot = ((round + 1) * PartitionTable.MaxSeats) + council.Own.Slot);
         }

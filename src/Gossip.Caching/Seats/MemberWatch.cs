@@ -14,8 +14,11 @@ internal sealed class MemberWatch(GossipNode node, SeatKeeper keeper, CacheMetri
     private static readonly TimeSpan StartPoll = TimeSpan.FromMilliseconds(10);
 
     private readonly HashSet<NodeInstance> _asked = [];
-    private Dictionary<NodeInstance, bool> _hasCrashed = [];
-    private long _writes;
+    private Task _announcing = Task.CompletedTask;
+    private long _beats, _writes;
+
+    /// <summary>Queues work for the thread pool, whose delay the others learn. Simulations starve a node here.</summary>
+    public Action<Action> QueueForPool { get; set; } = static work => ThreadPool.UnsafeQueueUserWorkItem(static work => work(), work, preferLocal: false);
 
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -25,31 +28,67 @@ internal sealed class MemberWatch(GossipNode node, SeatKeeper keeper, CacheMetri
             await Task.Delay(StartPoll, time, stopping).ConfigureAwait(false);
         }
 
-        using var timer = new PeriodicTimer(CacheTiming.Beat, time);
-        for (var beats = 1L; node.State != GossipNodeState.Stopped; beats++)
+        // The system's timers need the thread pool. If the beats waited for it, overload would look like a pause or a split.
+        if (time == TimeProvider.System)
         {
-            try
-            {
-                await BeatAsync(seeksOldCaches: beats % CacheTiming.LostBeats == 0, stopping).ConfigureAwait(false);
-            }
-            catch (GossipException) when (node.State != GossipNodeState.Running)
-            {
-                // The node stops, or has left and may join again.
-            }
+            await Task.Factory.StartNew(BeatOnThisThread, stopping, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
+            return;
+        }
 
+        using var timer = new PeriodicTimer(CacheTiming.Beat, time);
+        while (TryBeat(stopping))
+        {
             await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false);
+        }
+
+        void BeatOnThisThread()
+        {
+            while (!stopping.IsCancellationRequested && TryBeat(stopping))
+            {
+                stopping.WaitHandle.WaitOne(CacheTiming.Beat);
+            }
         }
     }
 
-    private async Task BeatAsync(bool seeksOldCaches, CancellationToken stopping)
+    private static Presence PresenceOf(NodeInstance instance, ClusterView view) => view.Find(instance.Id) switch
     {
-        if (!node.View.Local.Metadata.ContainsKey(Announcement))
+        { } member when member.Instance != instance => member.Instance.Generation > instance.Generation ? Presence.Crashed : Presence.Absent,
+        { State: MemberState.Leaving or MemberState.Left } => Presence.Left,
+        { State: MemberState.Suspect } => Presence.Suspected,
+        { Verdict: MemberVerdict.Running } => Presence.Running,
+        null or { Verdict: MemberVerdict.Silent } => Presence.Absent,
+        _ => Presence.Crashed,
+    };
+
+    /// <summary>Returns false once the node has stopped.</summary>
+    private bool TryBeat(CancellationToken stopping)
+    {
+        try
         {
-            await node.SetMetadataAsync(Announcement, application, stopping).ConfigureAwait(false);
+            Announce(stopping);
+            Beat(seeksOldCaches: ++_beats % CacheTiming.LostBeats == 0);
+        }
+        catch (GossipException) when (node.State != GossipNodeState.Running)
+        {
+            // The node stops, or has left and may join again.
         }
 
+        return node.State != GossipNodeState.Stopped;
+    }
+
+    private void Announce(CancellationToken stopping)
+    {
+        if (_announcing.IsCompleted)
+        {
+            (var earlier, _announcing) = (_announcing, Task.CompletedTask);
+            earlier.GetAwaiter().GetResult();
+            _announcing = node.View.Local.Metadata.ContainsKey(Announcement) ? _announcing : node.SetMetadataAsync(Announcement, application, stopping);
+        }
+    }
+
+    private void Beat(bool seeksOldCaches)
+    {
         var (view, writes) = (node.View, metrics.Writes);
-        await FindCrashesAsync(view, stopping).ConfigureAwait(false);
         var others = view.Present.Where(static member => !member.IsLocal).ToList();
         var announced = others.Where(member => member.Metadata.TryGet<string>(Announcement, out var name) && name == application);
         if (!keeper.HasEnded)
@@ -60,7 +99,7 @@ internal sealed class MemberWatch(GossipNode node, SeatKeeper keeper, CacheMetri
                 roster.OnMembers(announced.Select(static member => member.Instance), instance => PresenceOf(instance, view), isAlone: others.Count == 0);
                 if (roster.OnBeat(writes - _writes))
                 {
-                    ThreadPool.UnsafeQueueUserWorkItem(static keeper => keeper.Change(static roster => roster.OnPoolRan()), keeper, preferLocal: false);
+                    QueueForPool(() => keeper.Change(static roster => roster.OnPoolRan()));
                 }
             });
         }
@@ -71,28 +110,6 @@ internal sealed class MemberWatch(GossipNode node, SeatKeeper keeper, CacheMetri
             _asked.IntersectWith(others.Select(static member => member.Instance));
             others.FindAll(member => !member.Metadata.ContainsKey(Announcement) && _asked.Add(member.Instance)).ForEach(member => _ = WarnIfOldAsync(member));
         }
-    }
-
-    private Presence PresenceOf(NodeInstance instance, ClusterView view) => view.Find(instance.Id) switch
-    {
-        { } member when member.Instance != instance => member.Instance.Generation > instance.Generation ? Presence.Crashed : Presence.Absent,
-        { State: MemberState.Leaving or MemberState.Left } => Presence.Left,
-        { IsPresent: true } => Presence.Present,
-        _ => _hasCrashed.GetValueOrDefault(instance) ? Presence.Crashed : Presence.Absent,
-    };
-
-    private async Task FindCrashesAsync(ClusterView view, CancellationToken stopping)
-    {
-        Dictionary<NodeInstance, bool> dead = [];
-        foreach (var member in view.InState(MemberState.Dead))
-        {
-            dead[member.Instance] = _hasCrashed.TryGetValue(member.Instance, out var known) ? known
-                : (await node.ExplainAsync(member.Id, stopping).ConfigureAwait(false))?.Evidence
-                    .LastOrDefault(static evidence => evidence.Kind is EvidenceKind.StreamProbeRefused or EvidenceKind.Refuted or EvidenceKind.Replaced)
-                    ?.Kind == EvidenceKind.StreamProbeRefused;
-        }
-
-        _hasCrashed = dead;
     }
 
     private async Task WarnIfOldAsync(ClusterMember member)

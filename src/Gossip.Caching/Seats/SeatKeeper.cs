@@ -34,8 +34,6 @@ internal sealed class SeatKeeper(GossipNode node, EntryTable entries, GossipCach
     /// <summary>Completes at the next change of the table.</summary>
     public Task Changed => _changed.Task;
 
-    public SplitJournal Journal { get; } = new();
-
     private TimeSpan Now => time.GetElapsedTime(_zero);
 
     /// <summary>Begins to take part, or does so anew after the node has rejoined its cluster.</summary>
@@ -93,12 +91,7 @@ internal sealed class SeatKeeper(GossipNode node, EntryTable entries, GossipCach
             return;
         }
 
-        var dropped = entries.Enter(table, seat);
-        if (seat != before?.Own || table?.Ties > before?.Table.Ties)
-        {
-            Journal.Restart(hasYielded: before?.Own is { } lost && lost != seat && roster.LastSeatEnd == SeatEnd.Merged);
-        }
-
+        var dropped = entries.Enter(table, seat, hasYielded: before?.Own is { } lost && lost != seat && roster.LastSeatEnd == SeatEnd.Merged);
         var link = table is null ? null : new CacheLink(table, seat, node.Messages, options.Timeout, time);
         _standing = new(link, roster.LeaseEnd, _standing.Term + (seat == before?.Own ? 0 : 1), roster.Lapses);
         before?.Supersede();

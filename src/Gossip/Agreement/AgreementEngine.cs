@@ -138,7 +138,6 @@ internal sealed class AgreementEngine
             _localCopy.OnHeight(peer.Height);
         }
 
-        _context.Selection.Departures.OnPeers(_context.Peers);
         CheckStores(now);
         foreach (var peer in _context.Peers.Values.OrderByDescending(static peer => peer.IsPresent)) // absent members come last: their register may be gone
         {
@@ -238,9 +237,6 @@ internal sealed class AgreementEngine
         _upkeep.ReplaceCoordinator(now, node);
         ProcessOutput(now);
     }
-
-    /// <summary>Handles a host that reported that no process listens at an address.</summary>
-    public void OnRefused(NodeEndpoint address) => _context.Selection.Departures.OnRefused(address, _context.Peers.Values);
 
     /// <inheritdoc cref="Bootstrap.OnCalled"/>
     public void OnCalled(long now, in NodeEndpoint from) => _context.Bootstrap.OnCalled(now, from);

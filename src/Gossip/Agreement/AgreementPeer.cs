@@ -12,6 +12,9 @@ internal sealed record AgreementPeer(NodeId Id, NodeEndpoint Address, PeerPresen
 {
     public bool IsPresent => Presence == PeerPresence.Present;
 
+    /// <summary>Whether its verdict says that its host refuses connections. A firewall can cause that, so it never suffices for a succession.</summary>
+    public bool IsRefusing { get; init; }
+
     /// <summary>
     /// The member's notice about the table, while it has none about the lock store. A node opens the table first, and its first lock store has the same
     /// <see cref="AgreementNotice.Store"/>.

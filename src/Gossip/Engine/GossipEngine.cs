@@ -37,7 +37,8 @@ internal sealed class GossipEngine
         var schedule = new ProbeSchedule(_context);
         _rules = new MembershipRules(_context, schedule);
         _paths = new DatagramPaths(_context, _rules, CatchUpWith);
-        _detector = new FailureDetector(_context, _rules, schedule, _paths);
+        Verdicts = new Verdicts(_context);
+        _detector = new FailureDetector(_context, _rules, schedule, _paths, Verdicts);
         _antiEntropy = new AntiEntropy(_context);
         _facts = new FactsExchange(_context, _antiEntropy);
         _ownFacts = new OwnFacts(_context);
@@ -66,6 +67,8 @@ internal sealed class GossipEngine
     public EngineOptions Options => _context.Options;
 
     public MemberTable Table => _context.Table;
+
+    public Verdicts Verdicts { get; }
 
     /// <summary>The protocol version that the node currently writes.</summary>
     public byte Version => _context.Version;
@@ -174,9 +177,15 @@ internal sealed class GossipEngine
     /// <param name="now">The time.</param>
     /// <param name="endpoint">The endpoint that was dialled.</param>
     /// <param name="refused">Whether the remote machine refused the connection, because no process listens there.</param>
-    public void OnUndeliverable(in Moment now, in NodeEndpoint endpoint, bool refused)
+    /// <param name="isConnected">Tells whether a node still has another connection.</param>
+    public void OnUndeliverable(in Moment now, in NodeEndpoint endpoint, bool refused, Func<NodeInstance, bool>? isConnected = null)
     {
         _context.Now = now;
+        if (refused)
+        {
+            Verdicts.OnRefused(endpoint, isConnected);
+        }
+
         _detector.OnStreamFailed(endpoint, refused);
         _contact.OnConnectionLost(endpoint);
         _join.OnUndeliverable(endpoint);

@@ -220,9 +220,9 @@ internal sealed class MessagingService : INodeService
 
     public void OnLinkEvent(LinkEvent linkEvent)
     {
-        if (linkEvent is { Kind: LinkEventKind.Closed, Connection: { } connection })
+        if (linkEvent.Kind == LinkEventKind.Closed)
         {
-            _lanes.OnDisconnected(connection);
+            _lanes.OnDisconnected(linkEvent.Connection);
         }
     }
 

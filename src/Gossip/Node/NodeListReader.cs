@@ -6,12 +6,13 @@ using Gossip.Runtime;
 
 namespace Gossip.Node;
 
-/// <summary>Keeps reading the platform's list of all nodes, for the table and the lock store. A busy thread pool only makes the list unknown.</summary>
-internal sealed class NodeListReader(INodeContext node, CompleteSeeds seeds) : INodeService, IAsyncDisposable
+/// <summary>Keeps reading the platform's list of all nodes, for the registers and the verdicts. A busy thread pool only makes the list unknown.</summary>
+internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds) : INodeService, IAsyncDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly long _startedAt = node.TimeProvider.GetTicks();
+    private readonly Delistings _delistings = new();
     private volatile NodeList _list = new();
     private Task _reading = Task.CompletedTask;
 
@@ -46,6 +47,11 @@ internal sealed class NodeListReader(INodeContext node, CompleteSeeds seeds) : I
             if (before.Standing == ListStanding.Listed && _list.Standing != ListStanding.Listed)
             {
                 AgreementLog.Unlisted(node.Logger, node.Endpoint.ToString());
+            }
+
+            if (_delistings.Update(time, _list, node.View) is { } unlisted)
+            {
+                await node.Runtime.Pump.CallAsync((engine, _) => engine.Verdicts.OnList(unlisted), node.Stopped).ConfigureAwait(false);
             }
 
             await Task.Delay(Pause, node.TimeProvider, node.Stopped).ConfigureAwait(false);

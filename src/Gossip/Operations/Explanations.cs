@@ -49,7 +49,7 @@ internal sealed class Explanations
         var pump = _node.GetRunningRuntime(nameof(HasSignOfLifeAsync)).Pump;
         return await pump.CallAsync(
             (engine, now) => engine.Table.TryFind(instance.Id, out var member) && member.Instance == instance
-                && SignsOfLife.Exist(engine, member, pump.Links.Find(instance.Id) == instance, now.Ticks),
+                && SignsOfLife.Exist(engine.Options.Timing, engine.Table, member, pump.Links.IsConnected(instance), now.Ticks),
             cancellationToken).ConfigureAwait(false);
     }
 

@@ -128,10 +128,6 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         {
             OnUnreachable(linkEvent.Peer);
         }
-        else if (linkEvent.Kind == LinkEventKind.Refused)
-        {
-            OnRefused(linkEvent.Peer);
-        }
     }
 
     public async ValueTask<ReadOnlyMemory<byte>> ChangeAsync(ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken cancellationToken) =>
@@ -235,8 +231,6 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
             Pump.Post((engine, now) => engine.OnUnreachable(now, node));
         }
     }
-
-    private void OnRefused(NodeEndpoint endpoint) => Pump.Post((engine, _) => engine.OnRefused(endpoint));
 
     private void ProcessOutbox(AgreementOutbox outbox)
     {

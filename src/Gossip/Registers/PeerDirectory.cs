@@ -56,7 +56,8 @@ internal sealed class PeerDirectory(RegisterFacts keys)
         var height = member.SystemFacts.TryGetValue(keys.Height, out MetadataValue reported) && reported.TryGet(out ulong version) && version <= long.MaxValue
             ? (long)version
             : 0;
-        return new AgreementPeer(member.Id, member.Endpoint, presence, notice, height) { TableNotice = tableNotice };
+        var isRefusing = presence == PeerPresence.Dead && member.Verdict is MemberVerdict.Refusing or MemberVerdict.Ended;
+        return new AgreementPeer(member.Id, member.Endpoint, presence, notice, height) { TableNotice = tableNotice, IsRefusing = isRefusing };
     }
 
     private (AgreementNotice? Notice, AgreementNotice? TableNotice) Decode(ClusterMember member) =>

@@ -59,8 +59,8 @@ internal interface INodeService
     }
 }
 
-/// <summary>A change of a link to another node. The connection is null for <see cref="LinkEventKind.Refused"/>.</summary>
-internal readonly record struct LinkEvent(LinkEventKind Kind, NodeEndpoint Peer, ITransportConnection? Connection);
+/// <summary>A change of a link to another node.</summary>
+internal readonly record struct LinkEvent(LinkEventKind Kind, NodeEndpoint Peer, ITransportConnection Connection);
 
 internal enum LinkEventKind
 {
@@ -69,7 +69,4 @@ internal enum LinkEventKind
 
     /// <summary>A connection's send queue has room for bulk data again.</summary>
     HasRoom,
-
-    /// <summary>The peer's host reported that no process listens on the port.</summary>
-    Refused,
 }

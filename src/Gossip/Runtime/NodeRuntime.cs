@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Net.Sockets;
 using Gossip.Discovery;
 using Gossip.Engine;
 using Gossip.Primitives;
@@ -40,7 +39,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
         {
             ViewChanged = OnViewChanged,
             EventRaised = OnEngineEvent,
-            Undeliverable = OnUndeliverable,
+            Undeliverable = _report.OnUndeliverable,
             Failed = OnPumpFailed,
         };
         _transport.Targets = new DatagramTargets(time, Pump.OnDatagramsUsed);
@@ -285,15 +284,6 @@ internal sealed class NodeRuntime : IAsyncDisposable
             case EngineEventKind.GenerationOutdated:
                 RaiseGeneration(engineEvent.Generation);
                 break;
-        }
-    }
-
-    private void OnUndeliverable(NodeEndpoint peer, Exception? error)
-    {
-        _report.OnUndeliverable(peer, error);
-        foreach (var service in error is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? Services : [])
-        {
-            service.OnLinkEvent(new LinkEvent(LinkEventKind.Refused, peer, Connection: null));
         }
     }
 

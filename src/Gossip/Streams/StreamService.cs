@@ -155,11 +155,11 @@ internal sealed class StreamService : INodeService
 
     public void OnLinkEvent(LinkEvent linkEvent)
     {
-        if (linkEvent.Kind == LinkEventKind.HasRoom && _links.TryGetValue(linkEvent.Connection!.Id, out var link))
+        if (linkEvent.Kind == LinkEventKind.HasRoom && _links.TryGetValue(linkEvent.Connection.Id, out var link))
         {
             link.OnSendSpaceAvailable();
         }
-        else if (linkEvent.Kind == LinkEventKind.Closed && _links.TryRemove(linkEvent.Connection!.Id, out link))
+        else if (linkEvent.Kind == LinkEventKind.Closed && _links.TryRemove(linkEvent.Connection.Id, out link))
         {
             link.FailAll(StreamEnd.ConnectionLost, notifyPeer: false);
         }

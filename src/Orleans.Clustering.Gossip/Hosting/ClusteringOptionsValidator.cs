@@ -116,7 +116,7 @@ internal sealed class SiloClusteringValidator(
         Require(!(Options.StopWithoutMajorityAfter > longest), failures,
             $"{option} is {Options.StopWithoutMajorityAfter}, which is too long, because other silos could activate this silo's grains before it exits: "
             + $"{(longest < MinStopWithoutMajorityAfter ? "" : $"choose at most {longest}, or ")}give unresponsive silos more time with ProbeTimeout in "
-            + $"Orleans' ClusterMembershipOptions and with {nameof(GossipClusteringOptions.ReportDeathsAfter)}.");
+            + $"Orleans' ClusterMembershipOptions{(Options.ConfiguredReportDeaths == true ? $" and with {nameof(Options.ReportDeathsAfter)}" : "")}.");
     }
 
     /// <summary>

@@ -14,9 +14,6 @@ namespace Orleans.Clustering.Gossip;
 /// </remarks>
 internal static class DeathProof
 {
-    /// <summary>The timeout of a connection attempt. It is longer on Windows, which repeats a refused attempt before it reports the refusal.</summary>
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(OperatingSystem.IsWindows() ? 3 : 1);
-
     /// <summary>
     /// Gets the two endpoints at which other processes reach a silo: its silo port, and its gossip port (or its web server, if it has no gossip
     /// port).
@@ -24,19 +21,18 @@ internal static class DeathProof
     public static EndPoint[] EndpointsOf(SiloAddress silo, global::Gossip.ClusterMember member) =>
         [silo.Endpoint, member is { Address.Port: 0, WebAddress: { } web } ? new DnsEndPoint(web.IdnHost, web.Port) : member.Address];
 
-    /// <summary>Connects to the endpoints, and returns whether all of them refuse, and whether all of them accept.</summary>
-    public static async Task<(bool AllRefuse, bool AllAccept)> CheckAsync(IEnumerable<EndPoint> endpoints, CancellationToken cancellationToken)
+    public static async Task<PortAnswer> CheckAsync(IEnumerable<EndPoint> endpoints, CancellationToken cancellationToken)
     {
         var results = await Task.WhenAll(endpoints.Select(endpoint => ConnectAsync(endpoint, cancellationToken))).ConfigureAwait(false);
-        return (
-            Array.TrueForAll(results, static result => result == SocketError.ConnectionRefused),
-            Array.TrueForAll(results, static result => result == SocketError.Success));
+        return results.Contains(SocketError.Success) ? PortAnswer.Accepting
+            : Array.TrueForAll(results, static result => result == SocketError.ConnectionRefused) ? PortAnswer.Refusing
+            : PortAnswer.None;
     }
 
     private static async Task<SocketError> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken)
     {
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeoutSource.CancelAfter(ConnectTimeout);
+        timeoutSource.CancelAfter(DeathRule.ConnectTimeout);
         try
         {
             var (addresses, port) = endpoint is DnsEndPoint name

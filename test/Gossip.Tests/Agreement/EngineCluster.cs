@@ -296,7 +296,7 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
                 var there = Members[target.Node];
                 if (there.RefusesConnections)
                 {
-                    from.Engine.OnRefused(there.Setup.Address);
+                    from.RefusedBy.Add(there.Node);
                 }
                 else if (there.IsRunning && from.Life == life && !_cuts.Contains((from.Node, there.Node)) && !_cutLinks.Contains((from.Node, there.Node)) && HaveMet(from, there))
                 {
@@ -326,7 +326,9 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
 
             if (member.Heard.TryGetValue(other.Node, out var heard))
             {
-                yield return isHeard ? heard : heard with { Presence = PeerPresence.Dead };
+                var isRefusing = (!isHeard || !heard.IsPresent) && member.RefusedBy.Contains(other.Node);
+                member.RefusedBy.RemoveWhere(node => node == other.Node && !isRefusing);
+                yield return heard with { Presence = isHeard ? heard.Presence : PeerPresence.Dead, IsRefusing = isRefusing };
             }
             else if (isHeard && other.IsRunning)
             {
@@ -384,6 +386,9 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
 
         /// <summary>Whether its host, or a firewall before it, reports that no process listens.</summary>
         public bool RefusesConnections { get; set; }
+
+        /// <summary>The nodes that have refused a connection of this one since it last heard of them.</summary>
+        public HashSet<int> RefusedBy { get; } = [];
 
         /// <summary>Its store does not answer.</summary>
         public bool HasHungDisk { get; set; }

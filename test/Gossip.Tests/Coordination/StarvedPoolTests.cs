@@ -101,6 +101,14 @@ public sealed class StarvedPoolTests
         Assert.Equal(value, new StoreCache(nodes[3].Store, TimeProvider.System).Get("39"));
         Assert.All(nodes[..3], static node => Assert.Equal(3, node.View.Present.Count()));
 
+        // A posted message waits for the pool, until a later one takes it along. So the statuses of the cache's package get through.
+        var (arrived, posting) = (new ManualResetEventSlim(), System.Diagnostics.Stopwatch.StartNew());
+        nodes[1].Messages.HandleInline(MessageTypeNumber.FirstUser, (_, _) => arrived.Set());
+        while (!arrived.Wait(TimeSpan.FromMilliseconds(100), Token))
+        {
+            Assert.True(nodes[0].Messages.TryPost(nodes[1].Id, MessageTypeNumber.FirstUser, MessagePayload.Empty) && posting.Elapsed < Patience);
+        }
+
         using var derived = CancellationTokenSource.CreateLinkedTokenSource(held.Lost);
         held.Dispose();
         Assert.True(derived.Token.WaitHandle.WaitOne(Patience));

@@ -29,11 +29,22 @@ public sealed class WorldTests
     public Task Messages_reach_each_active_silo_through_rollouts_and_hiccups() => PlayAsync($"silos 1 {LongAttribute.Size(sample: 1, whole: 12)}");
 
     [Theory]
-    [InlineData("no-membership")]
-    [InlineData("no-notice")]
+    [InlineData("no-membership", "outlasts")]
+    [InlineData("no-notice", "succeeded")]
     [Long(IsPatient = true)]
-    public async Task Success_without_an_active_silo_is_found(string bug) =>
-        Assert.Matches("VIOLATION .*succeeded, but", (await WorldProcess.RunAsync($"silos 1 2 {bug}")).Output);
+    public async Task Planted_fault_of_messages_to_silos_is_found(string bug, string rule) =>
+        Assert.Matches($"VIOLATION .*{rule}: ", (await WorldProcess.RunAsync($"silos 1 2 {bug}")).Output);
+
+    [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    public Task Silos_are_reported_quickly_on_evidence_and_never_for_a_hiccup() => PlayAsync($"deaths 1 {LongAttribute.Size(sample: 1, whole: 12)}");
+
+    [Theory]
+    [InlineData("hasty", "patience")]
+    [InlineData("idle", "detection")]
+    [Long(IsPatient = true)]
+    public async Task Early_or_missing_report_of_a_death_is_found(string bug, string rule) =>
+        Assert.Matches($"VIOLATION .*{rule}", (await WorldProcess.RunAsync($"deaths 1 3 {bug}")).Output);
 
     [Fact]
     [Long(IsPatient = true)]

@@ -55,7 +55,7 @@ public sealed class CacheWireTests
                 var now = TimeSpan.FromMinutes(1) + (beat * CacheTiming.Beat);
                 rosters.ForEach(roster => Step(roster, () =>
                 {
-                    roster.OnMembers(rosters.Except([roster]).Select(static other => other.Self), static _ => Presence.Present, isAlone: false);
+                    roster.OnMembers(rosters.Except([roster]).Select(static other => other.Self), static _ => Presence.Running, isAlone: false);
                     roster.OnBeat(writes: 0);
                 }));
                 for (var count = 0; count < 200 && mail.TryDequeue(out var letter); count++)

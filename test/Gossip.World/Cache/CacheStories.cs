@@ -29,8 +29,16 @@ internal static class CacheStories
         ["older-of-two-crashes"] = On(2, Slow, static farm => farm.CrashAsync(farm[0], 5)),
         ["older-of-two-pauses"] = On(2, 5.5, static farm => farm.PauseAsync(farm[0], 10)),
         ["younger-of-two-pauses"] = On(2, Slow, static farm => farm.PauseAsync(farm[1], 10)),
-        ["two-are-split"] = On(2, 5.5, SplitAsync),
+        ["two-are-split"] = On(2, 5.5, static farm => SplitAsync(farm, [farm[0]], farm[1])),
+        ["two-and-two-are-split"] = On(4, patience: null, static farm => SplitAsync(farm, [farm[1], farm[2]], farm[3]), copies: 3),
         ["four-are-split"] = On(4, 5.5, static farm => HalveAsync(farm, [farm[1], farm[2]]), copies: 3),
+        ["older-of-two-starves"] = On(2, Slow, static farm => farm.StarveAsync([farm[0]], 10)),
+        ["younger-of-two-starves"] = On(2, Slow, static farm => farm.StarveAsync([farm[1]], 10)),
+        ["two-starve"] = On(2, Quick, static farm => DemandSameSeatsAsync(farm.Running, farm.StarveAsync(farm.Running, 20))),
+        ["three-starve"] = On(3, Quick, static farm => DemandSameSeatsAsync(farm.Running, farm.StarveAsync(farm.Running, 20))),
+        ["two-starve-and-one-crashes"] = On(2, Slow, StarveAndCrashAsync),
+        ["statuses-of-two-hang"] = On(2, patience: null, static farm => DemandSameSeatsAsync(farm.Running, farm.DelayStatusesAsync(15, 15, 15))),
+        ["statuses-of-three-are-late"] = On(3, patience: null, static farm => farm.DelayStatusesAsync(0, 2, 15)),
         ["all-are-slow"] = On(3, patience: null, static farm => Task.WhenAll(farm.Running.Select(process => farm.ThrottleAsync(process, 10)))),
         ["sign-out-behind-waiting-write"] = On(3, Slow, SignOutBehindWriteAsync),
         ["write-before-pause"] = On(3, Slow, WriteBeforePauseAsync),
@@ -121,14 +129,44 @@ internal static class CacheStories
         farm.Users.Patience = null; // either half may yield now, and its writes under way must not be carried over
     }
 
-    /// <summary>Each half signs another user out. Both must stay so, and a third user must stay signed in.</summary>
-    private static async Task SplitAsync(Farm farm)
+    /// <summary>Each half removes, writes, adds or leaves a key, in all pairs. Only a removal, or a write of both halves, may cost the key.</summary>
+    private static async Task SplitAsync(Farm farm, List<NodeProcess> half, NodeProcess opposite)
     {
-        var (one, other, users) = (farm[0].Get<IDistributedCache>(), farm[1].Get<IDistributedCache>(), new[] { "ann", "bob", "cy" });
-        await Task.WhenAll(users.Select(user => one.SetStringAsync(user, user)));
-        await Task.WhenAll(HalveAsync(farm, [farm[0]]), one.RemoveAsync("ann"), other.RemoveAsync("bob"));
+        var (one, other) = (half[0].Get<IDistributedCache>(), opposite.Get<IDistributedCache>());
+        string[] keys = [.. from before in "+-" from here in "WR." from there in "WR." select $"{before}{here}{there}"];
+        await Task.WhenAll(keys.Where(static key => key[0] == '+').Select(key => one.SetStringAsync(key, "old")));
+        var split = farm.SplitAsync(half, 20);
+        await Task.WhenAll([.. keys.Select(key => ChangeAsync(one, key, key[1], "one")), .. keys.Select(key => ChangeAsync(other, key, key[2], "other")), split]);
+        farm.Users.Patience = null;
         await farm.World.PassAsync(8);
-        Demand(await Task.WhenAll(users.Select(user => one.GetStringAsync(user))) is [null, null, "cy"], "the halves' removals were not merged");
+        foreach (var key in keys)
+        {
+            var (found, expected) = (await one.GetStringAsync(key), key switch { "+.." => "old", [_, 'W', '.'] => "one", [_, '.', 'W'] => "other", _ => null });
+            Demand(found == expected, $"the key {key} has '{found}' after the halves have met");
+        }
+
+        async Task ChangeAsync(IDistributedCache cache, string key, char change, string value)
+        {
+            await farm.World.PassAsync(half.Count > 1 ? 12 : 0); // gossip finds two silent members later than one
+            await (change == 'W' ? cache.SetStringAsync(key, value) : change == 'R' ? cache.RemoveAsync(key) : Task.CompletedTask);
+        }
+    }
+
+    private static async Task StarveAndCrashAsync(Farm farm)
+    {
+        var (both, starving) = (farm.Running.OrderBy(_ => farm.World.Random.NextUInt64()).ToList(), farm.StarveAsync(farm.Running, 20));
+        await farm.World.PassAsync(14);
+        await DemandSameSeatsAsync(both[1..], Task.WhenAll(starving, farm.CrashAsync(both[0], 5)));
+    }
+
+    private static async Task DemandSameSeatsAsync(List<NodeProcess> processes, Task fault)
+    {
+        var before = processes.ConvertAll(SeatOf);
+        await fault;
+        Demand(before.SequenceEqual(processes.Select(SeatOf)), "overload has cost a node its entries");
+        Demand(processes is [_] || processes.TrueForAll(static process => process.Get<CacheNode>().Keeper.Link!.Table.Ties == 0), "overload has split the cache");
+
+        static Seat? SeatOf(NodeProcess process) => process.Get<CacheNode>().Keeper.Link!.Own;
     }
 
     private static async Task WriteBeforePauseAsync(Farm farm)

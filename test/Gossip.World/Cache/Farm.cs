@@ -6,7 +6,7 @@ namespace Gossip.World;
 /// <summary>Instances with a key and a cache, without voters or disks, and what happens to them. Each new instance has a new address.</summary>
 internal sealed class Farm
 {
-    private const int Machines = 60;
+    private const int Machines = 60, MaxTablesPerSecond = 25;
 
     private readonly Casualties _casualties;
     private readonly Faults _faults;
@@ -83,6 +83,44 @@ internal sealed class Farm
         }
     }
 
+    /// <summary>Blocks the thread pools of some processes. Unless only one is struck, that excuses no loss.</summary>
+    public Task StarveAsync(IReadOnlyList<NodeProcess> processes, double seconds)
+    {
+        World.Note($"{string.Join(", ", processes)} starve for {seconds} s");
+        foreach (var process in processes)
+        {
+            // Each pool gets its next thread at another time.
+            var (start, end) = (World.Time.Now + TimeSpan.FromSeconds(World.Between(0, 0.5)), World.Time.Now + TimeSpan.FromSeconds(seconds + World.Between(0, 0.5)));
+            process.Get<CacheNode>().Watch.QueueForPool = work =>
+                World.Time.After(World.Time.Now > start && World.Time.Now < end ? World.Between(TimeSpan.FromSeconds(0.3), end - World.Time.Now + TimeSpan.FromSeconds(0.4)) : default, work);
+        }
+
+        if (processes is [var only])
+        {
+            _casualties.Strike(only, seconds);
+        }
+
+        return World.PassAsync(seconds + 1);
+    }
+
+    /// <summary>Holds up each status of the cache for a random time, while gossip works. A starved node of version 0.4 does so.</summary>
+    public async Task DelayStatusesAsync(double least, double most, double seconds)
+    {
+        World.Note($"statuses take up to {most} s for {seconds} s");
+        var delays = Running.ConvertAll(process =>
+        {
+            var lastDue = World.Time.Now;
+            return process.Node.Messages.UseOutbound(async (message, send, token) =>
+            {
+                lastDue = lastDue > World.Time.Now ? lastDue : World.Time.Now + TimeSpan.FromSeconds(World.Between(least, most));
+                await Task.Delay(message.Type == CacheWire.StatusType ? lastDue - World.Time.Now : default, process.Time, token);
+                return await send(message, token);
+            });
+        });
+        await World.PassAsync(seconds);
+        delays.ForEach(static delay => delay.Dispose());
+    }
+
     public Task CutOffAsync(NodeProcess process, double seconds) => SplitAsync([process], seconds);
 
     public Task SplitAsync(List<NodeProcess> side, double seconds)
@@ -135,9 +173,14 @@ internal sealed class Farm
 
     private async Task ObserveAsync()
     {
-        for (; !World.IsOver; await World.PassAsync(0.05))
+        for (Queue<long> numbers = []; !World.IsOver; await World.PassAsync(0.05))
         {
             _casualties.Observe();
+            numbers.Enqueue(Math.Max(numbers.LastOrDefault(), World.Processes.Max(static process => process.IsRunning ? KeeperOf(process).Link?.Table.Number : 0) ?? 0));
+            if (numbers.Count > 20 && numbers.Last() - numbers.Dequeue() is > MaxTablesPerSecond and var tables)
+            {
+                throw new ViolationException("calm", $"the cache has made {tables} tables in a second");
+            }
         }
     }
 }

@@ -1,6 +1,6 @@
 namespace Gossip.World;
 
-/// <summary>Checks the times on which silos rely when they report a member that gossip has declared dead.</summary>
+/// <summary>Checks the times on which silos with <c>ReportDeaths</c> rely when they report a member that gossip has declared dead.</summary>
 internal static class Silences
 {
     /// <summary>The default of the silos' <c>ReportDeathsAfter</c>, in seconds.</summary>

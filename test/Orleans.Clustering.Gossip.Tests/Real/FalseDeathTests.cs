@@ -9,7 +9,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>
 /// Tests silos that run but do not answer, because they are paused, starved of processor time, or cut off for up to 5 s. None may be declared dead.
-/// Orleans' own probes are off, so each death comes from this library. <c>GOSSIP_FALSE_DEATHS</c> sets the number of runs, such as 100, or the first and the
+/// Nor may one that pauses for 12 s. All options have their defaults. <c>GOSSIP_FALSE_DEATHS</c> sets the number of runs, such as 100, or the first and the
 /// last one, such as 50-99.
 /// </summary>
 [Collection(SamplesAlone.Name)]
@@ -23,8 +23,8 @@ public sealed class FalseDeathTests
     /// <summary>The index of the silo that can be cut off. It is a seed, and so a voter.</summary>
     private const int Remote = 2;
 
-    /// <summary>How long a silo's thread pool is blocked. A silo that is silent for so long is declared dead.</summary>
-    private const string BlockedSeconds = "12";
+    /// <summary>How long a silo's thread pool is blocked, and another silo is paused. That outlasts gossip's suspicion and <c>ReportDeathsAfter</c>.</summary>
+    private const int LongSeconds = 12;
 
     private const double ShortestSeconds = 1;
     private const double LongestSeconds = 5;
@@ -56,7 +56,8 @@ public sealed class FalseDeathTests
             await cluster.AwaitAsync(report => Lives(report, seed) && report is { Active: Silos, Acceptors: 3, Diagnosis: "" });
         }
 
-        await cluster.Silos[0].AskAsync<bool>(Verb.Block, Token, BlockedSeconds);
+        await cluster.Silos[0].AskAsync<bool>(Verb.Block, Token, $"{LongSeconds}");
+        await PauseAsync(cluster.Silos[1], TimeSpan.FromSeconds(LongSeconds));
         await cluster.AwaitAsync(report => Lives(report, last + 1) && report is { Active: Silos, Acceptors: 3, Diagnosis: "" });
 
         // The same silos still detect a real death.
@@ -78,7 +79,6 @@ public sealed class FalseDeathTests
             Network = site.Namespace,
             Address = At(settings.Address, site),
             Seeds = [.. settings.Seeds.Select((seed, i) => At(seed, i == Remote ? network.Right : network.Left))],
-            MissedProbes = int.MaxValue,
         };
 
         static string At(string address, SeverableNetwork.Site site) => address.Replace("127.0.0.1", site.Address, StringComparison.Ordinal);

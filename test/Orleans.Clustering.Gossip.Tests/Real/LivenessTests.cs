@@ -145,8 +145,8 @@ public sealed class LivenessTests
         });
         var silo = cluster.Test.Silos[0];
 
-        Assert.True((await DeathProof.CheckAsync([silo.SiloAddress.Endpoint], Token)).AllRefuse);
-        Assert.False((await DeathProof.CheckAsync(DeathProof.EndpointsOf(silo.SiloAddress, cluster.Service<GossipNode>(silo).View.Local), Token)).AllRefuse);
+        Assert.Equal(PortAnswer.Refusing, await DeathProof.CheckAsync([silo.SiloAddress.Endpoint], Token));
+        Assert.Equal(PortAnswer.Accepting, await DeathProof.CheckAsync(DeathProof.EndpointsOf(silo.SiloAddress, cluster.Service<GossipNode>(silo).View.Local), Token));
     }
 
     /// <summary>Orleans ends the process by default.</summary>

@@ -52,7 +52,8 @@ public sealed class SiloProcessTests
     public async Task Paused_silo_continues_or_stops_if_it_was_declared_dead()
     {
         Skipping.Unless(!OperatingSystem.IsWindows(), "Windows has no SIGSTOP.");
-        await using var cluster = await ProcessCluster.StartAsync(Silos, configure: static settings => settings with { MissedProbes = int.MaxValue });
+        await using var cluster = await ProcessCluster.StartAsync(
+            Silos, configure: static settings => settings with { MissedProbes = int.MaxValue, ReportDeathsAfter = TimeSpan.FromSeconds(6) });
         var victim = await FindAsync(cluster, Role.InCharge);
         var address = (await victim.ReportAsync(Token)).Silo;
 

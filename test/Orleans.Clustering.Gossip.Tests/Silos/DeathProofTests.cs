@@ -23,7 +23,7 @@ public sealed class DeathProofTests
         Skipping.Unless(silo != Port.Full || OperatingSystem.IsLinux(), "Only Linux is known to leave a connection unanswered when the queue is full.");
         using var first = new Listener(silo);
         using var second = new Listener(gossip);
-        Assert.Equal(hasEnded, (await DeathProof.CheckAsync([first.Endpoint, second.Endpoint], Token)).AllRefuse);
+        Assert.Equal(hasEnded, await DeathProof.CheckAsync([first.Endpoint, second.Endpoint], Token) == PortAnswer.Refusing);
     }
 
     public enum Port

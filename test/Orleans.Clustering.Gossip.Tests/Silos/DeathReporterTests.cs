@@ -51,19 +51,20 @@ public sealed class DeathReporterTests
     }
 
     [Fact]
-    public async Task Silo_whose_ports_refuse_is_not_reported_while_it_is_connected()
+    public async Task Silo_whose_ports_refuse_is_not_reported_at_once_with_a_sign_of_life()
     {
         using var orleans = new Membership(isPaused: false);
-        await using var cluster = await Providers.StartAsync(2);
-        var (reporter, other) = (cluster.Handle(0), cluster.Handle(1).Node);
+        await using var cluster = await Providers.StartAsync(1);
+        var reporter = cluster.Handle(0);
         await orleans.JoinAsync(reporter.Table);
-        var walled = (await reporter.Node.WaitForMembersAsync(2, Token)).Find(other.Id)! with { Address = orleans.Silo.Endpoint };
+        var walled = reporter.Node.View.Local with { Instance = new(new NodeId(7), 1), State = MemberState.Dead, Address = orleans.Silo.Endpoint };
 
-        var reporting = reporter.Part<DeathReporter>().ReportAsync(orleans, walled, orleans.Silo);
-        await Awaiting.UntilAsync(() => reporting.IsCompleted || orleans.Reads > 4); // a check that reports needs four reads
+        _ = reporter.Part<DeathReporter>().ReportAsync(orleans, walled, orleans.Silo);
+        await Awaiting.UntilAsync(() => orleans.Killed.IsCompleted || orleans.Reads > 4); // a check that reports needs four reads
 
         Assert.False(orleans.Killed.IsCompleted);
-        await orleans.TryKill(orleans.Silo); // ends the report
+        _ = reporter.Part<DeathReporter>().ReportAsync(orleans, walled with { Refuses = true }, orleans.Silo);
+        await orleans.Killed.WaitAsync(Token);
     }
 
     [Fact]

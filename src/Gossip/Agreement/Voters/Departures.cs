@@ -1,5 +1,3 @@
-using Gossip.Primitives;
-
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -8,28 +6,16 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class Departures(VoterTiming timing)
 {
-    private readonly HashSet<NodeId> _ended = [];
     private readonly Dictionary<NodeId, long> _removedUntil = [];
 
     /// <summary>The other nodes that may vote, now or after a failure. They are remembered, because a node that restarts has no notice for a moment.</summary>
     private readonly HashSet<NodeId> _eligible = [];
 
-    public bool HasDeparted(AgreementPeer peer) =>
-        peer.Presence == PeerPresence.Left || peer.Notice is { OffersVote: false, HasFailed: false } || _ended.Contains(peer.Id);
+    public static bool HasDeparted(AgreementPeer peer) =>
+        peer.Presence == PeerPresence.Left || peer.Notice is { OffersVote: false, HasFailed: false } || (MayHaveEnded(peer) && peer.IsRefusing);
 
-    /// <summary>Whether a refused connection would prove that a member's store is gone.</summary>
-    public bool NeedsProof(AgreementPeer peer) => MayHaveEnded(peer) && !_ended.Contains(peer.Id);
-
-    /// <summary>
-    /// Handles a host that reported that no process listens at an address. That counts only for a member that no other member reaches either, because a
-    /// firewall on one link gives the same report.
-    /// </summary>
-    public void OnRefused(NodeEndpoint address, IEnumerable<AgreementPeer> peers) =>
-        _ended.UnionWith(peers.Where(peer => peer.Address == address && MayHaveEnded(peer)).Select(static peer => peer.Id));
-
-    /// <summary>Forgets the end of members that have returned.</summary>
-    public void OnPeers(IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
-        _ended.RemoveWhere(node => !peers.TryGetValue(node, out var peer) || !MayHaveEnded(peer));
+    /// <summary>Whether a refused connection would show that a member's store is gone.</summary>
+    public static bool NeedsProof(AgreementPeer peer) => MayHaveEnded(peer) && !peer.IsRefusing;
 
     /// <summary>Handles an operator's request to remove a voter.</summary>
     public void Remove(NodeId node, long now) => _removedUntil[node] = now + timing.RemovalTimeout.Ticks;

@@ -58,7 +58,7 @@ internal sealed class VoterUpkeep(AgreementContext context)
         foreach (var voter in configuration.Acceptors)
         {
             var isInDoubt = context.Peers.GetValueOrDefault(voter.Node) is { IsPresent: false } absent
-                ? context.Selection.Departures.NeedsProof(absent)
+                ? Departures.NeedsProof(absent)
                 : context.Proposer.IsLeading && context.Proposer.Responses.IsSilent(voter, now, context.Setup.VoterTiming.SilenceTimeout / 2);
             if (isInDoubt)
             {

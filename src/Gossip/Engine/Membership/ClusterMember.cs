@@ -10,6 +10,8 @@ namespace Gossip;
 /// <summary>An immutable snapshot of one member, as this node sees it. Each change to the member creates a new snapshot.</summary>
 public sealed record ClusterMember
 {
+    private readonly ushort _featureFlags; // fits into the object's padding
+
     /// <summary>Creates a member whose required properties the caller sets.</summary>
     public ClusterMember()
     {
@@ -45,6 +47,11 @@ public sealed record ClusterMember
     /// <summary>The state of the member, as this node sees it.</summary>
     [JsonConverter(typeof(JsonStringEnumConverter<MemberState>))]
     public required MemberState State { get; init; }
+
+    /// <summary>What this node concludes about the member's process. Unlike <see cref="State"/>, it tells an ended process from a silent one.</summary>
+    /// <remarks>Each node has its own evidence, so verdicts can differ between nodes. A change of the verdict alone is no <see cref="ClusterChange"/>.</remarks>
+    [JsonIgnore]
+    public MemberVerdict Verdict => Verdicts.Of(State, Refuses, IsUnlisted);
 
     /// <summary>
     /// A counter that only the member itself increments, for example to refute a suspicion (SWIM §4.2). Within one generation, a state with a higher
@@ -85,11 +92,15 @@ public sealed record ClusterMember
     /// </summary>
     public IReadOnlyList<string> Features { get; init; } = [];
 
-    /// <summary><see cref="Features"/>, for checks on the way of each message.</summary>
-    internal NodeFeatures FeatureFlags { get; init; }
+    /// <summary><see cref="Features"/>, as far as this version knows them, for checks on the way of each message.</summary>
+    internal NodeFeatures FeatureFlags { get => (NodeFeatures)_featureFlags; init => _featureFlags = (ushort)(value & NodeFeatures.All); }
 
     /// <summary>What the member's silo is to the application's messages. Set only in the view for those messages.</summary>
     internal SiloRole Role { get; init; }
+
+    internal bool Refuses { get; init; }
+
+    internal bool IsUnlisted { get; init; }
 
     internal string? OwnName { get; init; }
 

@@ -60,6 +60,12 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
 
     public SignsOfLife Signs { get => _sightings?.Signs ?? default; set => (_sightings ??= new()).Signs = value; }
 
+    /// <summary>Whether its host has refused a connection since this node last heard of it. See <see cref="Verdicts"/>.</summary>
+    public bool Refuses { get => _sightings?.Refuses == true; set => (_sightings ??= new()).Refuses = value; }
+
+    /// <summary>Whether the platform has taken it off its list. See <see cref="Verdicts"/>.</summary>
+    public bool IsUnlisted { get => _sightings?.IsUnlisted == true; set => (_sightings ??= new()).IsUnlisted = value; }
+
     /// <summary>Whether the <see cref="ProbeSchedule"/> holds the member.</summary>
     public bool Scheduled { get; set; }
 
@@ -179,5 +185,9 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
         public (long ConnectionId, long At)? LastFrame { get; set; }
 
         public SignsOfLife Signs { get; set; }
+
+        public bool Refuses { get; set; }
+
+        public bool IsUnlisted { get; set; }
     }
 }

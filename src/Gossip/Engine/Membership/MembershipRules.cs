@@ -315,7 +315,7 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
         member.Incarnation = statement.Incarnation;
         member.Endpoint = statement.Endpoint;
         member.Traits = statement.Traits;
-        member.Accuser = default;
+        (member.Accuser, member.Refuses) = (default, false);
         ChangeState(member, MemberState.Alive, Now, "it reported that it is alive");
         Forward(member, statement);
         if (wasGone)

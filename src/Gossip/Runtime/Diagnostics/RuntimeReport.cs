@@ -49,7 +49,7 @@ internal sealed class RuntimeReport(PendingJoins joins, NodeIdentity identity, i
     }
 
     /// <summary>Handles the reason why a frame could not be sent, just before the engine fails the joins through that peer without giving one.</summary>
-    public void OnUndeliverable(in NodeEndpoint peer, Exception? error)
+    public void OnUndeliverable(NodeEndpoint peer, Exception? error)
     {
         if (error is TlsRefusedException refused)
         {

@@ -154,7 +154,7 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
         if (!connection.Peer.IsNone)
         {
             // A close without an error is reported too, because it may be a killed process. Only the engine can distinguish a crash from a leave.
-            Post(new PumpItem(error is null ? PumpItemKind.Closed : PumpItemKind.Disconnected) { Endpoint = connection.Peer });
+            Post(new PumpItem(error is null ? PumpItemKind.Closed : PumpItemKind.Disconnected) { Endpoint = connection.Peer, Error = error });
         }
     }
 
@@ -221,12 +221,18 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
                 break;
             case PumpItemKind.Undeliverable or PumpItemKind.Refused:
                 Undeliverable?.Invoke(item.Endpoint, item.Error); // first, because the engine would fail the joins without giving the reason
-                _engine.OnUndeliverable(now, item.Endpoint, refused: item.Kind == PumpItemKind.Refused);
+                _engine.OnUndeliverable(now, item.Endpoint, refused: item.Kind == PumpItemKind.Refused, Links.IsConnected);
                 break;
             case PumpItemKind.Disconnected:
+                if (item.Error?.GetBaseException() is SocketException) // and not closed by this node at the member's death
+                {
+                    _engine.Verdicts.OnPortWasOpen(item.Endpoint);
+                }
+
                 _engine.OnDisconnected(now, item.Endpoint);
                 break;
             case PumpItemKind.Closed:
+                _engine.Verdicts.OnPortWasOpen(item.Endpoint);
                 _engine.OnClosed(now, item.Endpoint);
                 break;
             case PumpItemKind.SendFailed:
@@ -270,7 +276,7 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
                 {
                     if (_engine.Table.TryFind(engineEvent.Subject.Id, out var dead) && dead.Instance == engineEvent.Subject)
                     {
-                        dead.Signs = dead.Signs with { DiedConnected = Links.Find(dead.Id) == dead.Instance };
+                        dead.Signs = dead.Signs with { DiedConnected = Links.IsConnected(dead.Instance) };
                     }
 
                     Links.Disconnect(engineEvent.Subject, engineEvent.Endpoint);

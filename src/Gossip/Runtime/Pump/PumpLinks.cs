@@ -61,6 +61,8 @@ internal sealed class PumpLinks(ITransport transport) : IClientLinks
 
     public NodeInstance? Find(NodeId id) => _latestByNode.TryGetValue(id, out var latest) ? latest.Peer : null;
 
+    public bool IsConnected(NodeInstance node) => Find(node.Id) == node;
+
     public bool TrySend(NodeInstance to, ReadOnlySpan<byte> packet) =>
         _latestByNode.TryGetValue(to.Id, out var latest) && latest.Peer == to && latest.Connection.TrySend(packet);
 

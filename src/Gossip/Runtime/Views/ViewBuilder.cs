@@ -37,6 +37,8 @@ internal static class ViewBuilder
         Address = member.Endpoint.SocketPart.ToIPEndPoint(),
         Web = member.Endpoint.Web,
         State = member.State,
+        Refuses = member.Refuses,
+        IsUnlisted = member.IsUnlisted,
         Incarnation = member.Incarnation,
         TcpOnly = member.StreamOnly,
         IsUdpBlocked = member.IsUdpBlocked,

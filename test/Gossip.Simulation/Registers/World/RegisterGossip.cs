@@ -12,6 +12,7 @@ internal sealed class RegisterGossip(RegisterWorld world, RegisterNode node)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     private readonly SortedDictionary<int, Heard> _heard = [];
+    private readonly HashSet<int> _refusing = [];
     private readonly NoticeCopy _notice = new();
     private long _beat;
 
@@ -37,10 +38,13 @@ internal sealed class RegisterGossip(RegisterWorld world, RegisterNode node)
             if (index != node.Index)
             {
                 var presence = world.Now - heard.At < Patience.Ticks ? PeerPresence.Present : PeerPresence.Dead;
-                yield return world.Plant.See(new AgreementPeer(world.Nodes[index].Id, world.Nodes[index].Address, presence, heard.Notice));
+                var peer = new AgreementPeer(world.Nodes[index].Id, world.Nodes[index].Address, presence, heard.Notice);
+                yield return world.Plant.See(peer with { IsRefusing = !peer.IsPresent && _refusing.Contains(index) });
             }
         }
     }
+
+    public void OnRefused(int index) => _refusing.Add(index);
 
     private void Hear(IEnumerable<KeyValuePair<int, Heard>> told)
     {
@@ -49,6 +53,7 @@ internal sealed class RegisterGossip(RegisterWorld world, RegisterNode node)
             if (index != node.Index && (!_heard.TryGetValue(index, out var known) || (known.Life, known.Beat).CompareTo((heard.Life, heard.Beat)) < 0))
             {
                 _heard[index] = heard with { At = world.Now };
+                _refusing.Remove(index);
             }
         }
     }

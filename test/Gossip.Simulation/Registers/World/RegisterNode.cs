@@ -260,7 +260,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
             world.Network.Send(Index, target.Index, node => node.OnRequest(from, bytes));
             if (!target.IsUp && !world.Network.IsCut(Index, target.Index))
             {
-                Engine.OnRefused(target.Address);
+                Gossip.OnRefused(target.Index);
             }
         }
     }

@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Runtime;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;
@@ -8,7 +9,7 @@ namespace Gossip.Tests.Engine.Membership;
 /// <summary>Node a in virtual time, while the machine of member b refuses connections.</summary>
 public sealed class FirewallTests
 {
-    private const int Many = 100;
+    private const int Many = 100, Sample = 32;
     private const ulong Question = 77;
 
     /// <summary>No schedule interferes: all probes are asked for.</summary>
@@ -28,7 +29,7 @@ public sealed class FirewallTests
     }
 
     [Fact]
-    public void Refused_probe_is_answered_by_a_member_that_is_no_witness()
+    public void Refused_probe_is_answered_by_a_member_that_is_no_helper()
     {
         var (a, requests) = Sampled().First();
         Assert.Equal(Many - 1, requests.Count(static request => request.Probe.Endpoint.IsNone));
@@ -46,7 +47,7 @@ public sealed class FirewallTests
         foreach (var (a, _) in Sampled())
         {
             a.Advance(Timing.RefusalTimeout);
-            Assert.DoesNotContain(Refuse(a, 'c'), static request => request.Probe.Endpoint.IsNone);
+            Assert.Equal(Sample, Refuse(a, 'c').Count(static request => request.Probe.Endpoint.IsNone));
         }
     }
 
@@ -114,7 +115,7 @@ public sealed class FirewallTests
         a.Advance(Timing.RefusalTimeout);
 
         Assert.Equal(MemberState.Suspect, a.Member('b').State);
-        Assert.False(SignsOfLife.Exist(a.Engine, a.Member('b'), isConnected: false, a.Now.Ticks));
+        Assert.False(SignsOfLife.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, a.Now.Ticks));
     }
 
     [Fact]
@@ -134,7 +135,7 @@ public sealed class FirewallTests
         a.Hear('c', TestNodes.Says('b', MemberState.Alive, generation: 2));
         Assert.False(HasSignAfter(0));
 
-        bool HasSignAfter(int probes) => SignsOfLife.Exist(a.Engine, a.Member('b'), isConnected: false, a.Now.Ticks + (Timing.ProbeInterval.Ticks * probes));
+        bool HasSignAfter(int probes) => SignsOfLife.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, a.Now.Ticks + (Timing.ProbeInterval.Ticks * probes));
     }
 
     [Theory]
@@ -150,13 +151,67 @@ public sealed class FirewallTests
         a.Member('b').Signs = new SignsOfLife(answeredAt, diedConnected);
 
         Assert.Equal(MemberState.Dead, a.Member('b').State);
-        Assert.Equal(expected, SignsOfLife.Exist(a.Engine, a.Member('b'), isConnected: false, Timing.ProbeInterval.Ticks * 100));
+        Assert.Equal(expected, SignsOfLife.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, Timing.ProbeInterval.Ticks * 100));
     }
+
+    [Fact]
+    public void Hanging_probe_asks_further_members_for_an_ack()
+    {
+        var a = Start(Many);
+        a.Do(static (engine, now) => engine.OnClosed(now, TestNodes.Endpoint('b')));
+        a.Advance(Timing.ProbeTimeout);
+        var helper = Take(a, MessageKind.PingRequest)[0];
+
+        a.Answer(TestNodes.Name(helper.Packet.To), MessageKind.Nack, helper.Probe.Sequence);
+        var further = Take(a, MessageKind.PingRequest);
+        Assert.Equal(Sample, further.Count(static request => !request.Probe.Endpoint.IsNone));
+        a.Answer(TestNodes.Name(further[^1].Packet.To), MessageKind.Ack, helper.Probe.Sequence);
+        a.Advance(Timing.IndirectTimeout);
+
+        Assert.Equal(MemberState.Alive, a.Member('b').State);
+    }
+
+    [Theory]
+    [InlineData(true, false, false, MemberVerdict.Refusing)]
+    [InlineData(false, false, false, MemberVerdict.Silent)] // a timeout proves nothing
+    [InlineData(true, true, false, MemberVerdict.Silent)]
+    [InlineData(false, false, true, MemberVerdict.Unlisted)]
+    [InlineData(true, false, true, MemberVerdict.Ended)]
+    public void Verdict_of_a_dead_member_follows_the_evidence(bool isRefused, bool isConnected, bool isUnlisted, MemberVerdict expected)
+    {
+        var a = Start(2);
+        a.Do((engine, now) => engine.OnUndeliverable(now, TestNodes.Endpoint('b'), isRefused, _ => isConnected));
+        a.Engine.Verdicts.OnList(new HashSet<NodeInstance>(isUnlisted ? [TestNodes.Instance('b')] : []));
+        Assert.Equal(MemberVerdict.Running, VerdictOfB(a));
+
+        a.Hear('c', TestNodes.Says('b', MemberState.Dead));
+
+        Assert.Equal(expected, VerdictOfB(a));
+    }
+
+    [Fact]
+    public void Refusal_after_a_pause_counts_once_the_port_was_open_and_until_a_packet()
+    {
+        var a = Start(2);
+        a.Hear('c', TestNodes.Says('b', MemberState.Dead));
+        a.Member('b').Signs = new SignsOfLife(null, DiedConnected: true);
+        RefuseRunningProbe(a, 'b');
+        Assert.Equal(MemberVerdict.Silent, VerdictOfB(a));
+
+        a.Engine.Verdicts.OnPortWasOpen(TestNodes.Endpoint('b'));
+        RefuseRunningProbe(a, 'b');
+        Assert.Equal(MemberVerdict.Refusing, VerdictOfB(a));
+
+        Speak(a, 'b');
+        Assert.Equal(MemberVerdict.Silent, VerdictOfB(a));
+    }
+
+    private static MemberVerdict VerdictOfB(EngineHarness a) => ViewBuilder.Snapshot(a.Member('b')).Verdict;
 
     /// <summary>Has b refuse many nodes of a large cluster. Returns those that ask all members.</summary>
     private static IEnumerable<(EngineHarness Node, List<(SentPacket Packet, ProbeMessage Probe)> Requests)> Sampled() =>
         Enumerable.Range(1, Many).Select(static seed => Start(Many, seed)).Select(static a => (Node: a, Requests: Refuse(a, 'b')))
-            .Where(static run => run.Requests.Exists(static request => request.Probe.Endpoint.IsNone));
+            .Where(static run => run.Requests.Count(static request => request.Probe.Endpoint.IsNone) > Sample);
 
     private static EngineHarness Start(int others, int seed = 1, ProtocolTiming? timing = null)
     {

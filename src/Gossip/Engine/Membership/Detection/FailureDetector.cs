@@ -22,7 +22,7 @@ internal sealed class FailureDetector
     private readonly MembershipRules _rules;
     private readonly ProbeSchedule _schedule;
     private readonly DatagramPaths _paths;
-    private readonly ProbeWitnesses _witnesses;
+    private readonly Verdicts _verdicts;
     private readonly RollCall _rollCall;
     private readonly List<Probe> _probes = [];
     private readonly Stack<Probe> _pool = []; // a pool of finished probes, so that constant probing does not allocate
@@ -32,13 +32,13 @@ internal sealed class FailureDetector
     private ulong _sequence;
     private long _nextProbe = long.MaxValue;
 
-    public FailureDetector(EngineContext context, MembershipRules rules, ProbeSchedule schedule, DatagramPaths paths)
+    public FailureDetector(EngineContext context, MembershipRules rules, ProbeSchedule schedule, DatagramPaths paths, Verdicts verdicts)
     {
         _context = context;
         _rules = rules;
         _schedule = schedule;
         _paths = paths;
-        _witnesses = new ProbeWitnesses(context, _probes);
+        _verdicts = verdicts;
         _rollCall = new RollCall(context, _probes, PingOnAllPaths);
         _sequence = context.Random.NextUInt64() >> 40; // small enough for a short varint, different after a restart
         _isHelper = member =>
@@ -139,6 +139,7 @@ internal sealed class FailureDetector
             sender.LastFrame = (source.ConnectionId, _context.Now.Ticks);
         }
 
+        _verdicts.OnHeard(sender);
         _rollCall.OnPacket(sender.Instance);
         for (var i = _probes.Count - 1; i >= 0; i--)
         {
@@ -156,10 +157,10 @@ internal sealed class FailureDetector
             return;
         }
 
-        if (Find(ack.Sequence) is { } probe
-            && (probe.HasAskedAll || sender == probe.Target.Id || probe.IndexOfHelper(sender) >= 0 || probe.Witnesses.Contains(sender)))
+        if (Find(ack.Sequence) is { } probe && (probe.Asked != RollCallQuestions.None || sender == probe.Target.Id || probe.IndexOfHelper(sender) >= 0))
         {
             End(probe);
+            _verdicts.OnHeard(probe.Target);
             _context.Options.ProbeCounters.OnAnswered(probe.Target, TimeSpan.FromTicks(_context.Now.Ticks - probe.Started));
             _context.Awareness.Improve();
             if (probe.IsConfirmation && probe.Instance == probe.Target.Instance)
@@ -188,7 +189,7 @@ internal sealed class FailureDetector
         {
             probe.Helpers[helper] = (sender, true);
             AddEvidence(probe, sender, EvidenceKind.IndirectProbeFailed);
-            _witnesses.Ask(probe);
+            _rollCall.Ask(probe, RollCallQuestions.Ack);
         }
     }
 
@@ -204,11 +205,10 @@ internal sealed class FailureDetector
             {
                 probe.StreamFailed = true;
                 AddEvidence(probe, _context.Self.Id, EvidenceKind.StreamProbeRefused);
-                _witnesses.AskForStreams(probe);
+                _rollCall.Ask(probe, refused ? RollCallQuestions.AnyPacket : RollCallQuestions.AckOnStream);
                 if (refused)
                 {
                     probe.Refused = true;
-                    _rollCall.Ask(probe);
                     probe.Deadline = Math.Min(probe.Deadline, _context.Now.Ticks + _context.Awareness.Scale(_context.Timing.RefusalTimeout));
                 }
             }

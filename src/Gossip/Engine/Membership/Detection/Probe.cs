@@ -25,17 +25,17 @@ internal sealed class Probe(Member target)
     /// <summary>Whether the probe repeats one that was answered despite a refusal.</summary>
     public bool IsConfirmation { get; set; }
 
-    /// <summary>Whether the probe may have a <see cref="RollCall"/> even if it is not in the sample.</summary>
+    /// <summary>Whether the probe may ask all members in a <see cref="RollCall"/>, even if it is not in the sample.</summary>
     public bool SkipsSampling { get; set; }
 
-    /// <summary>Whether the probe has a <see cref="RollCall"/>, so that the acknowledgement of any member counts.</summary>
+    /// <summary>What a <see cref="RollCall"/> has asked. After any question, the acknowledgement of any member counts.</summary>
+    public RollCallQuestions Asked { get; set; }
+
+    /// <summary>Whether the roll call went to all members, and not only to a sample.</summary>
     public bool HasAskedAll { get; set; }
 
     /// <summary>The members that were asked to probe the target, and whether each of them reported that the target did not answer (a nack).</summary>
     public List<(NodeId Id, bool Nacked)> Helpers { get; } = [];
-
-    /// <summary>The members that <see cref="ProbeWitnesses"/> has chosen, which can include helpers. Only their acknowledgements count.</summary>
-    public List<NodeId> Witnesses { get; } = [];
 
     public void Begin(Member member, ulong sequence, long now, long deadline)
     {
@@ -47,9 +47,8 @@ internal sealed class Probe(Member target)
         IsIndirect = false;
         StreamFailed = false;
         Refused = false;
-        HasAskedAll = false;
+        (Asked, HasAskedAll) = (RollCallQuestions.None, false);
         Helpers.Clear();
-        Witnesses.Clear();
     }
 
     public int IndexOfHelper(NodeId id)

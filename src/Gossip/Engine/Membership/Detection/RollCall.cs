@@ -2,21 +2,39 @@ using Gossip.Wire;
 
 namespace Gossip.Engine;
 
+/// <summary>What a <see cref="RollCall"/> asks the members about the target of a probe.</summary>
+[Flags]
+internal enum RollCallQuestions
+{
+    None = 0,
+
+    /// <summary>Whether it answers a ping, after a helper got no answer. No other packet counts, because a member that receives nothing still sends.</summary>
+    Ack = 1,
+
+    /// <summary>The same on a connection, after that of this node has failed. A firewall usually spares those that are open.</summary>
+    AckOnStream = 2,
+
+    /// <summary>Whether any membership packet of it arrives, after its machine has refused a connection. An ended process sends nothing.</summary>
+    AnyPacket = 4,
+}
+
 /// <summary>
-/// Asks all members whether they receive a membership packet from the target of a probe, after its machine has refused a connection. It need not be an ack,
-/// because a firewall can keep all pings from a process that still sends.
+/// Asks further members about the target of a probe that is about to fail. Behind a firewall, the few helpers can miss the members that still reach the
+/// target. The probe's deadline stays, so a crash is found no later.
 /// </summary>
 /// <remarks>
-/// The question is a ping request without an endpoint, which nodes before version 0.4 ignore. After a crash many members ask at once. So they get no nacks,
-/// and their questions share the pings.
+/// The question for any packet is a ping request without an endpoint, which nodes before version 0.4 ignore. After a crash many members ask it at once. So
+/// they get no nacks, and their questions share the pings.
 /// </remarks>
 internal sealed class RollCall(EngineContext context, List<Probe> probes, Action<Member> ping)
 {
+    /// <summary>The number of probes that may ask one question at once. After many crashes, more would fill each <see cref="ProbeRelay"/>.</summary>
     private const int MaxProbes = 3;
+
     private const int MaxQuestions = 1024;
 
-    /// <summary>The average number of members that ask if all probe at once, as they do when a crash closes their connections.</summary>
-    private const ulong SampleSize = 32;
+    /// <summary>The number of members that a probe asks. After a refusal, about as many nodes ask all members, if a crash makes all nodes probe.</summary>
+    private const int SampleSize = 32;
 
     /// <summary>The average number of unanswered questions that this node may send in a probe interval. It bounds the traffic after many crashes.</summary>
     private const int QuestionsPerInterval = 32;
@@ -26,24 +44,38 @@ internal sealed class RollCall(EngineContext context, List<Probe> probes, Action
 
     private long Now => context.Now.Ticks;
 
-    public void Ask(Probe probe)
+    public void Ask(Probe probe, RollCallQuestions question)
     {
-        // Each node's sequence starts at a random number.
-        var isChosen = probe.SkipsSampling || probe.Sequence % (ulong)Math.Max(1, context.Table.PresentCount) < SampleSize;
-        if (!isChosen || Now < _restsUntil || !probe.Target.IsPresent || probes.Count(static other => other.HasAskedAll) >= MaxProbes)
+        var (target, isRefused) = (probe.Target, question == RollCallQuestions.AnyPacket);
+        var isOpen = isRefused ? target.IsPresent : target.State == MemberState.Alive;
+        if (!isOpen || probe.Asked.HasFlag(question) || probes.Count(other => other.Asked.HasFlag(question)) >= MaxProbes)
         {
             return;
         }
 
-        probe.HasAskedAll = true;
-        foreach (var member in context.Table.All)
+        // Each node's sequence starts at a random number, which spreads the load.
+        var isChosen = probe.SkipsSampling || probe.Sequence % (ulong)Math.Max(1, context.Table.PresentCount) < SampleSize;
+        var asksAll = isRefused && isChosen && Now >= _restsUntil;
+        (probe.Asked, probe.HasAskedAll) = (probe.Asked | question, probe.HasAskedAll || asksAll);
+        var request = new ProbeMessage
         {
-            if (member is { IsPresent: true, Slot: not MemberTable.LocalSlot } && member != probe.Target)
+            Sequence = probe.Sequence,
+            Target = probe.Instance,
+            Endpoint = isRefused ? default : target.Endpoint,
+            Traits = question == RollCallQuestions.AckOnStream ? target.Traits | MemberTraits.StreamOnly : target.Traits,
+        };
+        var slots = context.Table.SlotCount;
+        var start = (int)(probe.Sequence % (ulong)slots);
+        for (var (i, left) = (0, asksAll ? slots : SampleSize); i < slots && left > 0; i++)
+        {
+            if (context.Table[(start + i) % slots] is { IsPresent: true, Slot: not MemberTable.LocalSlot } member && member != target
+                && (question != RollCallQuestions.Ack || probe.IndexOfHelper(member.Id) < 0))
             {
                 var writer = context.Packets.BeginDatagram();
-                new ProbeMessage { Sequence = probe.Sequence, Target = probe.Instance }.Write(ref writer, MessageKind.PingRequest);
+                request.Write(ref writer, MessageKind.PingRequest);
                 context.Packets.SendTo(ref writer, member);
                 context.Packets.AllowBypass(member);
+                left--;
             }
         }
     }

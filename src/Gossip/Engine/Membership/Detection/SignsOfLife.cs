@@ -7,16 +7,16 @@ namespace Gossip.Engine;
 internal readonly record struct SignsOfLife(long? OutlivedRefusalAt, bool DiedConnected)
 {
     /// <summary>Whether a member has a sign of life. An open connection is one, because the system closes those of an ended process.</summary>
-    public static bool Exist(GossipEngine engine, Member member, bool isConnected, long now)
+    public static bool Exist(ProtocolTiming timing, MemberTable table, Member member, bool isConnected, long now)
     {
-        var (timing, members) = (engine.Options.Timing, engine.Table.PresentCount);
+        var members = table.PresentCount;
         var grace = timing.SuspicionMax(members).Ticks;
         var betweenProbes = timing.ProbeInterval.Ticks * 2 * members; // SWIM §4.3
         var wasConnected = member is { State: MemberState.Dead, Signs.DiedConnected: true };
         var judgedAt = member.State == MemberState.Dead ? member.StateSince : now;
 
         // A link over HTTP outlasts its process.
-        return ((isConnected || wasConnected) && member.Endpoint.HasSocket && engine.Table.Local.Endpoint.HasSocket)
+        return ((isConnected || wasConnected) && member.Endpoint.HasSocket && table.Local.Endpoint.HasSocket)
             || (member.Signs.OutlivedRefusalAt is { } at && judgedAt - at < betweenProbes + grace);
     }
 }

@@ -18,6 +18,9 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
     /// <summary>The time for which the wall clock is derived from the monotonic clock, so that a message needs only one clock reading.</summary>
     private static readonly TimeSpan WallClockInterval = TimeSpan.FromMilliseconds(1);
 
+    /// <summary>The time after which any caller or reader makes a transmission that still waits for the thread pool.</summary>
+    private static readonly TimeSpan PoolPatience = TimeSpan.FromMilliseconds(20);
+
     private readonly Lock _gate = new(); // guards the engine; never held while calling the transport, a handler or a continuation
     private readonly Lock _receiveLock = new(); // serializes frames, which can arrive on two connections at the same time
     private readonly LaneTable _table;
@@ -33,6 +36,7 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
     private (long ValidUntil, long Offset) _wallClock = (long.MinValue, 0);
     private bool _isStarved; // this peer is queued in the LaneTable, because a call is waiting for a MaxPending slot
     private bool _isDeferred; // the transmission is waiting for a pool thread
+    private long _deferredAt;
 
     public LanePeer(LaneTable table, NodeInstance instance)
     {
@@ -313,6 +317,7 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
             return;
         }
 
+        _deferredAt = _now;
         Volatile.Write(ref _isDeferred, true);
         if (Callers.IsInBurst)
         {
@@ -402,6 +407,10 @@ internal sealed class LanePeer : AnswerPath, IThreadPoolWorkItem, IChainedWork
         if (effects.Transmit != LaneUrgency.None)
         {
             Transmit(effects.Transmit);
+        }
+        else if (_now - _deferredAt > PoolPatience.Ticks && TryTakeDeferred())
+        {
+            Transmit(LaneUrgency.Inline);
         }
 
         if (effects.MustProbe)

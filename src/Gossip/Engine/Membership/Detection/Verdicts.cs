@@ -1,0 +1,67 @@
+using Gossip.Primitives;
+
+namespace Gossip.Engine;
+
+/// <summary>Gives each member its <see cref="MemberVerdict"/>, and keeps the evidence for it. The voters, the cache and silos act on that verdict.</summary>
+internal sealed class Verdicts(EngineContext context)
+{
+    public static MemberVerdict Of(MemberState state, bool refuses, bool isUnlisted) => (state, refuses, isUnlisted) switch
+    {
+        (MemberState.Left, _, _) => MemberVerdict.Ended,
+        (not (MemberState.Suspect or MemberState.Dead), _, _) => MemberVerdict.Running,
+        (MemberState.Dead, true, true) => MemberVerdict.Ended,
+        (MemberState.Dead, false, true) => MemberVerdict.Unlisted,
+        (_, true, _) => MemberVerdict.Refusing,
+        _ => MemberVerdict.Silent,
+    };
+
+    /// <summary>A firewall refuses connections too, so a refusal counts only against a member without a sign of life.</summary>
+    public void OnRefused(in NodeEndpoint endpoint, Func<NodeInstance, bool>? isConnected)
+    {
+        foreach (var member in context.Table.All)
+        {
+            if (member.Endpoint == endpoint && member.Slot != MemberTable.LocalSlot)
+            {
+                var lives = SignsOfLife.Exist(context.Timing, context.Table, member, isConnected?.Invoke(member.Instance) == true, context.Now.Ticks);
+                Record(member, refuses: !lives, member.IsUnlisted);
+            }
+        }
+    }
+
+    /// <summary>A dead member's port has accepted a connection, which has now ended. So no firewall is in the way, and a later refusal counts.</summary>
+    public void OnPortWasOpen(in NodeEndpoint endpoint)
+    {
+        foreach (var member in context.Table.All)
+        {
+            if (member.State == MemberState.Dead && member.Endpoint == endpoint)
+            {
+                member.Signs = member.Signs with { DiedConnected = false };
+            }
+        }
+    }
+
+    public void OnHeard(Member member) => Record(member, refuses: false, member.IsUnlisted);
+
+    public void OnList(IReadOnlySet<NodeInstance> unlisted)
+    {
+        foreach (var member in context.Table.All)
+        {
+            Record(member, member.Refuses, unlisted.Contains(member.Instance));
+        }
+    }
+
+    private void Record(Member member, bool refuses, bool isUnlisted)
+    {
+        if ((member.Refuses, member.IsUnlisted) == (refuses, isUnlisted))
+        {
+            return;
+        }
+
+        if (Of(member.State, refuses, isUnlisted) != Of(member.State, member.Refuses, member.IsUnlisted))
+        {
+            (member.Snapshot, context.Outbox.ViewChanged) = (null, true);
+        }
+
+        (member.Refuses, member.IsUnlisted) = (refuses, isUnlisted);
+    }
+}

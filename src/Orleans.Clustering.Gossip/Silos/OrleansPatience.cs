@@ -1,0 +1,49 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Derives the <see cref="Patience"/> from the times that the application has given Orleans.</summary>
+internal static class OrleansPatience
+{
+    private static readonly TimeSpan Longest = TimeSpan.FromDays(365);
+
+    public static Patience Of(GossipClusteringOptions options, IServiceProvider services)
+    {
+        if (options.ConfiguredReportDeaths is not null || options.ConfiguredReportDeathsAfter is not null)
+        {
+            return new(options.ReportDeathsAfter, options.ReportDeathsAfter) { IgnoresPorts = true, NeedsNoVotes = options.ConfiguredReportDeaths == true };
+        }
+
+        var membership = services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value;
+        var (probes, lease) = (AllProbes(membership.ProbeTimeout, membership), FindAssumedDetection(membership, services));
+        var untilStopped = options.StopWithoutMajorityAfter + MajorityWatch.LogFlushTime ?? TimeSpan.Zero;
+        return new(Max(probes, lease), Max(Min(probes, Max(options.ReportDeathsAfter, untilStopped)), lease));
+    }
+
+    /// <summary>
+    /// The distributed grain directory assumes that a death took the longest time to detect, and holds only the rest of its lease. So that part of the lease
+    /// must have passed. The options are found by name, because Orleans 10.2 lacks them.
+    /// </summary>
+    private static TimeSpan FindAssumedDetection(ClusterMembershipOptions membership, IServiceProvider services)
+    {
+        var directory = Type.GetType("Orleans.Runtime.GrainDirectory.DistributedGrainDirectory, Orleans.Runtime");
+        if (directory is null || services.GetService<IServiceProviderIsService>()?.IsService(directory) != true)
+        {
+            return TimeSpan.Zero;
+        }
+
+        var options = services.GetRequiredService<IOptions<GrainDirectoryOptions>>().Value;
+        var lease = typeof(GrainDirectoryOptions).GetProperty("RangeLeaseDuration")?.GetValue(options) as TimeSpan? ?? TimeSpan.Zero;
+        var longestProbe = typeof(ClusterMembershipOptions).GetProperty("MaxProbeTimeout")?.GetValue(membership) as TimeSpan? ?? membership.ProbeTimeout;
+        return Min(lease, AllProbes(longestProbe, membership));
+    }
+
+    private static TimeSpan AllProbes(TimeSpan timeout, ClusterMembershipOptions membership) =>
+        TimeSpan.FromSeconds(Math.Min(timeout.TotalSeconds * membership.NumMissedProbesLimit, Longest.TotalSeconds));
+
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
+}

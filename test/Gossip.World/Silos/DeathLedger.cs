@@ -1,0 +1,101 @@
+using Orleans.Clustering.Gossip;
+
+namespace Gossip.World;
+
+/// <summary>
+/// Plays Orleans' table and the silo ports for the provider's <see cref="SuspectWatch"/>. It knows which processes really live and whom they reach, and holds
+/// each report against that.
+/// </summary>
+internal sealed class DeathLedger(Deployment cluster, Patience patience)
+{
+    private static readonly TimeSpan OfSilence = TimeSpan.FromSeconds(15), OfDeleted = TimeSpan.FromSeconds(6);
+
+    private readonly Dictionary<NodeProcess, HashSet<NodeProcess>> _votes = []; // of the active silos
+    private readonly Dictionary<(int From, int To), TimeSpan> _cutSince = [];
+    private readonly List<(NodeProcess Silo, TimeSpan Start, TimeSpan End)> _absences = [];
+
+    private TimeSpan Now => cluster.World.Time.Now;
+
+    public bool IsActive(NodeProcess silo) => _votes.ContainsKey(silo);
+
+    /// <summary>Makes a silo active. Orleans itself declares an earlier silo at its address dead.</summary>
+    public void Admit(NodeProcess silo)
+    {
+        _votes.Keys.Where(earlier => earlier.Machine == silo.Machine).ToList().ForEach(earlier => _votes.Remove(earlier));
+        _votes[silo] = [];
+        cluster.World.Watch(WatchAsync(silo));
+    }
+
+    /// <summary>Records that no connection between two machines comes about, also at their silo ports.</summary>
+    public void Cut(int one, int other) => _cutSince[(one, other)] = _cutSince[(other, one)] = Now;
+
+    public void Heal() => _cutSince.Clear();
+
+    /// <summary>Records that a silo is paused, or cut off from all others.</summary>
+    public void Absent(NodeProcess silo, double seconds) => _absences.Add((silo, Now, Now + TimeSpan.FromSeconds(seconds)));
+
+    private async Task WatchAsync(NodeProcess reporter)
+    {
+        await foreach (var suspect in SuspectWatch.FindSuspectsAsync(reporter.Node, static _ => true, CancellationToken.None))
+        {
+            if (_votes.Keys.FirstOrDefault(silo => silo.Node.Instance == suspect.Instance) is { } silo)
+            {
+                cluster.World.Watch(new Watch(this, reporter, silo, suspect, patience).RunAsync(CancellationToken.None));
+            }
+        }
+    }
+
+    private async Task<PortAnswer> CheckPortsAsync(NodeProcess reporter, NodeProcess silo)
+    {
+        var isCut = _cutSince.ContainsKey((reporter.Machine, silo.Machine));
+        var listens = cluster.World.Processes.Exists(other => other.Machine == silo.Machine && !other.HasCrashed);
+        await reporter.PassAsync(isCut ? DeathRule.ConnectTimeout.TotalSeconds : 0.002);
+        return isCut ? PortAnswer.None : listens ? PortAnswer.Accepting : PortAnswer.Refusing;
+    }
+
+    private async Task ReportAsync(NodeProcess reporter, NodeProcess silo, DeathReport report)
+    {
+        cluster.World.Note($"{reporter} reports {silo}: {report}");
+        if (_cutSince.TryGetValue((reporter.Machine, silo.Machine), out var since) || !silo.HasCrashed)
+        {
+            var silence = since == default ? default : _absences.Where(absence => absence.Silo == reporter && absence.End > since)
+                .Aggregate(Now - since, (rest, absence) => rest - ((absence.End < Now ? absence.End : Now) - (absence.Start > since ? absence.Start : since)));
+            if (silence < (cluster.Instances.Exists(instance => instance.Machine == silo.Machine) ? OfSilence : OfDeleted))
+            {
+                throw new ViolationException("patience", $"{reporter} reports {silo}, which it has found silent at all ports for {silence.TotalSeconds:F1} s");
+            }
+        }
+
+        if (await HasMajorityAsync(reporter) && _votes.TryGetValue(silo, out var votes))
+        {
+            votes.Add(reporter);
+            _ = (report == DeathReport.Declaration || votes.Count >= Math.Min(2, (_votes.Count + 1) / 2)) && _votes.Remove(silo);
+        }
+    }
+
+    private static async Task<bool> HasMajorityAsync(NodeProcess silo)
+    {
+        using var timeout = new CancellationTokenSource(DeathRule.Step, silo.Time);
+        Task reading = silo.HasCrashed ? Task.FromCanceled(new(canceled: true)) : silo.Node.Table.ReadAllAsync(timeout.Token);
+        await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return reading.IsCompletedSuccessfully;
+    }
+
+    private sealed class Watch(DeathLedger ledger, NodeProcess reporter, NodeProcess silo, ClusterMember suspect, Patience patience)
+        : SuspectWatch(reporter.Node, suspect, patience, reporter.Time)
+    {
+        protected override bool IsPending => ledger.IsActive(silo) && !reporter.HasCrashed;
+
+        protected override bool MayReportSilence => true;
+
+        protected override int Rank => reporter.Node.View.Present.Count(member => member.Id != Suspect.Id && member.Id.CompareTo(reporter.Node.Id) < 0);
+
+        protected override bool IsSameSilo(ClusterMember successor) => false;
+
+        protected override Task<PortAnswer> CheckPortsAsync(CancellationToken cancellationToken) => ledger.CheckPortsAsync(reporter, silo);
+
+        protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) => DeathLedger.HasMajorityAsync(reporter);
+
+        protected override Task ReportAsync(DeathReport report, CancellationToken cancellationToken) => ledger.ReportAsync(reporter, silo, report);
+    }
+}

@@ -1,0 +1,124 @@
+using Gossip;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
+using Xunit;
+
+namespace Orleans.Clustering.Gossip.Tests;
+
+/// <summary>Tests after how many steps of a second a silo is reported, and by which word.</summary>
+public sealed class DeathRuleTests
+{
+    private static readonly Patience Default = new(TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(6));
+    private static readonly Patience Earlier = new(TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(6)) { IgnoresPorts = true };
+    private static readonly Sighting Silent = new(MemberVerdict.Silent, IsDead: true, MayReportSilence: true, HearsOthers: true);
+
+    [Theory]
+    [InlineData(MemberVerdict.Refusing, "R", true, "1 Vote")]
+    [InlineData(MemberVerdict.Refusing, "R", false, "1 Vote")]
+    [InlineData(MemberVerdict.Ended, "R", false, "1 Declaration")]
+    [InlineData(MemberVerdict.Silent, "AAR", false, "3 Vote")]
+    [InlineData(MemberVerdict.Silent, "R", true, "15 Vote")] // it has a sign of life, so a firewall refuses
+    [InlineData(MemberVerdict.Refusing, "A", true, "never")]
+    [InlineData(MemberVerdict.Silent, "A", true, "never")]
+    [InlineData(MemberVerdict.Unlisted, "A", true, "never")]
+    [InlineData(MemberVerdict.Silent, "N", true, "15 Vote")]
+    [InlineData(MemberVerdict.Silent, "NNNNNNNNAN", true, "28 Vote")]
+    [InlineData(MemberVerdict.Silent, "N", false, "never")]
+    [InlineData(MemberVerdict.Unlisted, "N", false, "6 Declaration")]
+    public void Verdict_and_ports_decide(MemberVerdict verdict, string ports, bool hearsOthers, string expected) =>
+        Assert.Equal(expected, Play(Default, Silent with { Verdict = verdict, HearsOthers = hearsOthers }, ports));
+
+    [Fact]
+    public void Silence_needs_gossips_death_and_the_options() => Assert.All(
+        new[] { Silent with { IsDead = false }, Silent with { MayReportSilence = false } }, static seen => Assert.Equal("never", Play(Default, seen, "N")));
+
+    [Fact]
+    public void Time_without_a_majority_does_not_count()
+    {
+        Assert.Equal("35 Vote", Play(Default, Silent, "N", failures: 20));
+        Assert.Equal("8 Vote", Play(Earlier, Silent, "A", failures: 2));
+    }
+
+    [Fact]
+    public void Pause_of_the_reporting_silo_does_not_count()
+    {
+        Assert.Equal("76 Vote", Play(Default, Silent, "N", pause: 60));
+        Assert.Equal("67 Vote", Play(Earlier, Silent, "A", pause: 60));
+    }
+
+    [Fact]
+    public void Rule_of_0_4_reports_a_paused_silo_but_not_after_a_partition()
+    {
+        Assert.Equal("6 Vote", Play(Earlier, Silent with { HearsOthers = false }, "A"));
+        Assert.Equal("6 Declaration", Play(Earlier with { NeedsNoVotes = true }, Silent, "A"));
+        Assert.Equal("never", Play(Earlier, Silent, "A", failures: 3));
+        Assert.Equal("26 Declaration", Play(Earlier, Silent with { Verdict = MemberVerdict.Unlisted }, "N", failures: 20));
+    }
+
+    [Theory]
+    [InlineData("", 15, 6)]
+    [InlineData("ProbeTimeout=00:00:30 NumMissedProbesLimit=5", 150, 6)]
+    [InlineData("ProbeTimeout=00:00:01", 3, 3)]
+    [InlineData("ProbeTimeout=00:00:20 StopWithoutMajorityAfter=00:00:18", 60, 20)]
+    [InlineData("RangeLeaseDuration=00:00:45", 15, 6)]
+    [InlineData("Distributed=true RangeLeaseDuration=00:00:45", 45, 45)]
+    [InlineData("Distributed=true RangeLeaseDuration=00:02:00", 60, 60)] // Orleans holds the other minute
+    [InlineData("Distributed=true RangeLeaseDuration=00:00:00", 15, 6)]
+    [InlineData("ProbeTimeout=00:00:30 ReportDeathsAfter=00:00:09", 9, 9)]
+    [InlineData("ReportDeaths=true", 6, 6)]
+    public void Patience_follows_the_times_of_Orleans(string settings, int ofSilence, int ofUnlisted)
+    {
+        var section = new ConfigurationBuilder().AddCommandLine(settings.Split(' ')).Build();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration.AddCommandLine([.. settings.Split(' ').Where(static setting => setting is ['S', ..] or ['R', 'e', ..]).Select(static setting => "Orleans:Clustering:" + setting)]);
+#pragma warning disable ORLEANSEXP003 // the directory is the subject
+        builder.UseOrleans(silo => (section["Distributed"] is null ? silo : silo.AddDistributedGrainDirectory())
+            .UseGossipClustering().Configure<ClusterMembershipOptions>(section).Configure<GrainDirectoryOptions>(section));
+#pragma warning restore ORLEANSEXP003
+        using var services = builder.Services.BuildServiceProvider();
+
+        var patience = OrleansPatience.Of(services.GetRequiredService<Microsoft.Extensions.Options.IOptions<GossipClusteringOptions>>().Value, services);
+
+        Assert.Equal((ofSilence, ofUnlisted), (patience.OfSilence.TotalSeconds, patience.OfUnlisted.TotalSeconds));
+        Assert.Equal(settings.Contains("ReportDeaths", StringComparison.Ordinal), patience.IgnoresPorts);
+    }
+
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData(4, true)]
+    [InlineData(5, false)]
+    public void Silence_is_reported_after_a_set_time_only_if_a_cut_off_silo_stops_by_then(int? stopsAfter, bool reports) => Assert.Equal(
+        reports, new GossipClusteringOptions { StopWithoutMajorityAfter = stopsAfter * TimeSpan.FromSeconds(1), ReportDeathsAfter = TimeSpan.FromSeconds(6) }.ReportDeaths);
+
+    [Fact]
+    public void Silo_on_web_links_reports_silence_only_on_request()
+    {
+        Assert.False(new GossipClusteringOptions { WebOnly = true }.ReportDeaths);
+        Assert.True(new GossipClusteringOptions { WebOnly = true, ReportDeaths = true }.ReportDeaths);
+    }
+
+    /// <param name="patience">The times.</param>
+    /// <param name="seen">The suspect.</param>
+    /// <param name="ports">The initial of the ports' answer in each step. The last one stays.</param>
+    /// <param name="failures">The number of first steps without a majority.</param>
+    /// <param name="pause">The seconds for which the reporting silo stands still in its second step.</param>
+    private static string Play(Patience patience, Sighting seen, string ports, int failures = 0, int pause = 0)
+    {
+        var rule = new DeathRule(patience, turn: 0);
+        for (var step = 0; step < 200; step++)
+        {
+            var second = step + 1 + (step > 0 ? pause : 0);
+            var answer = Enum.GetValues<PortAnswer>().Single(each => $"{each}"[0] == ports[Math.Min(step, ports.Length - 1)]);
+            var report = rule.NeedsPorts ? rule.OnPorts(answer, seen) : DeathReport.None;
+            report = report == DeathReport.None ? rule.OnStep(TimeSpan.FromSeconds(second), seen, hasMajority: step >= failures) : report;
+            if (report != DeathReport.None)
+            {
+                return $"{second} {report}";
+            }
+        }
+
+        return "never";
+    }
+}
