@@ -18,7 +18,12 @@ internal sealed class SplitMerger(SeatKeeper keeper, EntryTable entries, Cluster
         while (true)
         {
             var changed = keeper.Changed;
-            await (entries.TakeLeftovers() is { Items: not [] } leftovers ? MergeAsync(leftovers, stopping) : changed.WaitAsync(stopping)).ConfigureAwait(false);
+            if (entries.TakeLeftovers() is { Items: not [] } leftovers)
+            {
+                await MergeAsync(leftovers, stopping).ConfigureAwait(false);
+            }
+
+            await changed.WaitAsync(stopping).ConfigureAwait(false);
         }
     }
 

@@ -31,7 +31,7 @@ internal enum DeathReport
 /// <param name="OfUnlisted">The time if the platform has deleted the silo. It may still run, and must have time to stop.</param>
 internal sealed record Patience(TimeSpan OfSilence, TimeSpan OfUnlisted)
 {
-    /// <summary>Whether the application has asked for the rule of version 0.4: the time counts while gossip calls the silo dead, whatever its ports do.</summary>
+    /// <summary>Whether the application has set its own time, which counts while gossip calls the silo dead, whatever its ports do.</summary>
     public bool IgnoresPorts { get; init; }
 
     public bool NeedsNoVotes { get; init; }
@@ -67,7 +67,7 @@ internal sealed class DeathRule(Patience patience, int turn)
     /// <summary>Each check of a paused silo stays in its backlog of connections, so checks become rare.</summary>
     private const int StepsPerCheck = 4;
 
-    /// <summary>Without the ports, more failed checks for a majority mean a partition. Gossip can then take a minute to find all living members again.</summary>
+    /// <summary>More failed checks for a majority mean a partition, after which gossip can take a minute to find all living members again.</summary>
     private const int MaxFailures = 3;
 
     private TimeSpan _stepAt, _silence;

@@ -106,6 +106,7 @@ public class WireDocumentTests
             (Root, WireEncoding.Encode(new ProbeMessage { Features = NodeFeatures.Lanes }, static (ref writer, ping) => ping.Write(ref writer, MessageKind.Ping))),
             (Root, WireEncoding.Encode(new LaneHeader { Lane = 1, ReadsBundles = true }, static (ref writer, header) => header.Write(ref writer))),
             ("Bundle", BundleFormat.Encode(new(new(PayloadKind.MessagePack, new byte[1]), new byte[1], new byte[4]) { FirstObject = 0, WasOrleansOnly = true }).ToArray()),
+            ("SiloNotice", WireEncoding.Encode(new SiloNotice(GoldenPackets.A, IsStopping: true, 1), SiloNotice.Write)),
             ("NodeUpdate", new NodeUpdate().AddTag("a").Encode()),
             ("HandOverRequest", WireEncoding.Encode(new HandOverRequest("a", node, 1, node), HandOverRequest.Write)),
             .. Messaging.ClientFanOutTests.Samples(),

@@ -49,7 +49,7 @@ public sealed record ClusterMember
     public required MemberState State { get; init; }
 
     /// <summary>What this node concludes about the member's process. Unlike <see cref="State"/>, it tells an ended process from a silent one.</summary>
-    /// <remarks>Each node has its own evidence, so verdicts can differ between nodes. A change of the verdict alone is no <see cref="ClusterChange"/>.</remarks>
+    /// <remarks>Verdicts can differ, because each node has its own evidence. A change of the verdict alone is no <see cref="ClusterChange"/>.</remarks>
     [JsonIgnore]
     public MemberVerdict Verdict => Verdicts.Of(State, Refuses, IsUnlisted);
 
