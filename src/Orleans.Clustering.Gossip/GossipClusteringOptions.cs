@@ -18,6 +18,9 @@ public sealed class GossipClusteringOptions : GossipOptions
     internal const int DefaultInitializationSeconds = 180;
     internal const int DefaultReportSeconds = 6;
 
+    private readonly Choice<bool> _reportDeaths = new();
+    private readonly Choice<TimeSpan> _reportDeathsAfter = new();
+
     /// <summary>
     /// Creates options with <see cref="GossipOptions.Table"/> already set, because every silo needs the table. It also sets
     /// <see cref="GossipOptions.AllowClusterRename"/>, because Orleans' data belongs to the service and not to the cluster.
@@ -42,8 +45,8 @@ public sealed class GossipClusteringOptions : GossipOptions
     /// </remarks>
     public bool ReportDeaths
     {
-        get => ConfiguredReportDeaths ?? (!WebOnly && Dialer is null && !(ConfiguredReportDeathsAfter - MajorityWatch.LogFlushTime < StopWithoutMajorityAfter));
-        set => ConfiguredReportDeaths = value;
+        get => _reportDeaths.Or(!WebOnly && Dialer is null && !(ConfiguredReportDeathsAfter - MajorityWatch.LogFlushTime < StopWithoutMajorityAfter));
+        set => _reportDeaths.Set(value);
     }
 
     /// <summary>
@@ -52,8 +55,8 @@ public sealed class GossipClusteringOptions : GossipOptions
     /// </summary>
     public TimeSpan ReportDeathsAfter
     {
-        get => ConfiguredReportDeathsAfter ?? TimeSpan.FromSeconds(DefaultReportSeconds);
-        set => ConfiguredReportDeathsAfter = value;
+        get => _reportDeathsAfter.Or(TimeSpan.FromSeconds(DefaultReportSeconds));
+        set => _reportDeathsAfter.Set(value);
     }
 
     /// <summary>
@@ -64,14 +67,27 @@ public sealed class GossipClusteringOptions : GossipOptions
     public TimeSpan? StopWithoutMajorityAfter { get; set; }
 
     /// <summary>The value that the application gave <see cref="ReportDeaths"/>, or null.</summary>
-    internal bool? ConfiguredReportDeaths { get; private set; }
+    internal bool? ConfiguredReportDeaths => _reportDeaths.Value;
 
     /// <summary>The value that the application gave <see cref="ReportDeathsAfter"/>, or null.</summary>
-    internal TimeSpan? ConfiguredReportDeathsAfter { get; private set; }
+    internal TimeSpan? ConfiguredReportDeathsAfter => _reportDeathsAfter.Value;
 
     /// <summary>
     /// Whether a client fails to start if none of the seeds' host names can be resolved. The gateway list provider makes this check, so that it is repeated
     /// when Orleans retries the client's startup. The node cannot repeat it, because a node starts only once.
     /// </summary>
     internal bool ClientSeedsMustResolve { get; set; }
+
+    /// <summary>An option for which it matters whether it was set. .NET's configuration binder reads each property without a key, and writes it back.</summary>
+    private sealed class Choice<T>
+        where T : struct
+    {
+        private T? _lastRead;
+
+        public T? Value { get; private set; }
+
+        public T Or(T byDefault) => Value ?? (_lastRead = byDefault).Value;
+
+        public void Set(T value) => (Value, _lastRead) = (value.Equals(_lastRead) ? null : value, null);
+    }
 }

@@ -38,7 +38,8 @@ internal sealed class Council(PartitionTable table, Seat own, Func<NodeInstance,
 
     /// <summary>
     /// A majority decides. So does half of those that did not end before this node's eyes, if the rest is silent: at once with the oldest seat, and
-    /// else after a wait in which it would learn that the other half has gone on. While gossip finds all the rest running, their silence is no split.
+    /// else after a wait in which it would learn that the other half has gone on. While gossip finds all the rest running, their silence is no split,
+    /// until the cache is halfway to giving up: then a firewall lets only datagrams pass.
     /// </summary>
     public bool IsQuorum(ulong seats, bool hasWaited = false)
     {
@@ -50,7 +51,7 @@ internal sealed class Council(PartitionTable table, Seat own, Func<NodeInstance,
         var unused = Vacated & ~table.Partitions.Aggregate(0UL, static (readers, partition) => readers | partition.Readers);
         var rest = table.All & ~(seats | unused | Others(static peer => peer.IsExcused));
         var lead = PartitionTable.CountOf(seats) - PartitionTable.CountOf(rest);
-        var isOnlyLate = rest != 0 && (rest & ~Others(static peer => peer.Presence == Presence.Running)) == 0;
+        var isOnlyLate = rest != 0 && (rest & ~Others(static peer => peer is { Presence: Presence.Running, QuietBeats: < CacheTiming.HopelessBeats / 2 })) == 0;
         if (seats == 0 || lead < 0 || isOnlyLate)
         {
             return false;

@@ -49,6 +49,8 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
     /// <summary>Counts the times that the cache may have gone on without this node. A write must not outlive one.</summary>
     public long Lapses { get; private set; }
 
+    public int SeatsLost { get; private set; }
+
     public SeatEnd? LastSeatEnd { get; private set; }
 
     /// <summary>The beats since this node last had a lease, or as a guest heard from a node with one.</summary>
@@ -315,6 +317,7 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
             _restEnd = _now + FirstRest; // so that its writes are merged at the owners that know what the other half wrote
         }
 
+        SeatsLost++;
         LastSeatEnd = _isStopping && reason == SeatEnd.Expelled ? SeatEnd.HandedOver : reason;
         (Table, _vote, _wasInTime, LeaseEnd, _seatId, _weight) = (next, null, null, default, _seatId + 1, 0);
     }

@@ -13,6 +13,8 @@ internal sealed class SplitMerger(SeatKeeper keeper, EntryTable entries, Cluster
     /// <summary>A new table ends an attempt, and a partition moves in three tables.</summary>
     private const int MaxAttempts = 4;
 
+    private int SeatsLost => keeper.Ask(static roster => roster.SeatsLost);
+
     public async Task RunAsync(CancellationToken stopping)
     {
         while (true)
@@ -31,13 +33,13 @@ internal sealed class SplitMerger(SeatKeeper keeper, EntryTable entries, Cluster
 
     private async Task MergeAsync(Leftovers leftovers, CancellationToken stopping)
     {
-        var (kept, conflicts, removals) = (0, 0, 0);
+        var (kept, conflicts, removals, seatsLost) = (0, 0, 0, SeatsLost);
         var options = new ParallelOptions { MaxDegreeOfParallelism = KeysAtOnce, CancellationToken = stopping };
 
         // Removals come first, because a sign-out is more urgent than a cart.
         var merging = Parallel.ForEachAsync(leftovers.Items.OrderBy(static item => item.Value is not null), options, async (item, token) =>
         {
-            if (item.Value is not null && await TryKeepAsync(item, leftovers.Origin, token).ConfigureAwait(false))
+            if (item.Value is not null && await TryKeepAsync(item, leftovers.Origin, seatsLost, token).ConfigureAwait(false))
             {
                 Interlocked.Increment(ref kept);
                 return;
@@ -54,7 +56,7 @@ internal sealed class SplitMerger(SeatKeeper keeper, EntryTable entries, Cluster
         }
     }
 
-    private async Task<bool> TryKeepAsync(CacheItem item, ulong origin, CancellationToken cancellationToken)
+    private async Task<bool> TryKeepAsync(CacheItem item, ulong origin, int seatsLost, CancellationToken cancellationToken)
     {
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
@@ -62,7 +64,9 @@ internal sealed class SplitMerger(SeatKeeper keeper, EntryTable entries, Cluster
 
             // Caches of different origins never had a value in common, so they need no witness.
             var isNew = mark.Link.Table.Origin != origin && Array.TrueForAll(mark.Pasts, static past => past == Past.Unknown);
-            if (mark.Pasts.Contains(Past.Written) || !(isNew || mark.Pasts.Contains(Past.Unchanged)))
+
+            // The owners recall only a node's latest departure.
+            if (SeatsLost != seatsLost || mark.Pasts.Contains(Past.Written) || !(isNew || mark.Pasts.Contains(Past.Unchanged)))
             {
                 return false;
             }

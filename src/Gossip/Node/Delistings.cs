@@ -1,11 +1,12 @@
 using Gossip.Agreement;
+using Gossip.Engine;
 
 namespace Gossip.Node;
 
-/// <summary>Finds the members that the platform has taken off its list. One that it was never seen to list may be too new, or a mere client. Pure.</summary>
+/// <summary>Finds the members that the platform has taken off its list. Pure.</summary>
 internal sealed class Delistings
 {
-    private Dictionary<NodeInstance, TimeSpan> _listedAt = [];
+    private Dictionary<NodeInstance, TimeSpan?> _offSince = [];
     private HashSet<NodeInstance> _unlisted = [];
 
     /// <summary>Takes the result of a lookup. Returns the unlisted members if they have changed, and otherwise null.</summary>
@@ -16,20 +17,28 @@ internal sealed class Delistings
             return null;
         }
 
-        Dictionary<NodeInstance, TimeSpan> listedAt = [];
+        Dictionary<NodeInstance, TimeSpan?> offSince = [];
         foreach (var member in view.Members.Where(static member => member.State != MemberState.Left))
         {
-            var (endpoint, at) = (member.Endpoint, now);
-            if (list.Nodes.Any(node => node.SharesAddressWith(endpoint)) || _listedAt.TryGetValue(member.Instance, out at))
+            var endpoint = member.Endpoint;
+            if (list.Nodes.Any(node => node.SharesAddressWith(endpoint)))
             {
-                listedAt[member.Instance] = at;
+                offSince[member.Instance] = null;
+            }
+            else if (_offSince.TryGetValue(member.Instance, out var since))
+            {
+                offSince[member.Instance] = since ?? now;
+            }
+            else if (member.Role == SiloRole.Serving)
+            {
+                offSince[member.Instance] = now + NodeList.MaxLag; // it may be too new for the list, and any other member may be a mere client
             }
         }
 
         // Nodes that are all being deleted must not give each other up.
-        var unlisted = listedAt.Where(member => now - member.Value >= NodeList.StableTime).Select(static member => member.Key).ToHashSet();
+        var unlisted = offSince.Where(member => now - member.Value >= NodeList.StableTime).Select(static member => member.Key).ToHashSet();
         unlisted = unlisted.Contains(view.Local.Instance) ? [] : unlisted;
-        _listedAt = listedAt;
+        _offSince = offSince;
         return unlisted.SetEquals(_unlisted) ? null : _unlisted = unlisted;
     }
 }

@@ -24,7 +24,8 @@ internal static class DeathProof
     public static async Task<PortAnswer> CheckAsync(IEnumerable<EndPoint> endpoints, CancellationToken cancellationToken)
     {
         var results = await Task.WhenAll(endpoints.Select(endpoint => ConnectAsync(endpoint, cancellationToken))).ConfigureAwait(false);
-        return results.Contains(SocketError.Success) ? PortAnswer.Accepting
+        return Array.TrueForAll(results, static result => result == SocketError.Success) ? PortAnswer.Accepting
+            : results.Contains(SocketError.Success) ? PortAnswer.Mixed
             : Array.TrueForAll(results, static result => result == SocketError.ConnectionRefused) ? PortAnswer.Refusing
             : PortAnswer.None;
     }

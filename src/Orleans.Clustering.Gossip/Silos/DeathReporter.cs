@@ -34,14 +34,13 @@ internal sealed partial class DeathReporter(
         options.Value.ReportDeaths && (suspect.Address.Port != 0 || options.Value.ConfiguredReportDeaths == true)
         && !DebuggerWatch.IsDebugged(silo.Node.View.Find(suspect.Id) ?? suspect) && !DebuggerWatch.IsDebugged(silo.Node.View.Local);
 
-    protected override async Task RunAsync()
+    protected override Task RunAsync()
     {
         var membership = services.GetRequiredService<IClusterMembershipService>();
-        var suspects = SuspectWatch.FindSuspectsAsync(silo.Node, static member => SiloAddressMetadata.SiloOf(member) is not null, Stopping);
-        await foreach (var suspect in suspects.ConfigureAwait(false))
-        {
-            _ = ReportAsync(membership, suspect, SiloAddressMetadata.SiloOf(suspect)!);
-        }
+        return SuspectWatch.WatchAllAsync(silo.Node, WatchAsync, Stopping);
+
+        Task WatchAsync(Member suspect) =>
+            SiloAddressMetadata.SiloOf(suspect) is { } address ? ReportAsync(membership, suspect, address) : Task.CompletedTask;
     }
 
     private async Task TellOrleansAsync(IClusterMembershipService membership, SiloAddress address, bool isVote)

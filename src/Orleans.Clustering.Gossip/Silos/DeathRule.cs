@@ -8,7 +8,10 @@ internal enum PortAnswer
     /// <summary>No port accepts, and not all refuse: the host is lost or cut off.</summary>
     None,
 
-    /// <summary>A port accepts, so the process exists.</summary>
+    /// <summary>Only one port accepts. So the process exists, and a firewall may be in the way.</summary>
+    Mixed,
+
+    /// <summary>All ports accept.</summary>
     Accepting,
 
     /// <summary>All ports refuse.</summary>
@@ -45,6 +48,9 @@ internal sealed record Patience(TimeSpan OfSilence, TimeSpan OfUnlisted)
 internal readonly record struct Sighting(MemberVerdict Verdict, bool IsDead, bool MayReportSilence, bool HearsOthers)
 {
     public bool IsUnlisted => Verdict is MemberVerdict.Unlisted or MemberVerdict.Ended;
+
+    /// <summary>The same after a refusal, from a member without a sign of life.</summary>
+    public Sighting Refused => this with { Verdict = IsUnlisted ? MemberVerdict.Ended : MemberVerdict.Refusing };
 }
 
 /// <summary>
@@ -71,21 +77,20 @@ internal sealed class DeathRule(Patience patience, int turn)
     private const int MaxFailures = 3;
 
     private TimeSpan _stepAt, _silence;
-    private PortAnswer _ports;
-    private bool _wasOpen, _hasEnded;
+    private bool _accepts, _wasOpen, _hasEnded;
     private bool _wasSilent = true, _hadMajority = true;
     private int _steps, _failures;
 
     /// <summary>The time from the beginning of this step to that of the next one.</summary>
     public TimeSpan Pause => Step / (1 << Math.Max(0, QuickSteps - _steps));
 
-    public bool NeedsPorts => (_ports != PortAnswer.Accepting && !_hasEnded) || _steps <= QuickSteps || _steps % (StepsPerCheck * (turn + 1)) == 0;
+    public bool NeedsPorts => !(_accepts || _hasEnded) || _steps <= QuickSteps || _steps % (StepsPerCheck * (turn + 1)) == 0;
 
     /// <summary>Takes the answer of the ports. Ports that close during the silence show an end too, because a firewall would have refused all along.</summary>
     public DeathReport OnPorts(PortAnswer answer, in Sighting seen)
     {
-        (_ports, _wasOpen) = (answer, _wasOpen || answer == PortAnswer.Accepting);
-        _silence = answer == PortAnswer.Accepting && !patience.IgnoresPorts ? TimeSpan.Zero : _silence;
+        (_accepts, _wasOpen) = (answer is PortAnswer.Accepting or PortAnswer.Mixed, _wasOpen || answer == PortAnswer.Accepting);
+        _silence = _accepts && !patience.IgnoresPorts ? TimeSpan.Zero : _silence;
         _hasEnded = answer == PortAnswer.Refusing && (_wasOpen || seen.Verdict is MemberVerdict.Refusing or MemberVerdict.Ended);
         return !_hasEnded ? DeathReport.None : seen.IsUnlisted ? DeathReport.Declaration : DeathReport.Vote;
     }
@@ -93,7 +98,7 @@ internal sealed class DeathRule(Patience patience, int turn)
     /// <summary>Whether this step counts as silence, provided that this silo reaches a majority.</summary>
     public bool IsSilence(in Sighting seen) => seen.MayReportSilence && (patience.IgnoresPorts
         ? seen.IsDead && (_failures < MaxFailures || seen.IsUnlisted)
-        : _ports != PortAnswer.Accepting && (seen.HearsOthers || seen.IsUnlisted));
+        : !_accepts && (seen.HearsOthers || seen.IsUnlisted));
 
     /// <summary>Ends a step. Without a majority, Orleans would hold a report until it can write the table again, and then declare a living silo dead.</summary>
     public DeathReport OnStep(TimeSpan now, in Sighting seen, bool hasMajority)

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Gossip;
 using Member = Gossip.ClusterMember;
 
@@ -24,21 +23,20 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
     /// <summary>The number of present silos that report before this one.</summary>
     protected abstract int Rank { get; }
 
-    /// <summary>Lists each suspicion of a silo once. A member that recovers raises its incarnation.</summary>
-    public static async IAsyncEnumerable<Member> FindSuspectsAsync(
-        GossipNode node, Func<Member, bool> isSilo, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <summary>Gives each suspicion one watch at a time. A member that recovers raises its incarnation.</summary>
+    public static async Task WatchAllAsync(GossipNode node, Func<Member, Task> watch, CancellationToken cancellationToken)
     {
-        Dictionary<NodeId, (NodeInstance, ulong)> listed = [];
+        Dictionary<NodeId, (Member Suspect, Task Running)> watches = [];
         await foreach (var change in node.WatchAsync(cancellationToken).ConfigureAwait(false))
         {
             if (change.Current is not { State: MemberState.Suspect or MemberState.Dead } member)
             {
-                listed.Remove((change.Current ?? change.Previous)!.Id);
+                watches.Remove((change.Current ?? change.Previous)!.Id);
             }
-            else if (isSilo(member) && listed.GetValueOrDefault(member.Id) != (member.Instance, member.Incarnation))
+            else if (watches.GetValueOrDefault(member.Id) is not ({ } watched, { IsCompleted: false })
+                || (watched.Instance, watched.Incarnation) != (member.Instance, member.Incarnation))
             {
-                listed[member.Id] = (member.Instance, member.Incarnation);
-                yield return member;
+                watches[member.Id] = (member, watch(member));
             }
         }
     }
@@ -54,12 +52,15 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
         {
             var next = Task.Delay(rule.Pause, time, cancellationToken);
             PortAnswer? answer = rule.NeedsPorts ? await CheckPortsAsync(cancellationToken).ConfigureAwait(false) : null;
+
+            // Gossip has not dialled a member that it knows only by rumour, so its verdict lacks this refusal.
+            var isRefusal = answer == PortAnswer.Refusing && !await node.HasSignOfLifeAsync(Suspect.Instance, cancellationToken).ConfigureAwait(false);
             if (Look() is not { } seen)
             {
                 return;
             }
 
-            var report = answer is { } ports ? rule.OnPorts(ports, seen) : DeathReport.None;
+            var report = answer is { } ports ? rule.OnPorts(ports, isRefusal ? seen.Refused : seen) : DeathReport.None;
             var hasMajority = report == DeathReport.None && rule.IsSilence(seen) && await HasMajorityAsync(cancellationToken).ConfigureAwait(false);
             var forSilence = rule.OnStep(time.GetElapsedTime(start), seen, hasMajority);
             report = report == DeathReport.None ? forSilence : report;

@@ -38,6 +38,7 @@ internal static class CacheStories
         ["three-starve"] = On(3, Quick, static farm => DemandSameSeatsAsync(farm.Running, farm.StarveAsync(farm.Running, 20))),
         ["two-starve-and-one-crashes"] = On(2, Slow, StarveAndCrashAsync),
         ["statuses-of-two-hang"] = On(2, patience: null, static farm => DemandSameSeatsAsync(farm.Running, farm.DelayStatusesAsync(15, 15, 15))),
+        ["statuses-of-two-are-blocked"] = On(2, patience: null, BlockStatusesAsync),
         ["statuses-of-three-are-late"] = On(3, patience: null, static farm => farm.DelayStatusesAsync(0, 2, 15)),
         ["all-are-slow"] = On(3, patience: null, static farm => Task.WhenAll(farm.Running.Select(process => farm.ThrottleAsync(process, 10)))),
         ["sign-out-behind-waiting-write"] = On(3, Slow, SignOutBehindWriteAsync),
@@ -167,6 +168,16 @@ internal static class CacheStories
         Demand(processes is [_] || processes.TrueForAll(static process => process.Get<CacheNode>().Keeper.Link!.Table.Ties == 0), "overload has split the cache");
 
         static Seat? SeatOf(NodeProcess process) => process.Get<CacheNode>().Keeper.Link!.Own;
+    }
+
+    /// <summary>Gossip works, as behind a firewall that lets only datagrams pass. That is a split, and no reason to drop the entries.</summary>
+    private static async Task BlockStatusesAsync(Farm farm)
+    {
+        var (keepers, block) = (farm.Running.ConvertAll(static process => process.Get<CacheNode>().Keeper), farm.BlockStatusesAsync(70));
+        var terms = keepers.ConvertAll(static keeper => keeper.Term);
+        await farm.World.PassAsync(65);
+        Demand(terms.SequenceEqual(keepers.Select(static keeper => keeper.Term)), "a node does not go on with its entries");
+        await block;
     }
 
     private static async Task WriteBeforePauseAsync(Farm farm)

@@ -121,6 +121,12 @@ internal sealed class Farm
         delays.ForEach(static delay => delay.Dispose());
     }
 
+    public Task BlockStatusesAsync(double seconds)
+    {
+        _casualties.Strike(this[0], seconds, isCut: true);
+        return DelayStatusesAsync(seconds, seconds, seconds);
+    }
+
     public Task CutOffAsync(NodeProcess process, double seconds) => SplitAsync([process], seconds);
 
     public Task SplitAsync(List<NodeProcess> side, double seconds)

@@ -23,7 +23,7 @@ internal sealed class DeathLedger(Deployment cluster, Patience patience)
     {
         _votes.Keys.Where(earlier => earlier.Machine == silo.Machine).ToList().ForEach(earlier => _votes.Remove(earlier));
         _votes[silo] = [];
-        cluster.World.Watch(WatchAsync(silo));
+        cluster.World.Watch(SuspectWatch.WatchAllAsync(silo.Node, suspect => WatchAsync(silo, suspect), CancellationToken.None));
     }
 
     /// <summary>Records that no connection between two machines comes about, also at their silo ports.</summary>
@@ -34,15 +34,12 @@ internal sealed class DeathLedger(Deployment cluster, Patience patience)
     /// <summary>Records that a silo is paused, or cut off from all others.</summary>
     public void Absent(NodeProcess silo, double seconds) => _absences.Add((silo, Now, Now + TimeSpan.FromSeconds(seconds)));
 
-    private async Task WatchAsync(NodeProcess reporter)
+    private Task WatchAsync(NodeProcess reporter, ClusterMember suspect)
     {
-        await foreach (var suspect in SuspectWatch.FindSuspectsAsync(reporter.Node, static _ => true, CancellationToken.None))
-        {
-            if (_votes.Keys.FirstOrDefault(silo => silo.Node.Instance == suspect.Instance) is { } silo)
-            {
-                cluster.World.Watch(new Watch(this, reporter, silo, suspect, patience).RunAsync(CancellationToken.None));
-            }
-        }
+        var silo = _votes.Keys.FirstOrDefault(silo => silo.Node.Instance == suspect.Instance);
+        var watching = silo is null ? Task.CompletedTask : new Watch(this, reporter, silo, suspect, patience).RunAsync(CancellationToken.None);
+        cluster.World.Watch(watching);
+        return watching;
     }
 
     private async Task<PortAnswer> CheckPortsAsync(NodeProcess reporter, NodeProcess silo)

@@ -51,20 +51,33 @@ public sealed class DeathReporterTests
     }
 
     [Fact]
-    public async Task Silo_whose_ports_refuse_is_not_reported_at_once_with_a_sign_of_life()
+    public async Task Silo_whose_ports_refuse_is_not_reported_at_once_if_it_died_connected()
     {
-        using var orleans = new Membership(isPaused: false);
+        await using var cluster = await Providers.StartAsync(2);
+        var (reporter, other) = (cluster.Handle(0).Node, cluster.Handle(1).Node);
+        await other.Table.ReadAllAsync(Token);
+        using var resumed = new ManualResetEventSlim();
+        var paused = Task.Run(() => other.Runtime.Pump.CallAsync((_, _) => resumed.Wait(Token), Token), Token);
+        var view = await reporter.WaitForViewAsync(view => view.Find(other.Id) is { State: MemberState.Dead }, Token);
+        var watch = new RefusedWatch(reporter, view.Find(other.Id)!);
+
+        await watch.RunAsync(Token);
+
+        resumed.Set();
+        await paused;
+        Assert.Equal((2, 0), (watch.Checks, watch.Reports));
+    }
+
+    [Fact]
+    public async Task Silo_whose_ports_refuse_is_reported_at_once_although_gossip_has_not_dialled_it()
+    {
         await using var cluster = await Providers.StartAsync(1);
-        var reporter = cluster.Handle(0);
-        await orleans.JoinAsync(reporter.Table);
-        var walled = reporter.Node.View.Local with { Instance = new(new NodeId(7), 1), State = MemberState.Dead, Address = orleans.Silo.Endpoint };
+        var reporter = cluster.Handle(0).Node;
+        var watch = new RefusedWatch(reporter, reporter.View.Local with { Instance = new(new NodeId(7), 1), State = MemberState.Dead });
 
-        _ = reporter.Part<DeathReporter>().ReportAsync(orleans, walled, orleans.Silo);
-        await Awaiting.UntilAsync(() => orleans.Killed.IsCompleted || orleans.Reads > 4); // a check that reports needs four reads
+        await watch.RunAsync(Token);
 
-        Assert.False(orleans.Killed.IsCompleted);
-        _ = reporter.Part<DeathReporter>().ReportAsync(orleans, walled with { Refuses = true }, orleans.Silo);
-        await orleans.Killed.WaitAsync(Token);
+        Assert.Equal((2, 1), (watch.Checks, watch.Reports));
     }
 
     [Fact]
@@ -199,6 +212,33 @@ public sealed class DeathReporterTests
         }
     }
 
+    /// <summary>Finds all ports refusing, and ends with its second check.</summary>
+    private sealed class RefusedWatch(GossipNode node, global::Gossip.ClusterMember suspect)
+        : SuspectWatch(node, suspect, new(TimeSpan.MaxValue, TimeSpan.MaxValue), TimeProvider.System)
+    {
+        public int Checks { get; private set; }
+
+        public int Reports { get; private set; }
+
+        protected override bool IsPending => Checks < 2;
+
+        protected override bool MayReportSilence => false;
+
+        protected override int Rank => 0;
+
+        protected override bool IsSameSilo(global::Gossip.ClusterMember successor) => false;
+
+        protected override Task<PortAnswer> CheckPortsAsync(CancellationToken cancellationToken)
+        {
+            Checks++;
+            return Task.FromResult(PortAnswer.Refusing);
+        }
+
+        protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) => Task.FromResult(true);
+
+        protected override Task ReportAsync(DeathReport report, CancellationToken cancellationToken) => Task.FromResult(++Reports);
+    }
+
     /// <summary>Orleans' view of a silo with a port of its own, and of others. The system accepts connections for a paused process, and refuses them after its end.</summary>
     private sealed class Membership : IClusterMembershipService, IDisposable
     {
@@ -221,8 +261,6 @@ public sealed class DeathReporterTests
         public SiloAddress Silo { get; }
 
         public Task Killed => _killed.Task;
-
-        public int Reads => Volatile.Read(ref _reads);
 
         public ClusterMembershipSnapshot CurrentSnapshot => new(
             Enumerable.Range(0, _others).Select(static _ => Entries.New().SiloAddress).Append(Silo).ToImmutableDictionary(

@@ -20,7 +20,8 @@ public sealed class DeathRuleTests
     [InlineData(MemberVerdict.Ended, "R", false, "1 Declaration")]
     [InlineData(MemberVerdict.Silent, "AAR", false, "3 Vote")]
     [InlineData(MemberVerdict.Silent, "R", true, "15 Vote")] // it has a sign of life, so a firewall refuses
-    [InlineData(MemberVerdict.Refusing, "A", true, "never")]
+    [InlineData(MemberVerdict.Silent, "MMR", true, "18 Vote")] // and begins with one port
+    [InlineData(MemberVerdict.Refusing, "M", true, "never")]
     [InlineData(MemberVerdict.Silent, "A", true, "never")]
     [InlineData(MemberVerdict.Unlisted, "A", true, "never")]
     [InlineData(MemberVerdict.Silent, "N", true, "15 Vote")]
@@ -91,6 +92,19 @@ public sealed class DeathRuleTests
     [InlineData(5, false)]
     public void Silence_is_reported_after_a_set_time_only_if_a_cut_off_silo_stops_by_then(int? stopsAfter, bool reports) => Assert.Equal(
         reports, new GossipClusteringOptions { StopWithoutMajorityAfter = stopsAfter * TimeSpan.FromSeconds(1), ReportDeathsAfter = TimeSpan.FromSeconds(6) }.ReportDeaths);
+
+    [Theory]
+    [InlineData("InitializationTimeout=00:01:00", null, null)]
+    [InlineData("ReportDeaths=true", true, null)]
+    [InlineData("ReportDeathsAfter=00:00:06", null, 6d)]
+    public void Binder_of_dotnet_sets_only_the_options_that_have_a_key(string setting, bool? reports, double? after)
+    {
+        var options = new GossipClusteringOptions();
+
+        new ConfigurationBuilder().AddCommandLine([setting]).Build().Bind(options);
+
+        Assert.Equal((reports, after), (options.ConfiguredReportDeaths, options.ConfiguredReportDeathsAfter?.TotalSeconds));
+    }
 
     [Fact]
     public void Silo_on_web_links_reports_silence_only_on_request()
