@@ -23,7 +23,9 @@ spec:
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
-        whenUnsatisfiable: ScheduleAnyway
+        whenUnsatisfiable: DoNotSchedule                         # a lost machine must not take most voters with it
+        nodeTaintsPolicy: Honor                                  # count only machines that can take a pod
+        matchLabelKeys: [pod-template-hash]                      # spread each revision by itself
         labelSelector: { matchLabels: { app: silo } }
       containers:
       - name: silo
@@ -31,6 +33,8 @@ spec:
         env:
         - name: POD_IP
           valueFrom: { fieldRef: { fieldPath: status.podIP } }
+        - name: Gossip__Table__Zone
+          valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
         - name: Gossip__EncryptionKeys__0
           valueFrom: { secretKeyRef: { name: gossip, key: key } }
         - { name: Gossip__BindAddress, value: "$(POD_IP):11511" }

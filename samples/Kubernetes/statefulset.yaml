@@ -26,7 +26,8 @@ spec:
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
-        whenUnsatisfiable: ScheduleAnyway
+        whenUnsatisfiable: DoNotSchedule                         # a lost machine must not take most voters with it
+        nodeTaintsPolicy: Honor                                  # count only machines that can take a pod
         labelSelector: { matchLabels: { app: silo } }
       containers:
       - name: silo
@@ -36,6 +37,8 @@ spec:
           valueFrom: { fieldRef: { fieldPath: status.podIP } }
         - name: Gossip__NodeId
           valueFrom: { fieldRef: { fieldPath: metadata.name } }
+        - name: Gossip__Table__Zone
+          valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
         - name: Gossip__EncryptionKeys__0
           valueFrom: { secretKeyRef: { name: gossip, key: key } }
         - { name: Gossip__BindAddress, value: "$(POD_IP):11511" }

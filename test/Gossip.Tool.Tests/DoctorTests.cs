@@ -163,6 +163,20 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
         Assert.Null(MemberCheck.FindDatagramProblem(explanation, now.AddHours(1)));
     }
 
+    [Theory]
+    [InlineData("a,a,b", "2 of 3 voters are in the zone 'a'")]
+    [InlineData("a,b,b,b,c", "3 of 5 voters are in the zone 'b'")]
+    [InlineData("a,a,b,b,c", null)]
+    [InlineData(",,", null)]
+    [InlineData("a", null)]
+    public void Zone_with_most_voters_is_named(string zones, string? expected)
+    {
+        var voters = zones.Split(',').Select(static (zone, index) => new TableVoter(new NodeId((ulong)index + 1), null, null, TableVoterState.Serving) { Zone = zone });
+        var status = new TableStatus { Incarnation = Guid.NewGuid(), Epoch = 1, KnownVersion = 1, Diagnosis = "", Voters = [.. voters] };
+
+        Assert.Equal(expected, MajorityCheck.FindCrowdedZone(status).SingleOrDefault()?.Text.Split(':')[0]);
+    }
+
     /// <summary>Runs the doctor with a node as seed, and returns the only problem that it finds.</summary>
     private static async Task<string> FindProblemAsync(Action<GossipOptions> configure, TimeProvider? time = null)
     {

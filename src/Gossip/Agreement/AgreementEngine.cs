@@ -24,6 +24,7 @@ internal sealed class AgreementEngine
     private readonly VoterUpkeep _upkeep;
     private readonly EpochFollower _follower;
     private readonly LocalCopy _localCopy;
+    private readonly CopyRescue _rescue;
     private readonly Succession _succession;
     private readonly Recovery _recovery;
     private readonly Leaving _leaving;
@@ -45,15 +46,16 @@ internal sealed class AgreementEngine
         _context = new AgreementContext(setup, outbox, acceptor, proposer, client, random);
         _handle = handle ?? acceptor.Handle;
         _proposalHandler = new ProposalHandler(proposer, setup.ProposerTiming, setup.Answerer);
-        _standby = new Standby(setup, acceptor, outbox);
+        _standby = new Standby(_context);
         _turnQueue = new TurnQueue(outbox);
         _pendingTurns = new PendingTurns(setup.Self, outbox);
         _upkeep = new VoterUpkeep(_context);
         _follower = new EpochFollower(_context, _upkeep, OnSwitching);
         _localCopy = new LocalCopy(_context);
+        _rescue = new CopyRescue(_context, _localCopy);
         _succession = new Succession(_context, _follower, _localCopy);
         _recovery = new Recovery(_context, _follower, _localCopy, _succession);
-        _leaving = new Leaving(_context);
+        _leaving = new Leaving(_context, _rescue);
         _transfer = new StateTransfer(_context);
         _gate = new AcceptorGate(_context, _follower, _leaving, _transfer, _handle);
         _notice = new OwnNotice(_context, _succession, _storeObserver);
@@ -163,7 +165,7 @@ internal sealed class AgreementEngine
     {
         if (request is RegisterCopyRequest copyRequest)
         {
-            _localCopy.OnRequest(now, from, copyRequest);
+            _localCopy.OnRequest(now, from, copyRequest, _leaving.HasBegun);
             ProcessOutput(now);
         }
         else if (request is RemoveVoter removal)
@@ -422,6 +424,7 @@ internal sealed class AgreementEngine
 
         _succession.Search?.OnProgress(now);
         _recovery.Search?.OnProgress(now);
+        _rescue.Search?.OnProgress(now);
         foreach (var (sender, message) in completed)
         {
             switch (message)
@@ -448,7 +451,7 @@ internal sealed class AgreementEngine
     private void OnRegisterCopy(long now, RegisterCopy copy)
     {
         _context.Consent.OnReply(copy);
-        foreach (var search in new[] { _succession.Search, _recovery.Search })
+        foreach (var search in new[] { _succession.Search, _recovery.Search, _rescue.Search })
         {
             if (search?.OnReply(copy) == true && search.Incarnation == Lineage.Incarnation && copy.Configuration is { } configuration)
             {
@@ -478,6 +481,8 @@ internal sealed class AgreementEngine
         _context.Selection.Standing = _context.ReadList()?.Standing ?? ListStanding.Listed;
         _succession.CheckForLoss(now);
         _recovery.Check(now);
+        _rescue.Check(now, _leaving.HasBegun);
+        _standby.ChooseVoter();
         _context.NextCheck = NeedsPeriodicCheck ? now + _context.Setup.VoterTiming.Period.Ticks : long.MaxValue;
         if (!hasRegister)
         {
@@ -557,9 +562,7 @@ internal sealed class AgreementEngine
         _context.Client.TrimKnown(IsStandby);
         _localCopy.Update(now);
         _follower.RecordRegister();
-        var mayCopy = IsStandby && _context.Selection.OffersVote && !_context.HasLeftRegister && _recovery.List is null
-            && _context.IsPresent(Configuration!.Acceptors[0].Node);
-        _standby.Update(now, mayCopy ? (_context.Client.Register, Configuration!.Acceptors[0]) : null);
+        _standby.Update(now, mayCopy: _recovery.List is null);
         _leaving.Update(now);
         _transfer.Update(now);
         if (NeedsPeriodicCheck)

@@ -102,6 +102,12 @@ internal enum AgreementEventKind
     /// <summary>A member uses a different successor of the same register, or uses a successor although this node's register still has a majority.</summary>
     RivalSuccessor,
 
+    /// <summary>This node creates a successor from a copy.</summary>
+    Succeeding,
+
+    /// <summary>This node creates a successor, although no copy has survived.</summary>
+    BeginningEmpty,
+
     /// <summary>An operator made this node create a successor.</summary>
     Recovering,
 

@@ -5,6 +5,9 @@ namespace Gossip.Agreement;
 /// <summary>Explains why changes cannot be decided, for exception messages and status reports.</summary>
 internal sealed class Diagnosis(AgreementContext context, Succession succession)
 {
+    public const string WhyEmpty = "because its voters were lost, and no member had a copy. Restore a backup of the store with `gossip store import FILE`. "
+        + "With Table.DataDirectory on a volume, the data outlives the processes";
+
     private long _newUntil = long.MinValue;
 
     /// <summary>The cause and the remedy of the last failure of this node's store.</summary>
@@ -95,6 +98,7 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
     public string DescribeOwnTrouble() =>
         context.Selection.Standing != ListStanding.Listed ? $"This node stops voting and writing, because {DescribeUnlisted(context.Setup)}."
         : context.IsStandby && context.HasStoreFailed ? $"This node cannot keep the second copy of the {context.Setup.Name}: {StoreTrouble}."
+        : succession.HasBegunEmpty ? $"The {context.Setup.Name} has begun anew without its data, {WhyEmpty}. This node says so until it is restarted."
         : context.ReadList()?.Problem is { } problem ? $"Lost voters could not be given up at present. The list of all nodes cannot be used, because {problem}."
         : "";
 

@@ -1,5 +1,5 @@
 using Gossip.Agreement;
-using Gossip.Engine;
+using Gossip.Runtime;
 
 namespace Gossip.Node;
 
@@ -29,7 +29,7 @@ internal sealed class Delistings
             {
                 offSince[member.Instance] = since ?? now;
             }
-            else if (member.Role == SiloRole.Serving)
+            else if (SiloRules.AddressOf(member) is not null)
             {
                 offSince[member.Instance] = now + NodeList.MaxLag; // it may be too new for the list, and any other member may be a mere client
             }

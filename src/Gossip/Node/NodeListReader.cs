@@ -7,12 +7,13 @@ using Gossip.Runtime;
 namespace Gossip.Node;
 
 /// <summary>Keeps reading the platform's list of all nodes, for the registers and the verdicts. A busy thread pool only makes the list unknown.</summary>
-internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds) : INodeService, IAsyncDisposable
+internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, PortCheck check) : INodeService, IAsyncDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly long _startedAt = node.TimeProvider.GetTicks();
     private readonly Delistings _delistings = new();
+    private readonly Vacancies _vacancies = new(check);
     private volatile NodeList _list = new();
     private Task _reading = Task.CompletedTask;
 
@@ -54,7 +55,11 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds) : IN
                 await node.Runtime.Pump.CallAsync((engine, _) => engine.Verdicts.OnList(unlisted), node.Stopped).ConfigureAwait(false);
             }
 
-            await Task.Delay(Pause, node.TimeProvider, node.Stopped).ConfigureAwait(false);
+            var pause = Task.Delay(Pause, node.TimeProvider, node.Stopped);
+            using var deadline = new CancellationTokenSource(Pause, node.TimeProvider);
+            using var stopping = node.Stopped.Register(deadline.Cancel);
+            _list = _list with { Vacant = await _vacancies.FindAsync(Now, _list, node.View, deadline.Token).ConfigureAwait(false) };
+            await pause.ConfigureAwait(false);
         }
     }
 }

@@ -44,6 +44,12 @@ internal static partial class AgreementLog
             case AgreementEventKind.RivalSuccessor:
                 RivalSuccessor(logger, register, agreementEvent.Text);
                 break;
+            case AgreementEventKind.Succeeding:
+                Succeeding(logger, register, agreementEvent.Text);
+                break;
+            case AgreementEventKind.BeginningEmpty:
+                BeginningEmpty(logger, register);
+                break;
             case AgreementEventKind.Recovering:
                 Recovering(logger, register, agreementEvent.Text);
                 break;
@@ -179,6 +185,12 @@ internal static partial class AgreementLog
     [LoggerMessage(
         84, LogLevel.Information, "This node switched to the {Register} that the other members use, because its previous one has no majority: {Text}.")]
     public static partial void Adopted(ILogger logger, string register, string text);
+
+    [LoggerMessage(68, LogLevel.Information, "This node is creating a successor of the {Register}, starting from {Source}.")]
+    public static partial void Succeeding(ILogger logger, string register, string source);
+
+    [LoggerMessage(89, LogLevel.Error, $"The {{Register}} begins anew without its data, {Diagnosis.WhyEmpty}.")]
+    public static partial void BeginningEmpty(ILogger logger, string register);
 
     [LoggerMessage(79, LogLevel.Information, "This node has fetched a whole copy of the {Register}: {Text}.")]
     public static partial void Transferred(ILogger logger, string register, string text);

@@ -91,7 +91,11 @@ public sealed record TableStatus
 /// <param name="IsDurable">Whether the store survives a restart of the node; null when this node does not know it.</param>
 /// <param name="State">The state of the voter, as this node knows it.</param>
 public sealed record TableVoter(
-    NodeId Node, [property: JsonConverter(typeof(GossipJsonConverter))] IPEndPoint? Address, bool? IsDurable, TableVoterState State);
+    NodeId Node, [property: JsonConverter(typeof(GossipJsonConverter))] IPEndPoint? Address, bool? IsDurable, TableVoterState State)
+{
+    /// <summary>The <see cref="TableOptions.Zone"/> of the node. Empty if it has none, or this node does not know it.</summary>
+    public string Zone { get; init; } = "";
+}
 
 /// <summary>Another name for <see cref="TableVoter"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

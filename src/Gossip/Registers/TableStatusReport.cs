@@ -26,7 +26,10 @@ internal static class TableStatusReport
 
     /// <summary>Describes a voter on another node. A restarted node may have a new store, and its notice then says nothing about the listed voter.</summary>
     public static TableVoter Describe(AcceptorId voter, AgreementPeer? peer, TableVoterState state) =>
-        new(voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), peer?.Notice is { } notice && notice.Store == voter.Store ? notice.IsDurable : null, state);
+        new(voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), peer?.Notice is { } notice && notice.Store == voter.Store ? notice.IsDurable : null, state)
+        {
+            Zone = peer?.Notice?.Zone ?? "",
+        };
 
     /// <summary>Whether the only problem is that this node has not met enough other nodes yet, as at the start of a cluster.</summary>
     private static bool WaitsForNodes(AgreementEngine engine, AgreementSetup setup, long now)
@@ -48,7 +51,7 @@ internal static class TableStatusReport
         var state = engine.DiagnoseVoter(voter, now).State;
         if (voter.Node == setup.Self.Id)
         {
-            return new TableVoter(voter.Node, setup.Address.SocketPart.ToIPEndPoint(), setup.IsDurable, state);
+            return new TableVoter(voter.Node, setup.Address.SocketPart.ToIPEndPoint(), setup.IsDurable, state) { Zone = setup.Zone };
         }
 
         return Describe(voter, engine.Peers.GetValueOrDefault(voter.Node), state);

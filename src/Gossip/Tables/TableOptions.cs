@@ -85,7 +85,8 @@ public sealed class TableOptions
 
     /// <summary>
     /// How a new table chooses its first version number. A floor (a minimum version) lets it start above the versions of tables that the cluster lost earlier.
-    /// Must be the same on all nodes. Default: <see cref="TableVersionFloor.None"/>.
+    /// Must be the same on all nodes. Default: <see cref="TableVersionFloor.None"/>. An Orleans silo that has a grain directory of its own choice, such as
+    /// Redis, always uses <see cref="TableVersionFloor.Clock"/>.
     /// </summary>
     public TableVersionFloor VersionFloor { get; set; }
 

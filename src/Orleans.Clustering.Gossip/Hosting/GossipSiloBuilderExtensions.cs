@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.Clustering.Gossip;
 using Orleans.Configuration;
+using Orleans.GrainDirectory;
 using Orleans.Placement;
 using Orleans.Runtime.MembershipService.SiloMetadata;
 
@@ -60,6 +61,7 @@ public static class GossipSiloBuilderExtensions
         services.Insert(
             0, ServiceDescriptor.Singleton<IPostConfigureOptions<EndpointOptions>>(static provider => provider.GetRequiredService<KubernetesPod>()));
         services.AddSingleton<IPostConfigureOptions<GossipClusteringOptions>>(static provider => provider.GetRequiredService<KubernetesPod>());
+        services.PostConfigure<GossipClusteringOptions>(options => KeepVersionsRising(options, services));
         services.AddPlacementFilter<RequireTagStrategy, RequireTagDirector>(ServiceLifetime.Transient); // each grain class has its own tags
         return GossipProviderBuilder.UsesLeases(builder.Configuration) ? builder.UseGossipLeases() : builder;
     }
@@ -116,6 +118,17 @@ public static class GossipSiloBuilderExtensions
     }
 
     private const string TagPrefix = "tag:";
+
+    /// <summary>
+    /// A grain directory may outlive all silos. Orleans then takes an entry for outdated only if the table's version has passed that of the entry.
+    /// </summary>
+    private static void KeepVersionsRising(GossipClusteringOptions options, IServiceCollection services)
+    {
+        if (options.Table is { VersionFloor: TableVersionFloor.None } table && services.Any(static service => service.ServiceType == typeof(IGrainDirectory)))
+        {
+            table.VersionFloor = TableVersionFloor.Clock;
+        }
+    }
 
     /// <summary>
     /// Shortens the heartbeat interval, so that a cluster recovers sooner from a power failure. After such a failure, pods restart at new addresses, while the

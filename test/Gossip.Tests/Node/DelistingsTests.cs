@@ -1,6 +1,5 @@
 using System.Net;
 using Gossip.Agreement;
-using Gossip.Engine;
 using Gossip.Node;
 using Xunit;
 
@@ -9,8 +8,10 @@ namespace Gossip.Tests.Node;
 /// <summary>Node 1 reads the list, and knows the silo 2 and the member 3.</summary>
 public sealed class DelistingsTests
 {
+    private static readonly MetadataMap SiloMetadata = new(new Dictionary<string, MetadataValue> { ["orleans.silo"] = "127.0.0.1:11111@1" });
+
     private static readonly ClusterView View = new(Enumerable.Range(1, 3).Select(static number =>
-        new ClusterMember(new NodeId((ulong)number)) { Address = new IPEndPoint(IPAddress.Loopback, number), IsLocal = number == 1, Role = number == 2 ? SiloRole.Serving : SiloRole.None }));
+        new ClusterMember(new NodeId((ulong)number)) { Address = new IPEndPoint(IPAddress.Loopback, number), IsLocal = number == 1, Metadata = number == 2 ? SiloMetadata : MetadataMap.Empty }));
 
     [Theory]
     [InlineData("123 12 12 12 12 12 12", "3")]

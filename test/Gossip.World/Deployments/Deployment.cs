@@ -72,6 +72,13 @@ internal sealed class Deployment
         return process;
     }
 
+    /// <summary>Lists an address at which no node runs, as a rollout does that is stuck at a wrong image.</summary>
+    public void AddStuckPod()
+    {
+        World.Note($"n{_lastMachine + 1} is listed without a node");
+        List.Stuck.Add(++_lastMachine);
+    }
+
     public Instance Add()
     {
         var hasDisk = Layout.Directories == Directories.All || (Layout.Directories == Directories.Some && World.Random.Next(2) == 0);
@@ -187,6 +194,11 @@ internal sealed class Deployment
         (options.Client, options.Table) = (isClient, new TableOptions { InitialNodes = Layout is { IsListedByPlatform: true, ListsAll: false } && !isClient ? Layout.Nodes : 0 });
         options.EncryptionKeys.Add(_key);
         options.NodeId = Layout.IsNumbered ? $"app-{machine - 1}" : null;
+        if (Layout.HasSiloPorts && !isClient)
+        {
+            options.Metadata["orleans.silo"] = $"{World.Network.AddressOf(machine).ToIPAddress()}:11111@1";
+        }
+
         foreach (var seed in Enumerable.Range(1, Layout.Seeds))
         {
             options.Seeds.Add($"{World.Network.AddressOf(seed)}");

@@ -12,6 +12,9 @@ internal sealed record Layout(int Nodes, int Seeds, Directories Directories = Di
     /// <summary>Whether the platform's list is declared to have all instances, in place of <c>InitialNodes</c>.</summary>
     public bool ListsAll { get; init; }
 
+    /// <summary>Whether the instances announce a silo port, and listen there.</summary>
+    public bool HasSiloPorts { get; init; }
+
     /// <summary>Whether the instances have the names of a StatefulSet.</summary>
     public bool IsNumbered { get; init; }
 }

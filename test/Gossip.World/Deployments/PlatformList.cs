@@ -11,12 +11,15 @@ internal sealed class PlatformList(Deployment cluster)
     /// <summary>Changes the answer for a machine, or throws.</summary>
     public Func<int, int[], int[]> Distort { get; set; } = static (_, machines) => machines;
 
+    /// <summary>The listed machines on which no node runs.</summary>
+    public List<int> Stuck { get; } = [];
+
     public ISeedProvider For(int machine) => new Provider(() => LookUp(machine));
 
     private string[] LookUp(int machine)
     {
         var now = cluster.World.Time.Now;
-        _history.Add((now, [.. cluster.Instances.Where(static one => one.IsWanted || !one.Process.Ended.IsCompleted).Select(static one => one.Machine)]));
+        _history.Add((now, [.. cluster.Instances.Where(static one => one.IsWanted || !one.Process.Ended.IsCompleted).Select(static one => one.Machine), .. Stuck]));
         var asOf = now - TimeSpan.FromSeconds(Lag(machine));
         return [.. Distort(machine, _history.Find(entry => entry.Since >= asOf).Machines).Select(listed => $"{cluster.World.Network.AddressOf(listed)}")];
     }

@@ -3,15 +3,20 @@ namespace Gossip.World;
 /// <summary>Stories of clusters whose seeds list all instances. They must heal without a person, and never have two tables.</summary>
 internal static class Pods
 {
-    public static Layout Of(int nodes) => new(nodes, Seeds: 0) { ListsAll = true };
+    public static Layout Of(int nodes) => new(nodes, Seeds: 0) { ListsAll = true, HasSiloPorts = true };
 
     /// <summary>One seed: a bad list, a few events in a row, and then a calm.</summary>
     public static async Task PlayAsync(NodeWorld world)
     {
-        var cluster = await Deployment.StartAsync(world, Of(world.Pick(1, 2, 3, 3, 5)));
+        var cluster = await Deployment.StartAsync(world, Of(world.Pick(1, 2, 3, 3, 3, 4, 5, 7)));
         var (lag, failures) = (world.Pick(0, 5, 30), world.Pick(0, 0, 0.1, 1));
         cluster.List.Lag = world.Pick<Func<int, double>>(_ => lag, machine => machine % 2 * lag, _ => world.Between(0, lag));
         cluster.List.Distort = (machine, listed) => world.Between(0, 1) >= failures ? listed : machine % 2 == 0 ? [] : throw new IOException("no answer");
+        if (world.Random.Next(3) == 0)
+        {
+            cluster.AddStuckPod();
+        }
+
         for (var left = 1 + world.Random.Next(3); left > 0; left--)
         {
             var some = cluster.Wanted.OrderBy(_ => world.Random.NextUInt64()).Take(1 + world.Random.Next(cluster.Wanted.Count)).ToList();
@@ -20,6 +25,8 @@ internal static class Pods
                 () => CrashAsync(cluster, some, isReplaced: true),
                 () => CrashAsync(cluster, some, isReplaced: false),
                 () => cluster.ScaleAsync(world.Pick(1, 2, 3, 5)),
+                () => cluster.RollAsync(surges: true),
+                () => RejectAsync(cluster, some, CrashAsync(cluster, cluster.Wanted.FindAll(_ => world.Pick(true, false)), world.Pick(true, false))),
                 () => cluster.Faults.PauseAsync(some[0].Process, 40),
                 () => CutAsync(cluster, some, world.Pick(10, 50)))();
             await WatchAsync(cluster, world.Between(1, 30));
@@ -46,9 +53,7 @@ internal static class Pods
     /// <summary>The oldest node is lost just after it has created a successor, of which no other node has a copy yet.</summary>
     public static async Task LoseCreatorAsync(Deployment cluster)
     {
-        cluster.IsIdle = true;
-        await cluster[0].Node.Store.IncrementAsync("kept");
-        await WatchAsync(cluster, 1);
+        await KeepAsync(cluster);
         var (voters, isLost) = (Voters(cluster), false);
         Demand(voters.Count == 5, "not each of five pods has a copy");
         var survivor = voters[1].Node.CoordinationOrNull!.Host!.Agreement.Engine;
@@ -62,8 +67,68 @@ internal static class Pods
         };
         await CrashAsync(cluster, voters[2..], isReplaced: true);
         Demand(await cluster.World.UntilAsync(120, () => survivor.Lineage.Ordinal == 2), "the first successor was not lost");
+        await DemandKeptAsync(cluster);
+    }
+
+    /// <summary>All pods but one are lost at once. That one has the highest id of the spare ones, if there are any.</summary>
+    public static async Task LoseAllButOneAsync(Deployment cluster)
+    {
+        await KeepAsync(cluster);
+        var survivor = cluster.Wanted.MaxBy(static one => (!one.Node.TableOrNull!.Agreement.Engine.IsVoter, one.Node.Id))!;
+        await CrashAsync(cluster, cluster.Wanted.FindAll(one => one != survivor), isReplaced: true);
+        await DemandKeptAsync(cluster);
+    }
+
+    /// <summary>The last pod with a copy stops cleanly, beside replacements that have no table yet.</summary>
+    public static async Task StopLastCopyAsync(Deployment cluster, double after)
+    {
+        await KeepAsync(cluster);
+        var last = cluster.Wanted.MinBy(static one => one.Node.TableOrNull!.Agreement.Engine.IsVoter)!;
+        await CrashAsync(cluster, cluster.Wanted.FindAll(one => one != last), isReplaced: true);
+        await WatchAsync(cluster, after);
+        last.IsWanted = false;
+        await cluster.StopAsync(last);
+        await DemandKeptAsync(cluster);
+    }
+
+    /// <summary>The last pod with a copy crashes before its replacements have fetched it.</summary>
+    public static async Task LoseAllCopiesAsync(Deployment cluster)
+    {
+        var (old, added) = (cluster.Wanted, cluster.Add());
+        cluster.World.Happened += () =>
+        {
+            if (added.Node.CoordinationOrNull?.Host is not null && old.Exists(static one => !one.Process.HasCrashed))
+            {
+                old.ForEach(static one => one.IsWanted = false);
+                old.ForEach(one => cluster.Faults.Crash(one.Process));
+            }
+        };
+        await cluster.World.UntilAsync(30, () => old[0].Process.HasCrashed);
         await Recovery.DemandWorkingAsync(cluster);
-        Demand(await cluster[1].Node.Store.IncrementAsync("kept") == 2, "the store is empty, although a copy survived");
+        var health = await added.Process.CheckHealthAsync();
+        Demand(health.Description!.Contains("`gossip store import FILE`", StringComparison.Ordinal), $"the store is empty, but the health check says: {health.Description}");
+    }
+
+    /// <summary>Most pods crash, or are lost, while a rollout is stuck.</summary>
+    public static async Task CrashBesideStuckPodAsync(Deployment cluster, bool isReplaced)
+    {
+        cluster.AddStuckPod();
+        await WatchAsync(cluster, 40);
+        await CrashAsync(cluster, [.. cluster.Wanted.Take(2)], isReplaced);
+        await HealsWithinAsync(cluster, 45);
+    }
+
+    /// <summary>All pods restart in place behind a network policy, and so none of them knows the others.</summary>
+    public static Task RestartBehindPolicyAsync(Deployment cluster) =>
+        RejectAsync(cluster, [cluster[0]], CrashAsync(cluster, cluster.Wanted, isReplaced: false));
+
+    /// <summary>A policy rejects all ports between the voters. They are known, so a refusal proves nothing.</summary>
+    public static async Task RejectVotersAsync(Deployment cluster)
+    {
+        await WatchAsync(cluster, 40);
+        cluster.World.Network.RejectsAllPorts = true;
+        await RejectAsync(cluster, [cluster[0]], Task.CompletedTask);
+        Demand(!cluster.Registers.HasSuccessor, "voters were given up for a refusal");
     }
 
     public static async Task ScaleThroughZeroAsync(Deployment cluster)
@@ -171,6 +236,34 @@ internal static class Pods
         var cut = cluster.Faults.CutAsync([.. side.Select(static one => one.Machine)], [.. cluster.Wanted.Except(side).Select(static one => one.Machine)], seconds);
         await WatchAsync(cluster, seconds);
         await cut;
+    }
+
+    /// <summary>A network policy rejects new connections between two sides, and resets the open ones.</summary>
+    private static async Task RejectAsync(Deployment cluster, List<Instance> side, Task meanwhile)
+    {
+        var network = cluster.World.Network;
+        network.Rejects = true;
+        foreach (var (one, other) in side.SelectMany(one => cluster.Wanted.Except(side).Select(other => (one.Machine, other.Machine))))
+        {
+            network.Break(one, other);
+            network.Break(other, one);
+        }
+
+        await Task.WhenAll(CutAsync(cluster, side, 70), meanwhile);
+        network.Rejects = false;
+    }
+
+    private static async Task KeepAsync(Deployment cluster)
+    {
+        cluster.IsIdle = true;
+        await cluster[0].Node.Store.IncrementAsync("kept");
+        await WatchAsync(cluster, 1);
+    }
+
+    private static async Task DemandKeptAsync(Deployment cluster)
+    {
+        await Recovery.DemandWorkingAsync(cluster);
+        Demand(await cluster.Wanted[0].Node.Store.IncrementAsync("kept") == 2, "the store is empty, although a copy survived");
     }
 
     private static async Task WatchAsync(Deployment cluster, double seconds) =>

@@ -41,6 +41,8 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     /// <summary>Whether a cut refuses dials, as a firewall can.</summary>
     public bool Rejects { get; set; }
 
+    public bool RejectsAllPorts { get; set; }
+
     /// <summary>Whether the bytes behind a healed cut wait for TCP's next retransmission. Otherwise they arrive at once.</summary>
     public bool BacksOff { get; set; }
 
@@ -142,6 +144,18 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
         counts.Count(Happening.Connected);
         listener.Accept(line.Far);
         return line.Near;
+    }
+
+    /// <summary>Tries any port of a machine. A firewall that <see cref="Rejects"/> forgets only the gossip port.</summary>
+    public async Task CheckPortAsync(ProcessTransport from, IPEndPoint port, CancellationToken cancellationToken)
+    {
+        var to = MachineOf(NodeEndpoint.From(port));
+        var isCut = IsCut(from.Machine, to) || IsCut(to, from.Machine);
+        await Task.Delay(_gone.Contains(to) || (isCut && !Rejects) ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(2), from.Time, cancellationToken);
+        if (!_listening.ContainsKey(to) || (isCut && (port.Port == GossipAddress.DefaultPort || RejectsAllPorts)))
+        {
+            throw new SocketException((int)SocketError.ConnectionRefused);
+        }
     }
 
     private int MachineOf(NodeEndpoint address) => IsLaptop ? address.Port - GossipAddress.DefaultPort + 1 : (int)(address.Ipv4Bits - FirstAddress);

@@ -25,7 +25,12 @@ internal sealed class NodeProcess : IHostLifetime
         builder.Services.AddSingleton<IHostLifetime>(this).AddSingleton<ILoggerFactory>(new ProcessLog(world, this)).AddGossip(options =>
         {
             (options.ClusterName, options.BindAddress, options.Network) = ("simulated", world.Network.IsLaptop ? null : $"{_transport.LocalEndpoint}", _transport);
-            options.Machine = new SimulatedMachine(Time, world.Random.NextUInt64(), (store, isOpening) => disk!.WaitAsync(store, isOpening, Time, _crashed.Token), _transport);
+            options.Machine = new SimulatedMachine(
+                Time,
+                world.Random.NextUInt64(),
+                (store, isOpening) => disk!.WaitAsync(store, isOpening, Time, _crashed.Token),
+                _transport,
+                (port, token) => world.Network.CheckPortAsync(_transport, port, token));
             configure(options);
             options.Table?.DataDirectory = disk?.Folder;
             (_transport.StreamOnly, _transport.Listens) = (options.TcpOnly || options.Client, !options.Client);

@@ -22,9 +22,18 @@ internal static class MajorityCheck
 
         var errors = await TableVerb.ProbeAsync(call, node, isLocksOnly: false);
         var status = await node.GetTableStatusAsync(call.Token);
-        var table = Describe(TableVerb.Table, status, isRead: errors.Table is null);
-        return status.Coordination is { } lockStore ? [table, Describe(TableVerb.LockStore, lockStore, isRead: errors.LockStore is null)] : [table];
+        Finding[] table = [Describe(TableVerb.Table, status, isRead: errors.Table is null), .. FindCrowdedZone(status)];
+        return status.Coordination is { } lockStore ? [.. table, Describe(TableVerb.LockStore, lockStore, isRead: errors.LockStore is null)] : table;
     }
+
+    /// <summary>An only voter cannot be spread.</summary>
+    public static IEnumerable<Finding> FindCrowdedZone(TableStatus status) => status.Voters.GroupBy(static voter => voter.Zone, StringComparer.Ordinal)
+        .Where(zone => zone.Key.Length > 0 && zone.Count() > Math.Max(1, status.Voters.Length / 2))
+        .Select(zone => new Finding(
+            "zones",
+            Verdict.Note,
+            $"{zone.Count()} of {status.Voters.Length} voters are in the zone '{zone.Key}': {string.Join(", ", zone.Select(static voter => voter.Node.DisplayName))}. "
+            + "If that zone is lost, the table and the store stop until a person acts. Move a voter to another zone."));
 
     private static Finding Describe(string subject, TableStatus status, bool isRead)
     {

@@ -128,7 +128,7 @@ internal sealed class Acceptor(AcceptorId self)
         return hasValue || isRecorded ? null : Record(new LeaveRecord(lineage, configuration));
     }
 
-    /// <summary>Stores a chosen value of an epoch in which this acceptor does not vote. See <see cref="Standby"/>.</summary>
+    /// <summary>Stores a voter's value of an epoch in which this acceptor does not vote. See <see cref="Standby"/>.</summary>
     /// <returns>The record to make durable. Null if the delta does not lead to a later value of that epoch.</returns>
     public AcceptorRecord? Copy(RegisterId register, Ballot ballot, ValueDelta delta)
     {
@@ -138,7 +138,8 @@ internal sealed class Acceptor(AcceptorId self)
         }
 
         return Register != register ? Record(new InstallRecord(ballot, value))
-            : value.Position.Revision > Value!.Position.Revision ? Record(new AcceptRecord(ballot, ballot, delta) { Value = value })
+            : value.Position != Value!.Position && (ballot, value.Position.Revision).CompareTo((AcceptedBallot, Value.Position.Revision)) > 0
+                ? Record(new AcceptRecord(ballot, ballot, delta) { Value = value })
             : null;
     }
 

@@ -58,7 +58,8 @@ internal sealed class ListConsent(AgreementContext context)
         list.Problem is { } problem ? $"the list of all nodes cannot be used, because {problem}"
         : !list.Nodes.Any(node => node.SharesAddressWith(context.Setup.Address)) ? Diagnosis.DescribeUnlisted(context.Setup)
         : UnlistedVoters.FindSilent(list, context) is { } silent
-            ? $"the seeds list {silent}, where no member answers: mend those instances or their network, delete them, or list only members"
+            ? $"the seeds list {silent}, where no member answers: mend those instances or their network, or delete them "
+                + "(`kubectl delete pod --force` if their machine is lost, `kubectl delete replicaset` after undoing a stuck rollout), or list only members"
         : context.Peers.Values.FirstOrDefault(peer => peer is { IsPresent: true, Notice.OffersVote: true } && !UnlistedVoters.IsListed(peer, list)) is { } extra
             ? $"the seeds do not list the member {extra} yet"
         : context.Lineage.IsNone && list.Nodes.Count < context.Setup.Bootstrap.MaxNodes
@@ -66,8 +67,11 @@ internal sealed class ListConsent(AgreementContext context)
         : list.StableFor < NodeList.StableTime ? "the list of all nodes must stay the same for some seconds"
         : null;
 
+    /// <summary>Answers a poll. A search for copies gets no promise, which would delay the next plan.</summary>
+    public Guid Answer(long now, RegisterCopyRequest request) => request.Tag > FirstTag ? Give(now) : Guid.Empty;
+
     /// <summary>Gets the plan to which this node consents, and promises to keep to it. Empty if there is none.</summary>
-    public Guid Give(long now)
+    private Guid Give(long now)
     {
         if (_plan.Id == Guid.Empty || now >= _plan.Until || _plan.Register != context.Client.Register || context.IsQuorate
             || (_promise.Id != _plan.Id && now < _promise.Until))

@@ -24,6 +24,9 @@ internal sealed record NodeList
     /// <summary>The addresses. Empty while there is a <see cref="Problem"/>.</summary>
     public ImmutableHashSet<NodeEndpoint> Nodes { get; private init; } = [];
 
+    /// <summary>The listed addresses that have refused all connections for <see cref="LossTime"/>, as the pod of a stuck rollout does.</summary>
+    public ImmutableHashSet<NodeEndpoint> Vacant { get; init; } = [];
+
     /// <summary>Why the list is unknown, or null.</summary>
     public string? Problem { get; private init; } = "the first lookup has not ended";
 
@@ -46,6 +49,7 @@ internal sealed record NodeList
     public NodeList With(TimeSpan time, ImmutableHashSet<NodeEndpoint> nodes, NodeEndpoint self) => nodes.IsEmpty ? WithFailure("it is empty") : new NodeList
     {
         Nodes = nodes,
+        Vacant = Vacant,
         Problem = null,
         ReadAt = time,
         StableFor = At(time).Nodes.SetEquals(nodes) ? StableFor + time - ReadAt : TimeSpan.Zero,

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
@@ -22,7 +23,7 @@ internal static class UnlistedVoters
 
     public static bool MayBeGivenUp(AcceptorId voter) => Mark(voter.Store) == voter.Store;
 
-    /// <summary>Whether a voter is lost: it is silent or barred, and other stores answer at all addresses of a list that has stayed the same.</summary>
+    /// <summary>Whether a voter is lost: it is silent or barred, and no address of a list that has stayed the same can be its own.</summary>
     public static bool IsLost(AcceptorId voter, NodeList? list, AgreementContext context) =>
         list?.StableFor >= NodeList.LossTime && voter != context.Setup.Acceptor
         && context.Peers.GetValueOrDefault(voter.Node) switch
@@ -34,10 +35,18 @@ internal static class UnlistedVoters
 
     public static bool IsListed(AgreementPeer peer, NodeList list) => list.Nodes.Any(node => node.SharesAddressWith(peer.Address));
 
-    /// <summary>Names the listed addresses at which no member is present, or returns null.</summary>
-    public static string? FindSilent(NodeList list, AgreementContext context) =>
-        list.Nodes.Where(node => !node.SharesAddressWith(context.Setup.Address)
-            && !context.Peers.Values.Any(peer => peer.IsPresent && node.SharesAddressWith(peer.Address))).ToList() is { Count: > 0 } silent
-            ? string.Join(", ", silent.Select(static node => $"{node}").Order(StringComparer.Ordinal))
-            : null;
+    /// <summary>Names the listed addresses at which a node may run although no member is present there, or returns null.</summary>
+    public static string? FindSilent(NodeList list, AgreementContext context)
+    {
+        var silent = list.Nodes.Where(node => !node.SharesAddressWith(context.Setup.Address) && !IsVacant(node, list, context)
+            && !context.Peers.Values.Any(peer => peer.IsPresent && node.SharesAddressWith(peer.Address))).Select(Describe).ToList();
+        return silent.Count == 0 ? null : string.Join(", ", silent.Order(StringComparer.Ordinal));
+
+        string Describe(NodeEndpoint node) => context.Peers.Values.FirstOrDefault(peer => node.SharesAddressWith(peer.Address))?.ToString() ?? $"{node}";
+    }
+
+    /// <summary>A refusal proves no loss. So it does not count where a voter may be, or a data directory.</summary>
+    private static bool IsVacant(NodeEndpoint node, NodeList list, AgreementContext context) => list.Vacant.Contains(node) && !context.Setup.IsDurable
+        && (context.Configuration?.Acceptors ?? []).All(voter => voter.Node == context.Setup.Self.Id
+            || (context.Peers.TryGetValue(voter.Node, out var peer) && (peer.Presence == PeerPresence.Left || !node.SharesAddressWith(peer.Address))));
 }

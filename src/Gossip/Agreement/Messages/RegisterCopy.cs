@@ -29,10 +29,18 @@ internal sealed record RegisterCopy(
     [Field(45, IsOptional = true)]
     public Guid Consent { get; init; }
 
+    /// <summary>The height of the copy if it is that of a predecessor. Such a copy names no <see cref="Register"/>, and so ranks below all epochs.</summary>
+    [Field(46)]
+    public long AncestorHeight { get; init; }
+
+    /// <summary>Whether the member is about to stop.</summary>
+    [Field(47)]
+    public bool IsLeaving { get; init; }
+
     /// <summary>
     /// The sort key of the copy: a higher rank means a later copy. Within an epoch, copies are ordered by ballot, as in Paxos phase 1, because every value
     /// accepted in a higher ballot builds on any value already chosen. The revision alone is not enough, because proposals that were never chosen also raise
     /// it.
     /// </summary>
-    public (long Epoch, Ballot Ballot, long Revision) Rank => (Register.Epoch, Accepted, Position.Revision);
+    public (long Epoch, long AncestorHeight, Ballot Ballot, long Revision) Rank => (Register.Epoch, AncestorHeight, Accepted, Position.Revision);
 }

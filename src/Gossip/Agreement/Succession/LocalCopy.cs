@@ -8,6 +8,9 @@ internal sealed class LocalCopy(AgreementContext context)
     private long _maxHeight;
     private ulong _lastSearchTag;
 
+    /// <summary>The copy that <see cref="CopyRescue"/> has fetched from another member, or null.</summary>
+    public RegisterCopy? Rescued { get; set; }
+
     /// <summary>Records a height (version number) of the state that a member has reported.</summary>
     public void OnHeight(long height) => _maxHeight = Math.Max(_maxHeight, height);
 
@@ -23,9 +26,14 @@ internal sealed class LocalCopy(AgreementContext context)
         }
     }
 
-    public void OnRequest(long now, NodeInstance from, RegisterCopyRequest request)
+    public void OnRequest(long now, NodeInstance from, RegisterCopyRequest request, bool isLeaving)
     {
-        var copy = DescribeCopy(now, request.Register.Id, request.WantsValue) with { Tag = request.Tag, Consent = context.Consent.Give(now) };
+        var copy = DescribeCopy(now, request.Register.Id, request.WantsValue) with
+        {
+            Tag = request.Tag,
+            Consent = context.Consent.Answer(now, request),
+            IsLeaving = isLeaving,
+        };
         context.Outbox.Replies.Add(new GatedReply(from, copy, null, null));
     }
 
@@ -43,12 +51,9 @@ internal sealed class LocalCopy(AgreementContext context)
         var configuration = context.Lineage.Incarnation == incarnation ? context.Configuration : held?.Configuration;
         var register = held?.GetRegisterId(default) ?? default;
 
-        // A successor that one node created can be lost before any other node has a copy. A copy of its predecessor then counts, below all epochs.
-        if (held is null && context.Setup.Bootstrap.ReadList is not null && context.Lineage.Incarnation == incarnation)
-        {
-            held = GetLatestCopy(context.Lineage.Parent).Value;
-        }
-
+        // A successor can be lost before any other node has a copy of it.
+        var ancestor = held is null && context.Lineage.Incarnation == incarnation ? FindAncestorCopy() : null;
+        held ??= ancestor;
         return new RegisterCopy(
             register,
             ballot,
@@ -59,8 +64,15 @@ internal sealed class LocalCopy(AgreementContext context)
             withValue ? held : null)
         {
             From = context.Setup.Acceptor,
+            AncestorHeight = ancestor?.State.Height ?? 0,
         };
     }
+
+    /// <summary>Heights rise from each register to its successor.</summary>
+    private RegisterValue? FindAncestorCopy() =>
+        new[] { context.Acceptor.Value, context.Acceptor.PreviousValue, context.Acceptor.Staged, context.Proposer.Chosen, context.Client.Known, Rescued?.Value }
+            .Where(value => value is { Configuration.Epoch: > 0 } && value.Lineage.Ordinal < context.Lineage.Ordinal)
+            .MaxBy(static value => value!.State.Height);
 
     /// <summary>
     /// Gets this node's latest copy of a register, and the ballot of that copy. The copy may have been accepted here without being chosen by a majority.
@@ -75,6 +87,7 @@ internal sealed class LocalCopy(AgreementContext context)
             (context.Acceptor.Staged, context.Acceptor.StagedBallot),
             (context.Proposer.Chosen, context.Proposer.ChosenBallot),
             (context.Client.Known, context.Client.KnownBallot),
+            (Rescued?.Value, Rescued?.Accepted ?? default),
         ];
         foreach (var (value, ballot) in all)
         {

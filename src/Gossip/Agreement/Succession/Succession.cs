@@ -7,12 +7,16 @@ namespace Gossip.Agreement;
 internal sealed class Succession(AgreementContext context, EpochFollower follower, LocalCopy localCopy)
 {
     private Bootstrap? _successorBootstrap;
+    private Lineage? _emptySuccessor;
 
     public QuorumLossMonitor Loss { get; } = new(context.Setup.SuccessionTiming, context.Setup.Name);
 
     public EndedProcesses Ended { get; } = new(context);
 
     public EarlierDeaths Earlier { get; } = new(context);
+
+    /// <summary>Whether this node has created its register as a successor, without any copy of the lost one.</summary>
+    public bool HasBegunEmpty => _emptySuccessor == context.Lineage;
 
     /// <summary>The search for the copy that the successor starts from, while one is running.</summary>
     public RegisterCopySearch? Search { get; private set; }
@@ -99,8 +103,10 @@ internal sealed class Succession(AgreementContext context, EpochFollower followe
                 {
                     // The proposer may still be following the lost register.
                     context.Proposer.Follow(now, context.Acceptor.Register, context.Acceptor.Value!.Configuration, null);
-                    context.Proposer.CreateRegister(
-                        now, CreateSuccessorLineage(), voters, CreateSuccessorContent(best, Search.Height), successorBootstrap.RequiredCount);
+                    var (lineage, content) = (CreateSuccessorLineage(), CreateSuccessorContent(best, Search.Height));
+                    _emptySuccessor = best.Value is null ? lineage : null;
+                    context.Report(best.Value is null ? AgreementEventKind.BeginningEmpty : AgreementEventKind.Succeeding, content.Source);
+                    context.Proposer.CreateRegister(now, lineage, voters, content, successorBootstrap.RequiredCount);
                     Search = null; // a retry searches again, and so includes members that have come back
                 }
 
@@ -113,10 +119,11 @@ internal sealed class Succession(AgreementContext context, EpochFollower followe
     public SuccessorContent CreateSuccessorContent(RegisterCopy best, long height)
     {
         var state = best.Value?.State ?? context.Setup.Format.Empty;
+        var origin = best.Register.Epoch > 0 ? $"epoch {best.Register.Epoch}" : $"the earlier {context.Setup.Name} {best.Value?.Lineage}";
         return new SuccessorContent(
             best.Value?.Sessions ?? Sessions.None,
             state.IsLarge ? default : state.CreateSuccessorChange(height),
-            best.Value is null ? "an empty state" : $"copy {best.Position} of epoch {best.Register.Epoch}, held by {best.From}",
+            best.Value is null ? "an empty state" : $"copy {best.Position} of {origin}, held by {best.From}",
             best.Value?.Forgotten ?? 0)
         {
             LargeState = state.IsLarge ? state.CreateSuccessor(height) : null,

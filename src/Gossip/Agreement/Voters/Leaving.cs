@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
-/// <summary>Shuts the node down without leaving the register short of a majority of its voters. Pure (no I/O or clocks).</summary>
-internal sealed class Leaving(AgreementContext context)
+/// <summary>Shuts the node down without leaving the register short of a majority of its voters, or of its last copy. Pure (no I/O or clocks).</summary>
+internal sealed class Leaving(AgreementContext context, CopyRescue rescue)
 {
     private VoterShutdown? _shutdown;
     private (long Epoch, long Until) _staged;
@@ -31,6 +31,7 @@ internal sealed class Leaving(AgreementContext context)
     {
         _shutdown ??= new VoterShutdown(context.Setup.VoterTiming);
         _shutdownDeadline = now + context.Setup.VoterTiming.ShutdownTimeout.Ticks;
+        context.CheckBy(rescue.HoldsUpStop ? now : long.MaxValue);
     }
 
     public void Cancel() => (_shutdown, MayStop) = (null, false);
@@ -43,8 +44,9 @@ internal sealed class Leaving(AgreementContext context)
         }
 
         var isNeeded = context.IsVoter ? now < _shutdownDeadline || CanDecide : IsBecomingVoter(now);
-        MayStop = !isNeeded || !HasOtherCandidate(now, shutdown);
-        if (!MayStop && !context.Selection.IsLeaving)
+        var mayGiveUpVote = !isNeeded || !HasOtherCandidate(now, shutdown);
+        MayStop = mayGiveUpVote && !rescue.HoldsUpStop;
+        if (!mayGiveUpVote && !context.Selection.IsLeaving)
         {
             // A voter with an in-memory store is always replaced, because its store ends with the process.
             var voters = context.Configuration!;

@@ -419,6 +419,7 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
             };
             var host = new CoordinationHost(_node, setup, store, _options, _settings.Metrics);
             Volatile.Write(ref _host, host);
+            host.Agreement.OnViewChanged(_node.View); // a change since the host read the view has found no host to tell
             _rowKeeper = Task.Run(() => CoordinationRowKeeper.RunAsync(host.Agreement, _table.Client, _node), CancellationToken.None);
             _monitor = tableSetup.OffersVote ? _scheduler.Start(() => Monitor.RunAsync(host.Agreement)) : _monitor;
             return host;

@@ -13,9 +13,9 @@ internal sealed class Doorbell : IDisposable
 {
     private readonly AnonymousPipeServerStream? _pipe;
 
-    public Doorbell()
+    public Doorbell(bool isSocket)
     {
-        if (OperatingSystem.IsWindows())
+        if (isSocket)
         {
             Socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
             Socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -28,23 +28,25 @@ internal sealed class Doorbell : IDisposable
         }
     }
 
-    /// <summary>Readable after <see cref="Ring"/>.</summary>
+    /// <summary>Readable after <see cref="TryRing"/>.</summary>
     public Socket Socket { get; }
 
-    public void Ring()
+    /// <summary>Returns false if the system refuses, as when it lacks memory.</summary>
+    public bool TryRing()
     {
-        if (_pipe is null)
+        try
         {
-            Socket.Send([0]);
+            _pipe?.WriteByte(0);
+            return _pipe is not null || Socket.Send([0]) > 0;
         }
-        else
+        catch (Exception e) when (e is SocketException or IOException)
         {
-            _pipe.WriteByte(0);
+            return false;
         }
     }
 
-    /// <summary>Takes back one <see cref="Ring"/>. Call it only when <see cref="Socket"/> is readable.</summary>
-    public void Answer() => Socket.Receive(stackalloc byte[1]);
+    /// <summary>Takes back one ring. Call it only when <see cref="Socket"/> is readable.</summary>
+    public void Answer() => Socket.Receive(stackalloc byte[1], SocketFlags.None, out _); // a ring that an error has left makes it readable again
 
     public void Dispose()
     {

@@ -55,11 +55,11 @@ internal static class Watcher
     {
         lock (Gate)
         {
-            WakeBy(0);
             Closing.Add(socket);
             while (Closing.Contains(socket))
             {
-                Monitor.Wait(Gate);
+                WakeBy(0);
+                Monitor.Wait(Gate, TimeSpan.FromTicks(GuardPause));
             }
         }
     }
@@ -83,14 +83,13 @@ internal static class Watcher
     {
         if (_bell is null)
         {
-            var bell = new Doorbell();
+            var bell = new Doorbell(isSocket: OperatingSystem.IsWindows());
             new Thread(() => Run(bell)) { IsBackground = true, Name = "gossip watcher" }.UnsafeStart();
             _bell = bell;
         }
-        else if (time < _wakeAt)
+        else if (time < _wakeAt && _bell.TryRing())
         {
-            _wakeAt = 0;
-            _bell.Ring();
+            _wakeAt = 0; // after a failure, the next call rings again
         }
     }
 

@@ -19,6 +19,7 @@ internal sealed class RegisterLedger
     private readonly List<Replica> _replicas = [];
     private readonly Dictionary<Guid, RegisterRecord> _registers = [];
     private readonly Dictionary<(object Medium, Guid Register), RegisterValue> _copies = [];
+    private readonly List<(TimeSpan At, RegisterValue Copy)> _copiesAtStops = [];
 
     public RegisterLedger(NodeWorld world, Faults faults)
     {
@@ -40,6 +41,11 @@ internal sealed class RegisterLedger
 
     public void Observe()
     {
+        foreach (var stopped in _replicas.Where(static replica => replica is { Copy: not null, Process: { Disk: null, HasCrashed: false, Ended.IsCompleted: true } }))
+        {
+            _copiesAtStops.Add((_world.Time.Now, stopped.Copy!));
+        }
+
         _replicas.RemoveAll(static replica => replica.Process.HasCrashed || replica.Process.Ended.IsCompleted);
         foreach (var replica in _replicas)
         {
@@ -65,18 +71,28 @@ internal sealed class RegisterLedger
     private bool HasMajority(RegisterRecord register) => register.Voters.Majority <= _replicas.Count(
         replica => replica.IsTable == register.IsTable && replica.Engine is { } engine && register.Voters.Contains(engine.Acceptor.Self));
 
+    /// <summary>Whether a running node has a register or a later one. One that ended with the only process that knew it is no rival.</summary>
+    private bool IsStillKnown(RegisterRecord register) => _replicas.Exists(replica => replica.IsTable == register.IsTable
+        && replica.Engine?.Lineage is { } known && known.Ordinal >= register.Lineage.Ordinal && _registers.ContainsKey(known.Incarnation));
+
     private RegisterRecord OnCreated(Replica creator, Lineage lineage, Configuration voters)
     {
         var (now, parent) = (_world.Time.Now, _registers.GetValueOrDefault(lineage.Parent));
         var since = (parent is null ? creator.Process.StartedAt : now) - Margin;
         var isSeparated = _faults.CountSince(since, FaultKinds.Separating) > 0;
         var near = _replicas.FindAll(other => !isSeparated && other.IsTable == creator.IsTable && other.Process is { IsRunning: true, Node.Options.Client: false });
-        var register = new RegisterRecord(creator.IsTable, voters);
+        var register = new RegisterRecord(creator.IsTable, voters) { Lineage = lineage, CreatedAt = now };
         if (parent is not null)
         {
             var members = near.Where(other => other.Process.RunningSince < since && creator.Process.Node.View.Find(other.Process.Node.Id)?.IsPresent == true);
-            var best = members.Select(member => ReadCounter(_copies.GetValueOrDefault((member.Medium, lineage.Parent)))).DefaultIfEmpty().Max();
+            var best = FindBestCounter(lineage.Parent, [.. members]);
             var isRival = parent.HasSuccessor || (isSeparated && HasMajority(parent));
+            if (_registers.Values.FirstOrDefault(other => other.Lineage.Parent == lineage.Parent) is { } sibling && IsStillKnown(sibling)
+                && _faults.CountSince(sibling.CreatedAt - Margin, FaultKinds.Separating) == 0)
+            {
+                throw new ViolationException("one-successor", $"{creator.Process} has a second successor, although nothing has separated the nodes");
+            }
+
             (register.Counter, register.History, parent.HasSuccessor) = (Math.Min(parent.Counter, best), isRival ? register : parent.History, true);
             MayBeSplit |= isRival;
         }
@@ -90,6 +106,19 @@ internal sealed class RegisterLedger
         }
 
         return _registers[lineage.Incarnation] = register;
+    }
+
+    /// <summary>Gets the counter in the latest copy of a register or else of its nearest ancestor. A pod that stopped cleanly must have handed its copy over.</summary>
+    private long FindBestCounter(Guid incarnation, List<Replica> members)
+    {
+        var handedOver = _copiesAtStops.Where(stop => stop.Copy.Lineage.Incarnation == incarnation
+            && members.Exists(member => member.Process.RunningSince < stop.At - Margin && member.Process.Node.Options.SeedProviders is [ICompleteSeedProvider])
+            && _faults.CountSince(stop.At, FaultKinds.Crash) + _faults.CountSince(stop.At - Margin, FaultKinds.Separating) == 0);
+        var copies = members.Select(member => _copies.GetValueOrDefault((member.Medium, incarnation))).OfType<RegisterValue>()
+            .Concat(handedOver.Select(static stop => stop.Copy)).ToList();
+        return copies.Count > 0 ? copies.Max(ReadCounter)
+            : _registers.GetValueOrDefault(incarnation)?.Lineage is { Ordinal: > 0 } lineage ? FindBestCounter(lineage.Parent, members)
+            : 0;
     }
 
     private static long ReadCounter(RegisterValue? copy) =>
@@ -121,6 +150,10 @@ internal sealed class RegisterLedger
 internal sealed class RegisterRecord(bool isTable, Configuration voters)
 {
     public bool IsTable => isTable;
+
+    public Lineage Lineage { get; init; }
+
+    public TimeSpan CreatedAt { get; init; }
 
     public Configuration Voters { get; set; } = voters;
 

@@ -1,0 +1,68 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Gossip.Agreement;
+using Gossip.Primitives;
+using Gossip.Runtime;
+using Gossip.Transport;
+
+namespace Gossip.Node;
+
+/// <summary>Opens a connection, and closes it again.</summary>
+/// <exception cref="SocketException">No connection came about.</exception>
+internal delegate Task PortCheck(IPEndPoint port, CancellationToken cancellationToken);
+
+/// <summary>Finds the listed addresses at which no node runs. See <see cref="NodeList.Vacant"/>.</summary>
+/// <remarks>
+/// A firewall that lacks the gossip port refuses too. Silos cannot work without their silo port, so that port must refuse as well, while it accepts at a
+/// member. Other applications have no such port, and find no vacancy.
+/// </remarks>
+internal sealed class Vacancies(PortCheck check)
+{
+    private Dictionary<NodeEndpoint, TimeSpan> _refusingSince = [];
+    private ImmutableHashSet<NodeEndpoint> _vacant = [];
+
+    public static async Task ConnectAsync(IPEndPoint port, CancellationToken cancellationToken) =>
+        (await QuickRefusal.ConnectAsync([port.Address], port.Port, cancellationToken).ConfigureAwait(false)).Dispose();
+
+    /// <summary>Checks the addresses once. One that has not refused by the deadline begins anew.</summary>
+    public async Task<ImmutableHashSet<NodeEndpoint>> FindAsync(TimeSpan now, NodeList list, ClusterView view, CancellationToken deadline)
+    {
+        var unused = list.Nodes.Where(node => node.HasSocket && !view.Members.Any(member => MayRunAt(member, node))).ToList();
+        if (unused.Count == 0 || view.Present.Prepend(view.Local).Select(SiloPortOf).FirstOrDefault(static port => port is not null) is not { } control)
+        {
+            _refusingSince.Clear();
+            return _vacant = [];
+        }
+
+        var refusals = await Task.WhenAll(unused.Select(node => RefusesAllAsync(node, control.Port, deadline))).ConfigureAwait(false);
+        _refusingSince = unused.Where((_, index) => refusals[index]).ToDictionary(static node => node, node => _refusingSince.GetValueOrDefault(node, now));
+        var due = _refusingSince.Where(node => now - node.Value >= NodeList.LossTime).Select(static node => node.Key).ToImmutableHashSet();
+        return _vacant = due.IsSubsetOf(_vacant) || await TryAsync(control, deadline).ConfigureAwait(false) == SocketError.Success ? due : [];
+    }
+
+    private static bool MayRunAt(ClusterMember member, NodeEndpoint node) => node.SharesAddressWith(member.Endpoint)
+        && (member.IsLocal || member.IsPresent || member.Verdict is not (MemberVerdict.Refusing or MemberVerdict.Ended));
+
+    /// <summary>Orleans writes a silo's address as <c>ip:port@generation</c>.</summary>
+    private static IPEndPoint? SiloPortOf(ClusterMember member) => member.Endpoint.HasSocket && SiloRules.AddressOf(member)?.Split(':', '@') is [.., var text, _]
+        && ushort.TryParse(text, CultureInfo.InvariantCulture, out var port) ? new IPEndPoint(member.Address.Address, port) : null;
+
+    private async Task<bool> RefusesAllAsync(NodeEndpoint node, int siloPort, CancellationToken deadline) =>
+        await TryAsync(new IPEndPoint(node.ToIPAddress(), siloPort), deadline).ConfigureAwait(false) == SocketError.ConnectionRefused
+        && await TryAsync(node.ToIPEndPoint(), deadline).ConfigureAwait(false) == SocketError.ConnectionRefused;
+
+    private async Task<SocketError> TryAsync(IPEndPoint port, CancellationToken deadline)
+    {
+        try
+        {
+            await check(port, deadline).ConfigureAwait(false);
+            return SocketError.Success;
+        }
+        catch (Exception e) when (e is SocketException or OperationCanceledException)
+        {
+            return (e as SocketException)?.SocketErrorCode ?? SocketError.TimedOut;
+        }
+    }
+}
