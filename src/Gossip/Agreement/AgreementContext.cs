@@ -48,9 +48,10 @@ internal sealed record AgreementContext(
     public bool IsStandby => Setup.OffersVote && Client.Register.Epoch > 0 && Configuration is { Acceptors: [var voter] } && voter.Node != Setup.Self.Id;
 
     /// <summary>Whether this node may vote in a register, and the platform's list can give it up together with its copy.</summary>
-    public bool IsListedInMemory => Setup is { OffersVote: true, IsDurable: false, Bootstrap.ReadList: not null } && Client.Register.Epoch > 0 && !Lineage.IsNone;
+    public bool IsListedInMemory =>
+        Setup is { OffersVote: true, IsDurable: false, Bootstrap.ReadList: not null } && Client.Register.Epoch > 0 && !Lineage.IsNone;
 
-    /// <summary>Whether this node is among the nine that keep a copy if it <see cref="IsListedInMemory"/>: the voters, and then those with the lowest ids.</summary>
+    /// <summary>Whether this node is among the nine listed ones that keep a copy: the voters, and then those with the lowest ids.</summary>
     public bool KeepsCopy => IsVoter || VoterPolicy.LargeCluster > Peers.Values.Count(peer =>
         peer is { IsPresent: true, Notice.OffersVote: true } && (Configuration!.HasVoterOn(peer.Id) || peer.Id.CompareTo(Setup.Self.Id) < 0));
 

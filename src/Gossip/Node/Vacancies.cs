@@ -46,8 +46,11 @@ internal sealed class Vacancies(PortCheck check)
         && (member.IsLocal || member.IsPresent || member.Verdict is not (MemberVerdict.Refusing or MemberVerdict.Ended));
 
     /// <summary>Orleans writes a silo's address as <c>ip:port@generation</c>.</summary>
-    private static IPEndPoint? SiloPortOf(ClusterMember member) => member.Endpoint.HasSocket && SiloRules.AddressOf(member)?.Split(':', '@') is [.., var text, _]
-        && ushort.TryParse(text, CultureInfo.InvariantCulture, out var port) ? new IPEndPoint(member.Address.Address, port) : null;
+    private static IPEndPoint? SiloPortOf(ClusterMember member) =>
+        member.Endpoint.HasSocket && SiloRules.AddressOf(member)?.Split(':', '@') is [.., var text, _]
+        && ushort.TryParse(text, CultureInfo.InvariantCulture, out var port)
+            ? new IPEndPoint(member.Address.Address, port)
+            : null;
 
     private async Task<bool> RefusesAllAsync(NodeEndpoint node, int siloPort, CancellationToken deadline) =>
         await TryAsync(new IPEndPoint(node.ToIPAddress(), siloPort), deadline).ConfigureAwait(false) == SocketError.ConnectionRefused

@@ -102,6 +102,9 @@ internal static partial class AgreementLog
             + "To allow more time, raise GossipOptions.StopTimeout.")]
     public static partial void VoteNotGivenAway(ILogger logger, string register);
 
+    [LoggerMessage(68, LogLevel.Information, "This node is creating a successor of the {Register}, starting from {Source}.")]
+    public static partial void Succeeding(ILogger logger, string register, string source);
+
     [LoggerMessage(
         70,
         LogLevel.Error,
@@ -186,12 +189,6 @@ internal static partial class AgreementLog
         84, LogLevel.Information, "This node switched to the {Register} that the other members use, because its previous one has no majority: {Text}.")]
     public static partial void Adopted(ILogger logger, string register, string text);
 
-    [LoggerMessage(68, LogLevel.Information, "This node is creating a successor of the {Register}, starting from {Source}.")]
-    public static partial void Succeeding(ILogger logger, string register, string source);
-
-    [LoggerMessage(89, LogLevel.Error, $"The {{Register}} begins anew without its data, {Diagnosis.WhyEmpty}.")]
-    public static partial void BeginningEmpty(ILogger logger, string register);
-
     [LoggerMessage(79, LogLevel.Information, "This node has fetched a whole copy of the {Register}: {Text}.")]
     public static partial void Transferred(ILogger logger, string register, string text);
 
@@ -215,6 +212,9 @@ internal static partial class AgreementLog
         "This node has saved its copy of the replaced {Register} as {File}. If the node was away when the successor was created, that file can hold writes "
             + "which the successor lacks. `gossip store import` reads a .backup file. Delete the file when you have checked the data.")]
     public static partial void CopySetAside(ILogger logger, string register, string file);
+
+    [LoggerMessage(89, LogLevel.Error, $"The {{Register}} begins anew without its data, {Diagnosis.WhyEmpty}.")]
+    public static partial void BeginningEmpty(ILogger logger, string register);
 
     [LoggerMessage(
         111,

@@ -80,12 +80,12 @@ internal static class Pods
     }
 
     /// <summary>The last pod with a copy stops cleanly, beside replacements that have no table yet.</summary>
-    public static async Task StopLastCopyAsync(Deployment cluster, double after)
+    public static async Task StopLastCopyAsync(Deployment cluster)
     {
         await KeepAsync(cluster);
         var last = cluster.Wanted.MinBy(static one => one.Node.TableOrNull!.Agreement.Engine.IsVoter)!;
         await CrashAsync(cluster, cluster.Wanted.FindAll(one => one != last), isReplaced: true);
-        await WatchAsync(cluster, after);
+        await WatchAsync(cluster, 2);
         last.IsWanted = false;
         await cluster.StopAsync(last);
         await DemandKeptAsync(cluster);

@@ -32,7 +32,8 @@ internal static class MajorityCheck
         .Select(zone => new Finding(
             "zones",
             Verdict.Note,
-            $"{zone.Count()} of {status.Voters.Length} voters are in the zone '{zone.Key}': {string.Join(", ", zone.Select(static voter => voter.Node.DisplayName))}. "
+            $"{zone.Count()} of {status.Voters.Length} voters are in the zone '{zone.Key}': "
+            + $"{string.Join(", ", zone.Select(static voter => voter.Node.DisplayName))}. "
             + "If that zone is lost, the table and the store stop until a person acts. Move a voter to another zone."));
 
     private static Finding Describe(string subject, TableStatus status, bool isRead)

@@ -30,7 +30,8 @@ internal sealed class CopyRescue(AgreementContext context, LocalCopy localCopy)
             (Search, _nextSearch) = (localCopy.BeginSearch(now), now + context.Setup.SuccessionTiming.RetryInterval.Ticks);
         }
 
-        if (Search.Update(now, context.Peers.Values, context.Outbox.Requests, fetch: !isStopping) is { Value: not null } best && best.From != context.Setup.Acceptor)
+        var best = Search.Update(now, context.Peers.Values, context.Outbox.Requests, fetch: !isStopping);
+        if (best is { Value: not null } && best.From != context.Setup.Acceptor)
         {
             localCopy.Rescued = best;
         }
