@@ -86,6 +86,9 @@ internal sealed class AgreementEngine
 
     public bool MayStop => _leaving.MayStop;
 
+    /// <inheritdoc cref="CopyRescue.HoldsUpStop"/>
+    public bool MayHaveLastCopy => _rescue.HoldsUpStop;
+
     public AgreementNotice Notice => _notice.Current;
 
     public Acceptor Acceptor => _context.Acceptor;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Agreement;
@@ -16,10 +15,12 @@ internal delegate Task PortCheck(IPEndPoint port, CancellationToken cancellation
 /// <summary>Finds the listed addresses at which no node runs. See <see cref="NodeList.Vacant"/>.</summary>
 /// <remarks>
 /// A firewall that lacks the gossip port refuses too. Silos cannot work without their silo port, so that port must refuse as well, while it accepts at a
-/// member. Other applications have no such port, and find no vacancy.
+/// member. Only Orleans' default port counts, because strangers with ports of their own would each find the other's port closed.
 /// </remarks>
 internal sealed class Vacancies(PortCheck check)
 {
+    private const int SiloPort = 11111;
+
     private Dictionary<NodeEndpoint, TimeSpan> _refusingSince = [];
     private ImmutableHashSet<NodeEndpoint> _vacant = [];
 
@@ -30,13 +31,13 @@ internal sealed class Vacancies(PortCheck check)
     public async Task<ImmutableHashSet<NodeEndpoint>> FindAsync(TimeSpan now, NodeList list, ClusterView view, CancellationToken deadline)
     {
         var unused = list.Nodes.Where(node => node.HasSocket && !view.Members.Any(member => MayRunAt(member, node))).ToList();
-        if (unused.Count == 0 || view.Present.Prepend(view.Local).Select(SiloPortOf).FirstOrDefault(static port => port is not null) is not { } control)
+        if (unused.Count == 0 || FindControl(view) is not { } control)
         {
             _refusingSince.Clear();
             return _vacant = [];
         }
 
-        var refusals = await Task.WhenAll(unused.Select(node => RefusesAllAsync(node, control.Port, deadline))).ConfigureAwait(false);
+        var refusals = await Task.WhenAll(unused.Select(node => RefusesAllAsync(node, deadline))).ConfigureAwait(false);
         _refusingSince = unused.Where((_, index) => refusals[index]).ToDictionary(static node => node, node => _refusingSince.GetValueOrDefault(node, now));
         var due = _refusingSince.Where(node => now - node.Value >= NodeList.LossTime).Select(static node => node.Key).ToImmutableHashSet();
         return _vacant = due.IsSubsetOf(_vacant) || await TryAsync(control, deadline).ConfigureAwait(false) == SocketError.Success ? due : [];
@@ -45,15 +46,18 @@ internal sealed class Vacancies(PortCheck check)
     private static bool MayRunAt(ClusterMember member, NodeEndpoint node) => node.SharesAddressWith(member.Endpoint)
         && (member.IsLocal || member.IsPresent || member.Verdict is not (MemberVerdict.Refusing or MemberVerdict.Ended));
 
-    /// <summary>Orleans writes a silo's address as <c>ip:port@generation</c>.</summary>
-    private static IPEndPoint? SiloPortOf(ClusterMember member) =>
-        member.Endpoint.HasSocket && SiloRules.AddressOf(member)?.Split(':', '@') is [.., var text, _]
-        && ushort.TryParse(text, CultureInfo.InvariantCulture, out var port)
-            ? new IPEndPoint(member.Address.Address, port)
+    /// <summary>Gets the silo port of a present member, if all known silos have the default port. Their addresses read <c>ip:port@generation</c>.</summary>
+    private static IPEndPoint? FindControl(ClusterView view)
+    {
+        var silos = view.Members.Prepend(view.Local).Where(static member => SiloRules.AddressOf(member) is not null).ToList();
+        return silos.TrueForAll(static silo => SiloRules.AddressOf(silo)!.Contains($":{SiloPort}@", StringComparison.Ordinal))
+            && silos.Find(static silo => silo.IsPresent && silo.Endpoint.HasSocket) is { } control
+            ? new IPEndPoint(control.Address.Address, SiloPort)
             : null;
+    }
 
-    private async Task<bool> RefusesAllAsync(NodeEndpoint node, int siloPort, CancellationToken deadline) =>
-        await TryAsync(new IPEndPoint(node.ToIPAddress(), siloPort), deadline).ConfigureAwait(false) == SocketError.ConnectionRefused
+    private async Task<bool> RefusesAllAsync(NodeEndpoint node, CancellationToken deadline) =>
+        await TryAsync(new IPEndPoint(node.ToIPAddress(), SiloPort), deadline).ConfigureAwait(false) == SocketError.ConnectionRefused
         && await TryAsync(node.ToIPEndPoint(), deadline).ConfigureAwait(false) == SocketError.ConnectionRefused;
 
     private async Task<SocketError> TryAsync(IPEndPoint port, CancellationToken deadline)

@@ -183,6 +183,11 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
             {
                 AgreementLog.VoteNotGivenAway(_node.Logger, Role.Name);
             }
+
+            if (!mayStop.Task.IsCompleted && await Pump.InvokeAsync(static (engine, _) => engine.MayHaveLastCopy, CancellationToken.None).ConfigureAwait(false))
+            {
+                AgreementLog.CopyNotHandedOver(_node.Logger, Role.Name);
+            }
         }
         catch (GossipStateException)
         {

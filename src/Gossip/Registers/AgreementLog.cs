@@ -106,6 +106,13 @@ internal static partial class AgreementLog
     public static partial void Succeeding(ILogger logger, string register, string source);
 
     [LoggerMessage(
+        69,
+        LogLevel.Warning,
+        "This node is stopping before another node has confirmed that it has its copy of the {Register}, so data may be lost. "
+            + "To allow more time, raise GossipOptions.StopTimeout.")]
+    public static partial void CopyNotHandedOver(ILogger logger, string register);
+
+    [LoggerMessage(
         70,
         LogLevel.Error,
         "This node's tags and metadata leave no room for its announcement about the {Register}, so it cannot become a voter. "

@@ -91,6 +91,16 @@ internal static class Pods
         await DemandKeptAsync(cluster);
     }
 
+    /// <summary>The same, while the replacements cannot reach a member that does not vote.</summary>
+    public static async Task StopLastCopyBesideCutAsync(Deployment cluster)
+    {
+        var site = cluster.StartSite();
+        await WatchAsync(cluster, 3);
+        var cut = cluster.Faults.CutAsync([site.Machine], [.. Enumerable.Range(site.Machine + 1, 3)], 30);
+        await StopLastCopyAsync(cluster);
+        await cut;
+    }
+
     /// <summary>The last pod with a copy crashes before its replacements have fetched it.</summary>
     public static async Task LoseAllCopiesAsync(Deployment cluster)
     {

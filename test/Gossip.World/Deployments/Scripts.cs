@@ -36,6 +36,7 @@ internal static class Scripts
         ["pods-lose-three-of-four"] = On(Pods.Of(4), Pods.LoseAllButOneAsync),
         ["pods-lose-eight-of-nine"] = On(Pods.Of(9), Pods.LoseAllButOneAsync),
         ["pods-last-copy-stops"] = On(Pods.Of(4), Pods.StopLastCopyAsync),
+        ["pods-last-copy-stops-beside-cut"] = On(Pods.Of(4), Pods.StopLastCopyBesideCutAsync),
         ["pods-lose-all-copies"] = On(Pods.Of(1), Pods.LoseAllCopiesAsync),
         ["pods-stuck-and-two-crash"] = On(Pods.Of(3), static cluster => Pods.CrashBesideStuckPodAsync(cluster, isReplaced: false)),
         ["pods-stuck-and-two-are-lost"] = On(Pods.Of(3), static cluster => Pods.CrashBesideStuckPodAsync(cluster, isReplaced: true)),

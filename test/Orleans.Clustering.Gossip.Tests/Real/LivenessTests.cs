@@ -146,7 +146,7 @@ public sealed class LivenessTests
         var silo = cluster.Test.Silos[0];
 
         Assert.Equal(PortAnswer.Refusing, await DeathProof.CheckAsync([silo.SiloAddress.Endpoint], Token));
-        Assert.Equal(PortAnswer.Accepting, await DeathProof.CheckAsync(DeathProof.EndpointsOf(silo.SiloAddress, cluster.Service<GossipNode>(silo).View.Local), Token));
+        Assert.Equal(PortAnswer.Mixed, await DeathProof.CheckAsync(DeathProof.EndpointsOf(silo.SiloAddress, cluster.Service<GossipNode>(silo).View.Local), Token));
     }
 
     /// <summary>Orleans ends the process by default.</summary>

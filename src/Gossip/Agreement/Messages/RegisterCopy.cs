@@ -29,9 +29,9 @@ internal sealed record RegisterCopy(
     [Field(45, IsOptional = true)]
     public Guid Consent { get; init; }
 
-    /// <summary>The height of the copy if it is that of a predecessor. Such a copy names no <see cref="Register"/>, and so ranks below all epochs.</summary>
+    /// <summary>For an ancestor's copy, which names no <see cref="Register"/>: how many registers came between. Version 0.4 offers only the parent's.</summary>
     [Field(46)]
-    public long AncestorHeight { get; init; }
+    public int Remoteness { get; init; }
 
     /// <summary>Whether the member is about to stop.</summary>
     [Field(47)]
@@ -42,5 +42,6 @@ internal sealed record RegisterCopy(
     /// accepted in a higher ballot builds on any value already chosen. The revision alone is not enough, because proposals that were never chosen also raise
     /// it.
     /// </summary>
-    public (long Epoch, long AncestorHeight, Ballot Ballot, long Revision) Rank => (Register.Epoch, AncestorHeight, Accepted, Position.Revision);
+    public (long Epoch, bool Exists, int Nearness, Ballot Ballot, long Revision) Rank =>
+        (Register.Epoch, Position != Position.None, -Remoteness, Accepted, Position.Revision);
 }

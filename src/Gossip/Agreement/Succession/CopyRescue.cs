@@ -28,6 +28,7 @@ internal sealed class CopyRescue(AgreementContext context, LocalCopy localCopy)
         if (Search?.Incarnation != context.Lineage.Incarnation || (now >= _nextSearch && (Search.Awaited is null || Search.IsStalled(now))))
         {
             (Search, _nextSearch) = (localCopy.BeginSearch(now), now + context.Setup.SuccessionTiming.RetryInterval.Ticks);
+            Search.SkipsSilent = true;
         }
 
         var best = Search.Update(now, context.Peers.Values, context.Outbox.Requests, fetch: !isStopping);

@@ -64,15 +64,14 @@ internal sealed class LocalCopy(AgreementContext context)
             withValue ? held : null)
         {
             From = context.Setup.Acceptor,
-            AncestorHeight = ancestor?.State.Height ?? 0,
+            Remoteness = context.Lineage.Ordinal - 1 - ancestor?.Lineage.Ordinal ?? 0,
         };
     }
 
-    /// <summary>Heights rise from each register to its successor.</summary>
     private RegisterValue? FindAncestorCopy() =>
         new[] { context.Acceptor.Value, context.Acceptor.PreviousValue, context.Acceptor.Staged, context.Proposer.Chosen, context.Client.Known, Rescued?.Value }
             .Where(value => value is { Configuration.Epoch: > 0 } && value.Lineage.Ordinal < context.Lineage.Ordinal)
-            .MaxBy(static value => value!.State.Height);
+            .MaxBy(static value => (value!.Lineage.Ordinal, value.Position.Revision));
 
     /// <summary>
     /// Gets this node's latest copy of a register, and the ballot of that copy. The copy may have been accepted here without being chosen by a majority.

@@ -21,6 +21,9 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
     /// <summary>The incarnation of the register.</summary>
     public Guid Incarnation => incarnation;
 
+    /// <summary>Whether the best answer so far is good enough, because the search is repeated and decides nothing.</summary>
+    public bool SkipsSilent { get; set; }
+
     /// <summary>The answers so far, the latest copy first.</summary>
     public ImmutableArray<RegisterCopy> Copies => [.. _copies.Values.OrderByDescending(reported => reported.Rank).ThenBy(reported => reported.From.Node)];
 
@@ -77,7 +80,7 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
         // A node that never votes has at most what it has read, so it holds the search up only while no other member has a copy.
         _skipsObservers |= IsStalled(now) && Copies[0].Position != Position.None;
         Awaited = silent.Find(peer => !(_skipsObservers && peer.Notice is { IsObserver: true } && !voters.HasVoterOn(peer.Id)));
-        return fetch && Awaited is null ? Fetch(now, isDue, peers, requests) : null;
+        return fetch && (Awaited is null || SkipsSilent) ? Fetch(now, isDue, peers, requests) : null;
     }
 
     private RegisterCopy? Fetch(long now, bool isDue, IReadOnlyCollection<AgreementPeer> peers, List<(NodeId To, AcceptorRequest Request)> requests)

@@ -14,6 +14,7 @@ internal sealed class Standby(AgreementContext context)
     public const ulong Tag = ClientReads.FirstTag / 4;
 
     private (RegisterId Register, AcceptorId Voter)? _source, _oneOfSeveral;
+    private RegisterId _opened;
     private long _nextQuery;
     private bool _isWriting;
 
@@ -36,7 +37,10 @@ internal sealed class Standby(AgreementContext context)
         {
             _nextQuery = now + context.Setup.VoterTiming.StandbyPeriod.Ticks;
             var known = context.Acceptor.Register == register ? context.Acceptor.Value!.Position : Position.None;
-            context.Outbox.Requests.Add((voter.Node, new Query(known, WantsDelta: true) { Register = register, To = voter, Tag = Tag }));
+
+            // A former voter keeps its sealed value until a ballot proves that the new epoch has opened. Any node may need that value to open it.
+            var mayReplace = context.IsStandby || !context.Acceptor.IsVoter || _opened == register;
+            context.Outbox.Requests.Add((voter.Node, new Query(known, WantsDelta: mayReplace) { Register = register, To = voter, Tag = Tag }));
         }
     }
 
@@ -46,6 +50,10 @@ internal sealed class Standby(AgreementContext context)
         if (reply.From == context.Setup.Acceptor)
         {
             _isWriting = false;
+        }
+        else if (_source is var (epoch, source) && reply.From == source && reply is Report { Delta: null } bare && bare.Accepted != Ballot.None)
+        {
+            _opened = epoch;
         }
         else if (!_isWriting && _source is var (register, voter) && reply.From == voter && reply is Report { Delta: { } delta } report
             && context.Acceptor.Copy(register, report.Accepted, delta) is { } record)
