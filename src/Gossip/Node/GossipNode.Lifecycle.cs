@@ -126,6 +126,7 @@ public sealed partial class GossipNode
         finally
         {
             _lifecycleLock.Release();
+            await Strand.LeaveAsync();
         }
     }
 
@@ -165,6 +166,7 @@ public sealed partial class GossipNode
         finally
         {
             _lifecycleLock.Release();
+            await Strand.LeaveAsync();
         }
     }
 
@@ -230,6 +232,7 @@ public sealed partial class GossipNode
         finally
         {
             _lifecycleLock.Release();
+            await Strand.LeaveAsync();
         }
     }
 
@@ -374,6 +377,7 @@ public sealed partial class GossipNode
         finally
         {
             _lifecycleLock.Release();
+            await Strand.LeaveAsync();
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
@@ -11,21 +12,30 @@ namespace Gossip.Tests.Performance;
 public sealed class MemoryTests
 {
     private const int Members = 10_000;
-    private const long MostBytes = 8 * 1024 * 1024; // it takes 8 037 000 alone, and less where other tests left buffers in the pool
+    private const long MostBytes = 8 * 1024 * 1024;
 
     [Fact]
     public void Ten_thousand_members_take_at_most_eight_megabytes()
     {
         GC.KeepAlive(ViewBuilder.Build(Fill(Members).Table, 1)); // what stays for the next engine, such as pooled buffers, is not theirs
+
+        // The count covers the whole process, in which the runner's threads take and drop memory too.
+        var retained = new[] { Measure(), Measure(), Measure() }.Order().ElementAt(1);
+
+        TestContext.Current.TestOutputHelper?.WriteLine($"{retained:N0} bytes");
+        Assert.InRange(retained, 0, MostBytes);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static long Measure()
+    {
         var before = GC.GetTotalMemory(forceFullCollection: true);
         var engine = Fill(Members);
         var view = ViewBuilder.Build(engine.Table, 1);
         var retained = GC.GetTotalMemory(forceFullCollection: true) - before;
-
         Assert.Equal(Members + 1, view.Members.Length);
-        TestContext.Current.TestOutputHelper?.WriteLine($"{retained:N0} bytes");
-        Assert.InRange(retained, 0, MostBytes);
         GC.KeepAlive(engine);
+        return retained;
     }
 
     private static GossipEngine Fill(int members)

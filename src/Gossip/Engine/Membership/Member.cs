@@ -53,10 +53,18 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     public long StateSince { get; set; }
 
     /// <summary>The node that declared the member dead, if known.</summary>
-    public NodeId Accuser { get; set => Set(ref field, value); }
+    public NodeId Accuser
+    {
+        get => _sightings?.Accuser ?? default;
+        set
+        {
+            (value.IsNone ? _sightings : _sightings ??= new())?.Accuser = value;
+            MarkChanged();
+        }
+    }
 
     /// <summary>The evidence that explains the member's state, or null if none has been recorded.</summary>
-    public EvidenceLog? Evidence { get; set; }
+    public EvidenceLog? Evidence { get => _sightings?.Evidence; set => (_sightings ??= new()).Evidence = value; }
 
     public SignsOfLife Signs { get => _sightings?.Signs ?? default; set => (_sightings ??= new()).Signs = value; }
 
@@ -116,8 +124,6 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
         Incarnation = 0;
         Facts = new FactSet(factLimits);
         Suspicion = null;
-        Evidence = null;
-        Accuser = default;
         _sightings = null;
         FactsRequestDeadline = 0;
         MarkChanged();
@@ -185,6 +191,10 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
         public (long ConnectionId, long At)? LastFrame { get; set; }
 
         public SignsOfLife Signs { get; set; }
+
+        public NodeId Accuser { get; set; }
+
+        public EvidenceLog? Evidence { get; set; }
 
         public bool Refuses { get; set; }
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Gossip.Primitives;
 
 /// <summary>Runs the steps of one asynchronous flow, such as a connection's reader, one after the other and without the thread pool.</summary>
@@ -32,6 +34,10 @@ internal sealed class Strand(Scheduler scheduler, bool makesCalls = false) : ITh
     /// <summary>Gets a task to await instead of <paramref name="task"/>, so that the call continues on <see cref="OfCall"/>.</summary>
     public static Task ResumeCall(Task task, CancellationToken cancellationToken) =>
         OfCall?.Resume(task, cancellationToken) ?? task.WaitAsync(cancellationToken);
+
+    /// <summary>Continues on the thread pool if this is a step of a strand. A user's code that blocked the step would wait for the strand's next one.</summary>
+    public static ConfiguredTaskAwaitable LeaveAsync() =>
+        Task.CompletedTask.ConfigureAwait(_current is null ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding);
 
     /// <summary>Runs the item that completes a call: on the call's strand, or through the thread pool's global queue if it has none.</summary>
     public static void ContinueCall(Strand? strand, IThreadPoolWorkItem completion)
