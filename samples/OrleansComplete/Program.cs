@@ -19,6 +19,6 @@ return await TourProgram.RunAsync<SiloSettings>(args, Usage, flag: null, steps.N
     // Leaving this block ends the silos, and removes their data.
     await using var cluster = new Cluster();
     var succeeded = await steps.RunAsync(cluster, run);
-    run.Screen.Hint("Next: docs/orleans-storage.md describes the limits, and the setup by configuration alone.");
+    run.Screen.Hint("Next: docs/orleans/storage.md describes the limits, and the setup by configuration alone.");
     return succeeded;
 });

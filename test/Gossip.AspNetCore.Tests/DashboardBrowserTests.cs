@@ -150,7 +150,7 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
         });
     }
 
-    /// <summary>To renew the manual's picture, run this test and copy <c>artifacts/dashboard/light.png</c> to <c>docs/dashboard.png</c>.</summary>
+    /// <summary>To renew the manual's picture, run this test and copy <c>artifacts/dashboard/light.png</c> to <c>docs/operations/dashboard.png</c>.</summary>
     [Fact]
     [Long]
     public async Task Page_shows_real_silos_and_fits_its_window()

@@ -8,7 +8,7 @@ using Xunit;
 
 namespace Gossip.AspNetCore.Tests;
 
-/// <summary>Tests nodes behind nginx with the configuration of docs/discovery.md.</summary>
+/// <summary>Tests nodes behind nginx with the configuration of docs/operations/discovery.md.</summary>
 [Real]
 public sealed class NginxTests
 {
@@ -62,7 +62,7 @@ public sealed class NginxTests
         /// <summary>The server of the document, at other ports, in one process that leaves nothing behind.</summary>
         private static string Configuration(int port, int target, bool passesUpgrades)
         {
-            var document = RepositoryFile.Read("docs", "discovery.md").Split("```nginx\n")[1].Split("```")[0]
+            var document = RepositoryFile.Read("docs", "operations", "discovery.md").Split("```nginx\n")[1].Split("```")[0]
                 .Replace("listen 80;", string.Create(CultureInfo.InvariantCulture, $"listen 127.0.0.1:{port};"), StringComparison.Ordinal)
                 .Replace(":8080", string.Create(CultureInfo.InvariantCulture, $":{target}"), StringComparison.Ordinal);
             var server = passesUpgrades ? document : string.Join('\n', document.Split('\n').Where(static line => !line.Contains("http_", StringComparison.Ordinal)));

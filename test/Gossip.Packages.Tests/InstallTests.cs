@@ -138,7 +138,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     {
         await using var network = await OwnNetwork.CreateAsync();
         await workshop.WithPackagesAsync();
-        var page = await File.ReadAllTextAsync(Path.Combine(Build.Checkout, "docs", "orleans.md"), TestContext.Current.CancellationToken);
+        var page = await File.ReadAllTextAsync(Path.Combine(Build.Checkout, "docs", "orleans", "clustering.md"), TestContext.Current.CancellationToken);
         var project = await NewProject.WriteAsync(workshop, "worker", FirstExample().Match(page).Groups["code"].Value);
         await project.AddPackageAsync("Orleans.Gossip.Clustering", workshop.Version);
         var program = await project.BuildAsync();

@@ -46,8 +46,8 @@ public sealed partial class DocumentationLinkTests
 
     /// <summary>Users search the documentation for log messages, so the quotes must match the code.</summary>
     [Theory]
-    [InlineData("docs/orleans.md")]
-    [InlineData("docs/discovery.md")]
+    [InlineData("docs/orleans/clustering.md")]
+    [InlineData("docs/operations/discovery.md")]
     public void Messages_that_a_page_quotes_are_in_the_code(string page)
     {
         var code = string.Concat(FilesIn("src", "*.cs").Select(path => RepositoryFile.Read(path)));
@@ -87,7 +87,7 @@ public sealed partial class DocumentationLinkTests
     [GeneratedRegex(@"`(?<path>[\w.-]+(/[\w.-]+)+\.cs)`")]
     private static partial Regex SourceFile();
 
-    [GeneratedRegex(@"\bdocs/[\w-]+\.md(#[\w-]+)?")]
+    [GeneratedRegex(@"\bdocs/[\w/-]+\.md(#[\w-]+)?")]
     private static partial Regex Page();
 
     [GeneratedRegex(@"^#+ (?<text>.+)$", RegexOptions.Multiline)]

@@ -11,11 +11,11 @@ public sealed partial class GuaranteeListTests
 
     [Fact]
     public void List_quotes_the_guarantees_of_locks_and_the_store() => AssertQuoted(
-        string.Join('|', Rows(Section(RepositoryFile.Read("docs", "coordination.md"), "Guarantees")).SelectMany(static cells => cells[1..])),
+        string.Join('|', Rows(Section(RepositoryFile.Read("docs", "features", "coordination.md"), "Guarantees")).SelectMany(static cells => cells[1..])),
         "Locks and the store");
 
     [Fact]
-    public void List_quotes_the_section_on_voters() => AssertQuoted(Section(RepositoryFile.Read("docs", "table.md"), "Voters"), "Voters");
+    public void List_quotes_the_section_on_voters() => AssertQuoted(Section(RepositoryFile.Read("docs", "features", "table.md"), "Voters"), "Voters");
 
     [Fact]
     public void Each_sentence_names_tests_that_exist()

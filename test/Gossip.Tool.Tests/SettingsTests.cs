@@ -17,7 +17,7 @@ public sealed class SettingsTests : IDisposable
     [InlineData("doctor", "Table.Votess=false", "'Table.Votess' is not an option. Did you mean Table.Votes?")]
     [InlineData("keys generate", "DataDirectory=data", "Did you mean Table.DataDirectory?")]
     [InlineData("store verify absent.backup", "Table__Zone=a", "Did you mean Table.Zone?")]
-    [InlineData("completion bash", "Xyzzyxyzzy=1", "docs/configuration.md lists the options")]
+    [InlineData("completion bash", "Xyzzyxyzzy=1", "docs/reference/configuration.md lists the options")]
     [InlineData("keys generate", "Profile", "use NAME=VALUE")]
     public async Task Unknown_option_is_refused_by_any_verb(string verb, string option, string error)
     {

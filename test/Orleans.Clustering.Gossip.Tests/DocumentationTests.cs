@@ -51,7 +51,7 @@ public partial class DocumentationTests
     public void Example_of_Aspire_compiles()
     {
         const string project = "namespace Projects; public sealed class Shop : Aspire.Hosting.IProjectMetadata { public string ProjectPath => \"\"; }";
-        var code = AspireExample().Match(RepositoryFile.Read("docs", "orleans.md")).Groups["code"].Value;
+        var code = AspireExample().Match(RepositoryFile.Read("docs", "orleans", "clustering.md")).Groups["code"].Value;
         var here = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
         var packages = Directory.GetFiles(Path.Combine(RepositoryFile.Folder, "samples", "OrleansAspire", "bin", here.Parent!.Name, here.Name), "Aspire.*.dll");
 

@@ -20,11 +20,11 @@ using YamlDotNet.Serialization;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Follows docs/tutorial.md with the files and the command lines that it prints.</summary>
+/// <summary>Follows docs/orleans/tutorial.md with the files and the command lines that it prints.</summary>
 [Real]
 public sealed partial class TutorialTests
 {
-    private static readonly string Page = RepositoryFile.Read("docs", "tutorial.md").ReplaceLineEndings("\n");
+    private static readonly string Page = RepositoryFile.Read("docs", "orleans", "tutorial.md").ReplaceLineEndings("\n");
 
     [Fact]
     [Long]
@@ -132,7 +132,7 @@ public sealed partial class TutorialTests
         /// <summary>Only keeps the test from hanging.</summary>
         private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
-        private readonly ExampleProgram _program = new("docs/tutorial.md");
+        private readonly ExampleProgram _program = new("docs/orleans/tutorial.md");
         private readonly string _key = GossipKeys.Generate();
         private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
         private string? _seed;

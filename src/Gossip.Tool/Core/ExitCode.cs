@@ -1,6 +1,6 @@
 namespace Gossip.Tool;
 
-/// <summary>The exit codes of the command. Scripts rely on them, and docs/tool.md lists them.</summary>
+/// <summary>The exit codes of the command. Scripts rely on them, and docs/reference/tool.md lists them.</summary>
 internal static class ExitCode
 {
     public const int Success = 0;

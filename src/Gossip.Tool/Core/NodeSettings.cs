@@ -25,7 +25,7 @@ internal sealed class NodeSettings
     private readonly Option<string> _cluster = new("--cluster", "-c") { Description = "The name of the cluster", HelpName = "NAME", Recursive = true };
     private readonly Option<string[]> _options = new("--option", "-o")
     {
-        Description = "Any other option from docs/configuration.md, such as Tls.CertificateFile=node.pem",
+        Description = "Any other option from docs/reference/configuration.md, such as Tls.CertificateFile=node.pem",
         HelpName = "NAME=VALUE",
         Recursive = true,
     };

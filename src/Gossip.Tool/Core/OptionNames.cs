@@ -29,7 +29,7 @@ internal static class OptionNames
     /// <summary>Gets the error for a path that <c>--option</c> names, or null if it is an option.</summary>
     public static string? FindError(string path) => Check(CreateSection(path), []).Unknown.FirstOrDefault() is { } key
         ? $"--option: '{AsArgument(key.Path)}' is not an option. "
-            + (key.Nearest is null ? "docs/configuration.md lists the options." : $"Did you mean {AsArgument(key.Nearest)}?")
+            + (key.Nearest is null ? "docs/reference/configuration.md lists the options." : $"Did you mean {AsArgument(key.Nearest)}?")
         : null;
 
     /// <summary>Splits a key at the separators that people write in place of the right one.</summary>

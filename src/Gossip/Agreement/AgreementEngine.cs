@@ -4,7 +4,7 @@ namespace Gossip.Agreement;
 
 /// <summary>
 /// The state machine that runs one node's part in the agreement (CASPaxos) on a register, a value that a few members decide by majority. It combines the
-/// node's acceptor, proposer and client with the bootstrap and the selection of voters. See docs/agreement.md.
+/// node's acceptor, proposer and client with the bootstrap and the selection of voters. See docs/internals/agreement.md.
 /// </summary>
 /// <remarks>
 /// Pure (no I/O or clocks). The inputs are messages, membership views and the time. The outputs are messages, results, and records for the store. The owner

@@ -27,7 +27,7 @@ public sealed partial class GossipKeys
     /// </summary>
     /// <remarks>
     /// The new key is sent encrypted with the current key, so anyone who has the current key can read it. If the current key has leaked, distribute the new
-    /// key through another channel. See <c>docs/security.md</c>.
+    /// key through another channel. See <c>docs/operations/security.md</c>.
     /// </remarks>
     /// <param name="key">
     /// The key, in the format of <see cref="GossipOptions.EncryptionKeys"/>. Also add it to that option, because a restarted node reads its keys from the

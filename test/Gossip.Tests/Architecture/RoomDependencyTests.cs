@@ -8,7 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Architecture;
 
 /// <summary>
-/// A room is a folder of <c>src/Gossip</c>. The table in <c>docs/architecture.md</c> lists the rooms that each room may use, and these tests compare
+/// A room is a folder of <c>src/Gossip</c>. The table in <c>docs/internals/architecture.md</c> lists the rooms that each room may use, and these tests compare
 /// it with the source. A type belongs to the room of its file.
 /// </summary>
 public sealed partial class RoomDependencyTests
@@ -32,7 +32,7 @@ public sealed partial class RoomDependencyTests
         foreach (var tree in compilation.SyntaxTrees.Where(tree => tree.FilePath.Length > 0))
         {
             var room = RoomOf(tree);
-            Assert.True(allowed.TryGetValue(room, out var mayUse), $"docs/architecture.md has no row for the room '{room}' of {FileOf(tree)}.");
+            Assert.True(allowed.TryGetValue(room, out var mayUse), $"docs/internals/architecture.md has no row for the room '{room}' of {FileOf(tree)}.");
             SemanticModel? model = null;
             foreach (var name in tree.GetRoot(Token).DescendantNodes().OfType<SimpleNameSyntax>())
             {
@@ -58,12 +58,12 @@ public sealed partial class RoomDependencyTests
     private static Dictionary<string, string[]> ReadTable()
     {
         var allowed = new Dictionary<string, string[]>();
-        var table = RepositoryFile.Read("docs", "architecture.md").Split("| Room | Holds | May use |\n")[1].Split("\n\n")[0];
+        var table = RepositoryFile.Read("docs", "internals", "architecture.md").Split("| Room | Holds | May use |\n")[1].Split("\n\n")[0];
         foreach (var row in table.Split('\n').Skip(1))
         {
             var cells = row.Split('|', StringSplitOptions.TrimEntries);
             string[] mayUse = cells[3] == "all above" ? [.. allowed.Keys] : [.. Quoted().Matches(cells[3]).Select(static name => name.Value)];
-            Assert.All(mayUse, used => Assert.True(allowed.ContainsKey(used), $"docs/architecture.md: {cells[1]} may use '{used}', which is not above it."));
+            Assert.All(mayUse, used => Assert.True(allowed.ContainsKey(used), $"docs/internals/architecture.md: {cells[1]} may use '{used}', which is not above it."));
             allowed.Add(cells[1].Trim('`'), mayUse);
         }
 

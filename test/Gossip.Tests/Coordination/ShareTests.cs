@@ -11,7 +11,7 @@ public sealed class ShareTests : CoordinationStateBench
 
     private static readonly byte[] Zeros = new byte[MiB];
 
-    /// <summary>The prefix and the reserve of each share that can grow, as docs/coordination.md states them.</summary>
+    /// <summary>The prefix and the reserve of each share that can grow, as docs/features/coordination.md states them.</summary>
     private static readonly Dictionary<string, int> Reserves = new()
     {
         ["app/"] = 2 * MiB,

@@ -14,10 +14,10 @@ using Xunit;
 
 namespace Gossip.Tests.Hosting;
 
-/// <summary>Compares docs/configuration.md with the options: the page has each option of a node with its default, and no other.</summary>
+/// <summary>Compares docs/reference/configuration.md with the options: the page has each option of a node with its default, and no other.</summary>
 public sealed partial class ConfigurationDocumentTests
 {
-    private static readonly string Text = RepositoryFile.Read("docs", "configuration.md");
+    private static readonly string Text = RepositoryFile.Read("docs", "reference", "configuration.md");
 
     public static TheoryData<Type> Parts => [typeof(GossipOptions), typeof(MessagingOptions), typeof(StreamingOptions), typeof(TableOptions), typeof(TlsOptions), typeof(WebOptions)];
 

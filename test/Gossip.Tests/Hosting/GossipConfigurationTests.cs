@@ -107,7 +107,7 @@ public sealed class GossipConfigurationTests
     public void Every_documented_size_takes_a_unit()
     {
         var (part, sizes) = ("", 0);
-        foreach (var line in Wire.RepositoryFile.Read("docs", "configuration.md").Split('\n'))
+        foreach (var line in Wire.RepositoryFile.Read("docs", "reference", "configuration.md").Split('\n'))
         {
             part = line.StartsWith("## ", StringComparison.Ordinal) ? line[3..].Trim().Replace("Options", "", StringComparison.Ordinal) : part;
             var holder = typeof(GossipOptions).GetProperty(part);

@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Gossip.Tests.Security;
 
-/// <summary>Compares the sealed packet of docs/wire.md with the code and with the construction that the document describes.</summary>
+/// <summary>Compares the sealed packet of docs/internals/wire.md with the code and with the construction that the document describes.</summary>
 public class SealGoldenTests
 {
     private const uint Boot = 0xa1b2c3d4;
@@ -41,7 +41,7 @@ public class SealGoldenTests
         cipher.Decrypt(packet.AsSpan(36, 12), packet.AsSpan(48..^16), packet.AsSpan(^16..), body, [.. packet[..36], .. names]);
 
         Assert.Equal(GoldenPackets.Ping()[36..], body);
-        Assert.Contains(Convert.ToHexStringLower(key), RepositoryFile.Read("docs", "wire.md"), StringComparison.Ordinal);
+        Assert.Contains(Convert.ToHexStringLower(key), RepositoryFile.Read("docs", "internals", "wire.md"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -12,7 +12,7 @@ using Xunit;
 
 namespace Gossip.Tests.Wire;
 
-/// <summary>Compares docs/wire.md, docs/disk.md and gossip.proto with the code.</summary>
+/// <summary>Compares docs/internals/wire.md, docs/internals/disk.md and gossip.proto with the code.</summary>
 public class WireDocumentTests
 {
     private const string Root = "Packet";

@@ -45,7 +45,7 @@ internal sealed partial class Manifest
     public static Manifest Read(bool startsInOrder)
     {
         var stream = new YamlStream();
-        using var text = new StringReader(Example().Match(RepositoryFile.Read("docs", "discovery.md")).Groups["yaml"].Value);
+        using var text = new StringReader(Example().Match(RepositoryFile.Read("docs", "operations", "discovery.md")).Groups["yaml"].Value);
         stream.Load(text);
         return new Manifest(stream.Documents.Select(static document => document.RootNode).ToDictionary(static root => Text(root["kind"]), StringComparer.Ordinal)) { StartsInOrder = startsInOrder };
     }

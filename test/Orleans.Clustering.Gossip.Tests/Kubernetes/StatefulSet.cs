@@ -139,7 +139,7 @@ internal sealed class StatefulSet : IAsyncDisposable
         environment["Orleans__ClusterId"] = environment["Orleans__ServiceId"] = "pods";
         if (_manifest.StartsInOrder)
         {
-            environment["servicesStartConcurrently"] = "true"; // see docs/discovery.md
+            environment["servicesStartConcurrently"] = "true"; // see docs/operations/discovery.md
         }
 
         _pods[ordinal] = new Pod(_manifest, name, address, _program, environment, _log.Enqueue);

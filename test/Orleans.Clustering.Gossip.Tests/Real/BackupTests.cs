@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Restores a backup of real silos into a cluster with another <c>ClusterId</c> and <c>ServiceId</c>, by the steps of docs/backup.md.</summary>
+/// <summary>Restores a backup of real silos into a cluster with another <c>ClusterId</c> and <c>ServiceId</c>, by the steps of docs/operations/backup.md.</summary>
 [Real]
 public sealed class BackupTests
 {

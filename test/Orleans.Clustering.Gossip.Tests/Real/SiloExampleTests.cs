@@ -25,7 +25,7 @@ public sealed class SiloExampleTests
     public async Task Test_with_InProcessTestCluster_passes()
     {
         await using var network = await OwnNetwork.CreateAsync();
-        using var program = new ExampleProgram("docs/testing-silos.md");
+        using var program = new ExampleProgram("docs/orleans/testing.md");
         await using var test = network.Start(program.Dll);
 
         Assert.True(await test.WaitForExitAsync() == 0, test.Output);

@@ -2,7 +2,7 @@ namespace Gossip.Agreement;
 
 /// <summary>
 /// The timing of the bootstrap, which creates a cluster's first register. Longer waits make it less likely that an existing register is overlooked (see
-/// docs/agreement.md). Nodes with different timings still create a single register.
+/// docs/internals/agreement.md). Nodes with different timings still create a single register.
 /// </summary>
 internal sealed record BootstrapTiming
 {

@@ -18,7 +18,8 @@ internal static class TableOptionsCheck
     private const int MaxZoneBytes = 256;
 
     /// <summary>
-    /// The maximum operation timeout. The table remembers the result of a change for twice this time, so that it can recognise retries. See docs/agreement.md.
+    /// The maximum operation timeout. The table remembers the result of a change for twice this time, so that it can recognise retries.
+    /// See docs/internals/agreement.md.
     /// </summary>
     private static readonly TimeSpan MaxOperationTimeout = TimeSpan.FromMinutes(2);
 

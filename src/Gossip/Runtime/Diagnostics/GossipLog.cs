@@ -149,7 +149,7 @@ internal static partial class GossipLog
         LogLevel.Warning,
         "Member {Member} changed the keys of this node ({Action} {KeyId}): it now has {Keys}. "
             + "Make the same change to EncryptionKeys in this node's configuration, or a restart restores the old keys. "
-            + "If no operator of yours did this, an attacker has a key: see docs/security.md.")]
+            + "If no operator of yours did this, an attacker has a key: see docs/operations/security.md.")]
     public static partial void KeysChanged(ILogger logger, NodeInstance member, KeyAction action, string keyId, GossipKeys keys);
 
     [LoggerMessage(51, LogLevel.Warning, "Member {Member} asked this node to change its keys ({Action} {KeyId}), which was refused: {Reason}")]

@@ -7,7 +7,7 @@ namespace Gossip.Transport;
 /// <summary>
 /// The exchange that follows the TLS handshake. The client (the side that dialled) sends its node id. The server answers with its own node id, and its
 /// verdict on the client's certificate: accepted, or the reason for refusal. The client then sends its verdict on the server's certificate.
-/// docs/wire.md has the format.
+/// docs/internals/wire.md has the format.
 /// </summary>
 internal sealed class TlsIntroduction(SslStream stream, NodeEndpoint remote, NodeId self, TlsVerdict verdict, CertificateCheck check)
 {

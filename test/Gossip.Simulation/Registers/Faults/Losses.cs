@@ -4,7 +4,7 @@ namespace Gossip.Simulation.Registers;
 
 /// <summary>
 /// The loss of a majority of the acceptors, and the successor of the register. Before the loss all users pause, and a surviving node reads the table,
-/// so no data may be missing later. Cases that docs/limits.md names are left out.
+/// so no data may be missing later. Cases that docs/reference/limits.md names are left out.
 /// </summary>
 internal sealed class Losses(RegisterWorld world)
 {

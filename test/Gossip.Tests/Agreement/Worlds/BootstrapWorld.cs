@@ -27,7 +27,7 @@ internal enum FoundingAdvice
 
 /// <summary>
 /// The first minutes of a cluster with random faults: nodes start late, restart with and without their stores, and are cut off. There must never be
-/// two first tables at the same time. Cases that docs/agreement.md does not promise are left out: a majority of the bootstrap nodes never loses its
+/// two first tables at the same time. Cases that docs/internals/agreement.md does not promise are left out: a majority of the bootstrap nodes never loses its
 /// stores.
 /// </summary>
 internal sealed class BootstrapWorld

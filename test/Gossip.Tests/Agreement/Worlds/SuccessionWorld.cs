@@ -7,7 +7,7 @@ namespace Gossip.Tests.Agreement.Worlds;
 
 /// <summary>
 /// A cluster with random faults: nodes lose their stores, stop and are cut off, and an operator recovers the table. A client at each node writes and
-/// reads meanwhile. Cases that docs/agreement.md does not promise are left out: lost stores during a partition, the loss of all copies, long absences
+/// reads meanwhile. Cases that docs/internals/agreement.md does not promise are left out: lost stores during a partition, the loss of all copies, long absences
 /// during a change of the voters, and mistakes of the operator.
 /// </summary>
 internal sealed class SuccessionWorld

@@ -1,2 +1,0 @@
-- name: Types
-  href: ../../artifacts/api/metadata/
