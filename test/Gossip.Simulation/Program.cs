@@ -23,6 +23,11 @@ if (args is ["scale", _, ..])
     return ScaleMeasurement.Run(args.AsSpan(1));
 }
 
+if (args is ["explore", "creation", var faults, ..] && int.TryParse(faults, NumberStyles.None, CultureInfo.InvariantCulture, out var depth))
+{
+    return CreationExploration.Print(depth, args.ElementAtOrDefault(3) ?? "");
+}
+
 if (args is ["explore", ..])
 {
     return ExplorationCommand.Run(args.AsSpan(1));

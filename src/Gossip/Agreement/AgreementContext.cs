@@ -11,9 +11,10 @@ internal sealed record AgreementContext(
     public VoterSelection Selection { get; } = new(Setup);
 
     /// <summary>The bootstrap of the first register.</summary>
-    public Bootstrap Bootstrap { get; } = new(Setup, Setup.BootstrapTiming);
+    public Bootstrap Bootstrap { get; } = new(Setup);
 
-    public ListConsent Consent => field ??= new(this);
+    /// <summary>The platform's list of all nodes, if the node's way has one.</summary>
+    public Listing? Listing => field ??= Setup.Bootstrap.Way.Proof == LossProof.Unlisted ? new(this) : null;
 
     /// <summary>When this node learned of the current voters.</summary>
     public long EpochKnownSince { get; set; }
@@ -47,11 +48,15 @@ internal sealed record AgreementContext(
     /// <summary>Whether this node should keep a copy of the register, because another node is its only voter.</summary>
     public bool IsStandby => Setup.OffersVote && Client.Register.Epoch > 0 && Configuration is { Acceptors: [var voter] } && voter.Node != Setup.Self.Id;
 
-    /// <summary>Whether this node may vote in a register, and the platform's list can give it up together with its copy.</summary>
-    public bool IsListedInMemory =>
-        Setup is { OffersVote: true, IsDurable: false, Bootstrap.ReadList: not null } && Client.Register.Epoch > 0 && !Lineage.IsNone;
+    /// <summary>Whether the copies in the memory of processes are at risk: there is no majority, or the platform's list can give the voters up.</summary>
+    public bool NeedsSpareCopies => Setup.OffersVote && Client.Register.Epoch > 0 && !Lineage.IsNone
+        && (Configuration!.Acceptors.Any(UnlistedVoters.MayBeGivenUp) || (!IsMajorityPresent && HasVolatileCandidate));
 
-    /// <summary>Whether this node is among the nine listed ones that keep a copy: the voters, and then those with the lowest ids.</summary>
+    /// <summary>Whether most voters are present, which suffices to replace a voter. Unlike <see cref="IsQuorate"/>, it counts those that are leaving.</summary>
+    public bool IsMajorityPresent => Configuration is { } configuration
+        && configuration.Acceptors.Count(voter => voter == Setup.Acceptor || NoticeOf(voter) is not null) >= configuration.Majority;
+
+    /// <summary>Whether this node is among the nine that keep a copy: the voters, and then those with the lowest ids.</summary>
     public bool KeepsCopy => IsVoter || VoterPolicy.LargeCluster > Peers.Values.Count(peer =>
         peer is { IsPresent: true, Notice.OffersVote: true } && (Configuration!.HasVoterOn(peer.Id) || peer.Id.CompareTo(Setup.Self.Id) < 0));
 
@@ -70,9 +75,14 @@ internal sealed record AgreementContext(
         Configuration is { } configuration && !Lineage.IsNone
             && QuorumLoss.IsQuorate(configuration, Lineage, HasStoreFailed || IsBarred || HasLeftRegister ? default : Setup.Acceptor, Peers);
 
+    private bool HasVolatileCandidate =>
+        !Setup.IsDurable || Peers.Values.Any(static peer => peer is { IsPresent: true, Notice: { IsDurable: false, IsObserver: false } });
+
     public bool IsPresent(NodeId node) => node == Setup.Self.Id || Peers.GetValueOrDefault(node) is { IsPresent: true };
 
-    public NodeList? ReadList() => Setup.Bootstrap.ReadList?.Invoke();
+    /// <summary>Gets the notice that a voter's node announces by gossip. Returns null if the node is absent or has a different store.</summary>
+    public AgreementNotice? NoticeOf(AcceptorId voter) =>
+        Peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Notice: { } notice } && notice.Store == voter.Store ? notice : null;
 
     public Guid SuccessorListId(Guid parent) => Bootstrap.ListOf(Setup, parent)?.Id ?? Guid.Empty;
 

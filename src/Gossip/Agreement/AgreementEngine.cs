@@ -25,8 +25,8 @@ internal sealed class AgreementEngine
     private readonly EpochFollower _follower;
     private readonly LocalCopy _localCopy;
     private readonly CopyRescue _rescue;
-    private readonly Succession _succession;
-    private readonly Recovery _recovery;
+    private readonly Creation _creation;
+    private readonly CopySurvey _survey;
     private readonly Leaving _leaving;
     private readonly StateTransfer _transfer;
     private readonly AcceptorGate _gate;
@@ -53,13 +53,13 @@ internal sealed class AgreementEngine
         _follower = new EpochFollower(_context, _upkeep, OnSwitching);
         _localCopy = new LocalCopy(_context);
         _rescue = new CopyRescue(_context, _localCopy);
-        _succession = new Succession(_context, _follower, _localCopy);
-        _recovery = new Recovery(_context, _follower, _localCopy, _succession);
+        _creation = new Creation(_context, _follower, _localCopy);
+        _survey = new CopySurvey(_context, _localCopy);
         _leaving = new Leaving(_context, _rescue);
         _transfer = new StateTransfer(_context);
         _gate = new AcceptorGate(_context, _follower, _leaving, _transfer, _handle);
-        _notice = new OwnNotice(_context, _succession, _storeObserver);
-        _diagnosis = new Diagnosis(_context, _succession);
+        _notice = new OwnNotice(_context, _creation, _storeObserver);
+        _diagnosis = new Diagnosis(_context, _creation);
     }
 
     public Lineage Lineage => _context.Lineage;
@@ -101,7 +101,7 @@ internal sealed class AgreementEngine
     public int WaitingCount => _context.Client.WaitingCount;
 
     /// <summary>Describes what the bootstrap is waiting for.</summary>
-    public string WaitReason => _succession.ActiveBootstrap.WaitReason;
+    public string WaitReason => _creation.ActiveBootstrap.WaitReason;
 
     public long NextDeadline => Math.Min(
         Math.Min(Math.Min(Proposer.NextDeadline, _context.Client.NextDeadline), Math.Min(_context.NextCheck, _standby.NextDeadline)),
@@ -109,8 +109,7 @@ internal sealed class AgreementEngine
 
     /// <summary>Whether the node needs the periodic check in <see cref="CheckRegister"/>.</summary>
     private bool NeedsPeriodicCheck =>
-        Configuration is null || IsVoter || (_leaving.HasBegun && !MayStop) || IsLeading || _succession.Loss.IsProven || _succession.Loss.IsFinal
-            || _recovery.Search is not null || _recovery.List is not null || _succession.Ended.IsWatching || _context.Setup.Bootstrap.ReadList is not null;
+        IsVoter || IsLeading || (_leaving.HasBegun && !MayStop) || _creation.NeedsChecks || _survey.Search is not null || _rescue.IsActive;
 
     /// <summary>Starts the engine from the state that was restored from the store.</summary>
     public void Start(long now)
@@ -152,8 +151,8 @@ internal sealed class AgreementEngine
             }
         }
 
-        _succession.CheckForLoss(now);
-        if (Configuration is null || _succession.Loss.IsProven || _succession.Loss.IsFinal || _leaving.HasVoterToReplace)
+        _creation.CheckForLoss(now);
+        if (Configuration is null || _creation.NeedsSuccessor || _rescue.MustBegin || _leaving.HasVoterToReplace)
         {
             _context.CheckBy(now);
         }
@@ -330,7 +329,7 @@ internal sealed class AgreementEngine
     }
 
     /// <summary>Asks all members for their copies of the register. The result is added to <see cref="AgreementOutbox.Surveys"/>.</summary>
-    public void Survey(long now, long ticket) => Survey(now, ticket, recovers: false);
+    public void Survey(long now, long ticket) => _survey.Begin(now, ticket);
 
     /// <summary>
     /// Creates a successor of the register on this node alone, from the latest copy that a reachable member has. This needs an operator, because only the
@@ -339,7 +338,11 @@ internal sealed class AgreementEngine
     /// <remarks>
     /// The result is added to <see cref="AgreementOutbox.Surveys"/>. The recovery is complete once <see cref="Lineage"/> refers to the successor.
     /// </remarks>
-    public void Recover(long now, long ticket) => Survey(now, ticket, recovers: true);
+    public void Recover(long now, long ticket)
+    {
+        _creation.Order(now, ticket);
+        ProcessOutput(now);
+    }
 
     public bool RequestRemoval(NodeId node) => _upkeep.RequestRemoval(node);
 
@@ -385,14 +388,6 @@ internal sealed class AgreementEngine
         ProcessOutput(now);
     }
 
-    private void Survey(long now, long ticket, bool recovers)
-    {
-        if (_recovery.TryBegin(now, ticket, recovers))
-        {
-            ProcessOutput(now);
-        }
-    }
-
     private void Route(long now, NodeId from, AcceptorReply reply)
     {
         if (reply is StateChunk chunk)
@@ -425,8 +420,8 @@ internal sealed class AgreementEngine
             return;
         }
 
-        _succession.Search?.OnProgress(now);
-        _recovery.Search?.OnProgress(now);
+        _creation.Search?.OnProgress(now);
+        _survey.Search?.OnProgress(now);
         _rescue.Search?.OnProgress(now);
         foreach (var (sender, message) in completed)
         {
@@ -447,14 +442,15 @@ internal sealed class AgreementEngine
 
     private void OnSwitching()
     {
-        _succession.Reset();
-        _recovery.AbortSurvey($"a successor replaced the {_context.Setup.Name} in the meantime, so try again");
+        var reason = $"a successor replaced the {_context.Setup.Name} in the meantime, so try again";
+        _creation.Reset(reason);
+        _survey.End(reason);
     }
 
     private void OnRegisterCopy(long now, RegisterCopy copy)
     {
-        _context.Consent.OnReply(copy);
-        foreach (var search in new[] { _succession.Search, _recovery.Search, _rescue.Search })
+        _context.Listing?.Consent.OnReply(copy);
+        foreach (var search in new[] { _creation.Search, _survey.Search, _rescue.Search })
         {
             if (search?.OnReply(copy) == true && search.Incarnation == Lineage.Incarnation && copy.Configuration is { } configuration)
             {
@@ -481,42 +477,16 @@ internal sealed class AgreementEngine
     private void CheckRegister(long now)
     {
         var hasRegister = Configuration is not null;
-        _context.Selection.Standing = _context.ReadList()?.Standing ?? ListStanding.Listed;
-        _succession.CheckForLoss(now);
-        _recovery.Check(now);
+        _context.Selection.Standing = _context.Listing?.Standing ?? ListStanding.Listed;
+        _creation.CheckForLoss(now);
+        _survey.Check(now);
         _rescue.Check(now, _leaving.HasBegun);
         _standby.ChooseVoter();
         _context.NextCheck = NeedsPeriodicCheck ? now + _context.Setup.VoterTiming.Period.Ticks : long.MaxValue;
-        if (!hasRegister)
-        {
-            CheckBootstrap(now);
-        }
-        else if (_succession.Loss.IsFinal)
-        {
-            _succession.CheckForSuccessor(now, isRecovering: _recovery.List is not null);
-        }
-        else if ((IsVoter || IsLeading) && !_succession.Loss.IsProven) // the coordinator keeps checking even after it has been replaced as a voter
+        _creation.Check(now);
+        if (hasRegister && (IsVoter || IsLeading) && !_creation.NeedsSuccessor) // the coordinator keeps checking even after it has been replaced as a voter
         {
             _upkeep.CheckVoters(now, Configuration!, Notice);
-        }
-    }
-
-    private void CheckBootstrap(long now)
-    {
-        var (bootstrap, offersVote) = (_context.Bootstrap, _context.Selection.OffersVote);
-        var isBound = bootstrap.List is { } list && Acceptor.Register == new RegisterId(list.Id, 0);
-        var step = offersVote
-            ? bootstrap.Update(now, _context.Peers.Values, isBound, out var voters, Proposer.IsReconfiguring)
-            : bootstrap.Update(now, _context.Peers.Values, isBound: false, out voters);
-        step = isBound ? step : bootstrap.Confirm(now, step, _context.Consent);
-        _context.CheckBy(bootstrap.ListensUntil > now ? bootstrap.ListensUntil : long.MaxValue);
-        if (step == BootstrapStep.Bind && offersVote && !_follower.TryBind(now, bootstrap.List!, bootstrap.OwnVoterId, lost: default))
-        {
-            bootstrap.Refuse("it has already voted on another list of bootstrap nodes");
-        }
-        else if (step == BootstrapStep.Create && !Proposer.IsReconfiguring)
-        {
-            Proposer.CreateRegister(now, new Lineage(_context.Random.NextGuid(), Guid.Empty, 0), voters, needed: bootstrap.RequiredCount);
         }
     }
 
@@ -565,7 +535,7 @@ internal sealed class AgreementEngine
         _context.Client.TrimKnown(IsStandby);
         _localCopy.Update(now);
         _follower.RecordRegister();
-        _standby.Update(now, mayCopy: _recovery.List is null);
+        _standby.Update(now, mayCopy: !_creation.IsRecovering);
         _leaving.Update(now);
         _transfer.Update(now);
         if (NeedsPeriodicCheck)
@@ -576,16 +546,13 @@ internal sealed class AgreementEngine
 
     private void SendRequest(AcceptorRequest request)
     {
-        var node = request.Register.Epoch == 0 && request is not Stage ? NodeOf(request.To) : request.To.Node;
+        var node = request.Register.Epoch == 0 && request is not Stage ? _creation.NodeOf(request.To) : request.To.Node;
         if (!node.IsNone)
         {
             _context.Outbox.Requests.Add((node, request));
         }
     }
 
-    private NodeId NodeOf(AcceptorId bootstrapVoter) =>
-        _recovery.List?.IndexOf(bootstrapVoter) >= 0 ? _context.Setup.Self.Id : _succession.ActiveBootstrap.NodeOf(bootstrapVoter);
-
     /// <summary>Whether a node may answer as an acceptor: for its own store, or for a slot in the bootstrap list that is assigned to that node.</summary>
-    private bool IsFrom(NodeId node, AcceptorId acceptor) => !node.IsNone && (acceptor.Node == node || NodeOf(acceptor) == node);
+    private bool IsFrom(NodeId node, AcceptorId acceptor) => !node.IsNone && (acceptor.Node == node || _creation.NodeOf(acceptor) == node);
 }

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Gossip.Agreement;
 
 /// <summary>Explains why changes cannot be decided, for exception messages and status reports.</summary>
-internal sealed class Diagnosis(AgreementContext context, Succession succession)
+internal sealed class Diagnosis(AgreementContext context, Creation creation)
 {
     public const string WhyEmpty = "because its voters were lost, and no member had a copy. Restore a backup of the store with `gossip store import FILE`. "
         + "With Table.DataDirectory on a volume, the data outlives the processes";
@@ -17,7 +17,9 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
     public static string AdviseRecovery(string register) =>
         $"recover the {register} with `gossip table recover`, or with {nameof(GossipNode)}.{nameof(GossipNode.RecoverAsync)} on a node that votes";
 
-    public static string AdviseOnMissingMajority(string register) => $"Start the missing voters again. If they are lost for good, {AdviseRecovery(register)}.";
+    public static string AdviseOnMissingMajority(string register) =>
+        "Start the missing voters again. If they run, mend the network: a recovery would split the cluster. "
+        + $"If they are lost for good, {AdviseRecovery(register)}.";
 
     public static string DescribeUnlisted(AgreementSetup setup) =>
         $"the seeds must list all nodes, but lack this one ({setup.Address}): stop it, or have the platform list it even while it is not ready "
@@ -53,7 +55,7 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
     {
         if (context.Configuration is not { } configuration)
         {
-            return $"This node knows no {context.Setup.Name} yet: {succession.ActiveBootstrap.WaitReason}.";
+            return $"This node knows no {context.Setup.Name} yet: {creation.ActiveBootstrap.WaitReason}.";
         }
 
         if (context.IsBarred)
@@ -61,13 +63,13 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
             return DescribeOwnTrouble();
         }
 
-        if (succession.Loss.IsProven || succession.Loss.IsFinal)
+        if (creation.NeedsSuccessor)
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
                 $"A majority of the {context.Setup.Name}'s voters ({string.Join(", ", configuration.Acceptors.Select(Describe))}) is lost for good, "
                 + $"and a successor must be created: ")
-                + $"{succession.WaitReason}.";
+                + $"{creation.WaitReason}.";
         }
 
         // Ignore this node's failed store when deciding whether to advise a restart of voters. The description of that failure has its own remedy.
@@ -98,8 +100,8 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
     public string DescribeOwnTrouble() =>
         context.Selection.Standing != ListStanding.Listed ? $"This node stops voting and writing, because {DescribeUnlisted(context.Setup)}."
         : context.IsStandby && context.HasStoreFailed ? $"This node cannot keep the second copy of the {context.Setup.Name}: {StoreTrouble}."
-        : succession.HasBegunEmpty ? $"The {context.Setup.Name} has begun anew without its data, {WhyEmpty}. This node says so until it is restarted."
-        : context.ReadList()?.Problem is { } problem ? $"Lost voters could not be given up at present. The list of all nodes cannot be used, because {problem}."
+        : creation.HasBegunEmpty ? $"The {context.Setup.Name} has begun anew without its data, {WhyEmpty}. This node says so until it is restarted."
+        : context.Listing?.Problem is { } problem ? $"Lost voters could not be given up at present. The list of all nodes cannot be used, because {problem}."
         : "";
 
     /// <summary>
@@ -149,8 +151,8 @@ internal sealed class Diagnosis(AgreementContext context, Succession succession)
                 : announced;
     }
 
-    private string DescribeListOutlook(Configuration voters) => context.ReadList() is { } list && voters.Acceptors.Any(UnlistedVoters.MayBeGivenUp)
-        ? $" Voters that stay off the list of all nodes are given up{(context.Consent.DescribeTrouble(list) is { } trouble ? $", but {trouble}" : " soon")}."
+    private string DescribeListOutlook(Configuration voters) => context.Listing is { } list && voters.Acceptors.Any(UnlistedVoters.MayBeGivenUp)
+        ? $" Voters that stay off the list of all nodes are given up{(list.Trouble is { } trouble ? $", but {trouble}" : " soon")}."
         : "";
 
     private string Describe(AcceptorId voter) => voter.Node == context.Setup.Self.Id

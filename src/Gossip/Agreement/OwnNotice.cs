@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>Keeps the notice that this node announces by gossip. Pure (no I/O or clocks).</summary>
-internal sealed class OwnNotice(AgreementContext context, Succession succession, StoreObserver storeObserver)
+internal sealed class OwnNotice(AgreementContext context, Creation creation, StoreObserver storeObserver)
 {
     private AgreementNotice? _notice;
 
@@ -13,12 +13,12 @@ internal sealed class OwnNotice(AgreementContext context, Succession succession,
     {
         get
         {
-            var configuration = context.IsVoter || succession.Loss.IsSuspected || AreAllVotersAway ? context.Configuration : null;
-            var bootstrapList = succession.ActiveBootstrap.OwnIndex >= 0 ? succession.ActiveBootstrap.List!.Id : Guid.Empty;
-            var offersVote = context.Selection.OffersVote && !(context.HasLeftRegister && !succession.Loss.IsFinal);
+            var configuration = context.IsVoter || creation.Loss.IsSuspected || AreAllVotersAway ? context.Configuration : null;
+            var bootstrapList = creation.ActiveBootstrap.OwnIndex >= 0 ? creation.ActiveBootstrap.List!.Id : Guid.Empty;
+            var offersVote = context.Selection.OffersVote && !(context.HasLeftRegister && !creation.IsLost);
             var hasFailed = !offersVote && !context.Selection.HasWithdrawn;
             var lostStoreEpoch = context.HasLostVoterStore && !context.IsDamaged ? context.Configuration!.Epoch : 0;
-            var goneEarlier = succession.Loss.IsSuspected ? succession.Earlier.Witnessed : [];
+            var goneEarlier = creation.Loss.IsSuspected ? creation.Evidence.Earlier.Witnessed : [];
             var isUnchanged = _notice is { } reported && reported.Lineage == context.Lineage && ReferenceEquals(reported.Configuration, configuration)
                 && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStoreEpoch == lostStoreEpoch
                 && reported.HasFailed == hasFailed && reported.IsDamaged == context.IsDamaged && reported.StoreObservations == storeObserver.Observations
@@ -35,7 +35,7 @@ internal sealed class OwnNotice(AgreementContext context, Succession succession,
                 Zone = context.Setup.Zone,
                 BootstrapList = bootstrapList,
                 InferredBootstrapList = context.Bootstrap.InferredId,
-                BootstrapIndex = succession.ActiveBootstrap.OwnIndex,
+                BootstrapIndex = creation.ActiveBootstrap.OwnIndex,
                 Expect = context.Setup.Bootstrap.Expected,
                 ExpectOf = context.Setup.Bootstrap.MaxNodes,
                 Lineage = context.Lineage,

@@ -1,6 +1,7 @@
 using Gossip.Agreement;
+using Gossip.Simulation.Registers;
 using Xunit;
-using static Gossip.Tests.Agreement.BootstrapSetup;
+using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Agreement;
 

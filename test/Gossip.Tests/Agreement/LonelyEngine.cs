@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Agreement;
 using Gossip.Tables;
-using static Gossip.Tests.Agreement.BootstrapSetup;
+using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Agreement;
 

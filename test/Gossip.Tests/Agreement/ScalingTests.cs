@@ -1,5 +1,6 @@
+using Gossip.Simulation.Registers;
 using Xunit;
-using static Gossip.Tests.Agreement.BootstrapSetup;
+using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Agreement;
 

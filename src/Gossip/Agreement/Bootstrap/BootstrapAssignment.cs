@@ -28,7 +28,7 @@ internal sealed class BootstrapAssignment
     public BootstrapAssignment(AgreementSetup setup, BootstrapList list, int ownIndex, Guid inferred, bool isSuccession)
     {
         (_setup, _list, OwnIndex, _inferred, _isSuccession) = (setup, list, ownIndex, inferred, isSuccession);
-        _isByNumber = setup.Bootstrap.Kind == BootstrapKind.Expected;
+        _isByNumber = setup.Bootstrap.Way.Founders == Founders.Counted;
         _slots[setup.Acceptor] = ownIndex;
     }
 

@@ -25,10 +25,7 @@ internal sealed class BootstrapList
     public BootstrapList(string cluster, IEnumerable<string> entries, Guid parent = default)
     {
         Entries = [.. entries.Order(StringComparer.Ordinal)];
-        var name = parent == Guid.Empty ? $"gossip-founders\0{cluster}" : $"gossip-successors\0{parent:N}\0{cluster}";
-        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(Encoding.UTF8.GetBytes($"{name}\0{string.Join('\0', Entries)}"), hash);
-        Id = new Guid(hash[..WireEncoding.GuidSize], bigEndian: true);
+        Id = IdOf(cluster, Entries, parent);
         _voters = [.. Entries.Select((_, index) => CreateVoter(index))];
         Configuration = Configuration.Of(0, _voters);
     }
@@ -41,6 +38,13 @@ internal sealed class BootstrapList
 
     /// <summary>The voters as the configuration of epoch 0.</summary>
     public Configuration Configuration { get; }
+
+    public static Guid IdOf(string cluster, IEnumerable<string> entries, Guid parent)
+    {
+        var name = parent == Guid.Empty ? $"gossip-founders\0{cluster}" : $"gossip-successors\0{parent:N}\0{cluster}";
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{name}\0{string.Join('\0', entries.Order(StringComparer.Ordinal))}"));
+        return new Guid(hash.AsSpan(0, WireEncoding.GuidSize), bigEndian: true);
+    }
 
     public static BootstrapList Of(string cluster, IEnumerable<NodeEndpoint> bootstrapNodes, Guid parent = default) =>
         new(cluster, bootstrapNodes.Select(node => node.ToString()), parent);
@@ -59,6 +63,8 @@ internal sealed class BootstrapList
 
     /// <summary>Gets the slot of a voter, or -1 if the voter is not in this list.</summary>
     public int IndexOf(AcceptorId voter) => _voters.IndexOf(voter);
+
+    public override string ToString() => string.Join(", ", Entries);
 
     private AcceptorId CreateVoter(int index)
     {

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -25,56 +23,26 @@ internal sealed class ListConsent(AgreementContext context)
     private (Guid Id, ulong Tag, long Until) _poll = (default, FirstTag, long.MinValue);
     private long _askAt = long.MinValue;
 
-    /// <summary>Gets the reason why this node may not create the register yet, or null. Call it while nothing else stands in the way.</summary>
-    public string? FindObstacle(long now)
+    public bool HasConsented(long now, NodeId node, Guid plan) => _poll.Id == plan && now < _poll.Until && _consenting.Contains(node);
+
+    public bool MayGive(long now, Guid plan) => !context.IsQuorate && (_promise.Id == plan || now >= _promise.Until);
+
+    /// <summary>Offers this node's consent, asks for that of the others, or does neither.</summary>
+    public void OnDecided(long now, ListFacts facts, Awaits awaits)
     {
-        _plan = default;
-        if (context.ReadList() is not { } list)
+        _plan = awaits == Awaits.Creator ? (facts.Plan, context.Client.Register, now + PollTime.Ticks) : default;
+        if (awaits == Awaits.Consent)
         {
-            return null;
+            Poll(now, facts);
         }
-
-        if (DescribeTrouble(list) is { } trouble)
-        {
-            return trouble;
-        }
-
-        var others = context.Peers.Values
-            .Where(peer => peer.IsPresent && (peer.Notice ?? peer.TableNotice)?.IsObserver != true && UnlistedVoters.IsListed(peer, list)).ToList();
-        var candidates = others.Where(static peer => peer.Notice is { OffersVote: true }).Select(static peer => (peer.Notice!.Generation, peer.Id));
-        var self = context.Setup.Self;
-        var creator = (context.Selection.OffersVote ? candidates.Append((self.Generation, self.Id)) : candidates).DefaultIfEmpty().Min();
-        var name = string.Create(CultureInfo.InvariantCulture, $"{creator.Id}\0{creator.Generation}\0{context.Client.Register.Epoch}");
-        var plan = new BootstrapList(name, list.Nodes.Select(static node => $"{node}"), context.Lineage.Incarnation).Id;
-        _plan = (plan, context.Client.Register, now + PollTime.Ticks);
-        return creator.Id.IsNone ? "no listed node can vote; see their logs"
-            : creator.Id != self.Id ? $"{context.Peers[creator.Id]} creates it once all listed nodes agree; see its health check if that lasts"
-            : MayPredateVoters(now) ? "the list of nodes may be older than the missing voters, so this node waits a little longer"
-            : Poll(now, others);
     }
 
-    /// <summary>Gets why nothing can be decided from the list, or null.</summary>
-    public string? DescribeTrouble(NodeList list) =>
-        list.Problem is { } problem ? $"the list of all nodes cannot be used, because {problem}"
-        : !list.Nodes.Any(node => node.SharesAddressWith(context.Setup.Address)) ? Diagnosis.DescribeUnlisted(context.Setup)
-        : UnlistedVoters.FindSilent(list, context) is { } silent
-            ? $"the seeds list {silent}, where no member answers: mend those instances or their network, or delete them "
-                + "(`kubectl delete pod --force` if their machine is lost, `kubectl delete replicaset` after undoing a stuck rollout), or list only members"
-        : context.Peers.Values.FirstOrDefault(peer => peer is { IsPresent: true, Notice.OffersVote: true } && !UnlistedVoters.IsListed(peer, list)) is { } extra
-            ? $"the seeds do not list the member {extra} yet"
-        : context.Lineage.IsNone && list.Nodes.Count < context.Setup.Bootstrap.MaxNodes
-            ? $"the seeds list fewer nodes than {nameof(TableOptions.InitialNodes)}; start the missing nodes"
-        : list.StableFor < NodeList.StableTime ? "the list of all nodes must stay the same for some seconds"
-        : null;
-
-    /// <summary>Answers a poll. A search for copies gets no promise, which would delay the next plan.</summary>
-    public Guid Answer(long now, RegisterCopyRequest request) => request.Tag > FirstTag ? Give(now) : Guid.Empty;
-
     /// <summary>Gets the plan to which this node consents, and promises to keep to it. Empty if there is none.</summary>
-    private Guid Give(long now)
+    /// <remarks>A search for copies gets no promise, which would delay the next plan.</remarks>
+    public Guid Answer(long now, RegisterCopyRequest request)
     {
-        if (_plan.Id == Guid.Empty || now >= _plan.Until || _plan.Register != context.Client.Register || context.IsQuorate
-            || (_promise.Id != _plan.Id && now < _promise.Until))
+        var hasPlan = _plan.Id != Guid.Empty && now < _plan.Until && _plan.Register == context.Client.Register;
+        if (request.Tag <= FirstTag || !hasPlan || !MayGive(now, _plan.Id))
         {
             return Guid.Empty;
         }
@@ -91,32 +59,22 @@ internal sealed class ListConsent(AgreementContext context)
         }
     }
 
-    /// <summary>Whether silent voters may be so new that a cached list lacks them. Behind a partition, they would go on.</summary>
-    private bool MayPredateVoters(long now) =>
-        context.Configuration?.Acceptors.Any(voter => !context.IsPresent(voter.Node)) == true
-        && now - context.EpochKnownSince < (NodeList.MaxLag + NodeList.MaxAge).Ticks;
-
-    private string? Poll(long now, List<AgreementPeer> others)
+    private void Poll(long now, ListFacts facts)
     {
-        if (_poll.Id != _plan.Id || now >= _poll.Until)
+        if (_poll.Id != facts.Plan || now >= _poll.Until)
         {
-            _poll = (_plan.Id, _poll.Tag + 1, now + PollTime.Ticks);
+            _poll = (facts.Plan, _poll.Tag + 1, now + PollTime.Ticks);
             _consenting.Clear();
         }
 
-        var awaited = others.FindAll(peer => !_consenting.Contains(peer.Id));
         if (now >= _askAt)
         {
             _askAt = now + context.Setup.SuccessionTiming.RetryInterval.Ticks;
-            var request = new RegisterCopyRequest(WantsValue: false) { Register = new RegisterId(_plan.Id, 0), Tag = _poll.Tag };
-            foreach (var peer in awaited.Where(static peer => peer.Notice is not null))
+            var request = new RegisterCopyRequest(WantsValue: false) { Register = new RegisterId(facts.Plan, 0), Tag = _poll.Tag };
+            foreach (var peer in facts.Unconsenting.Where(static peer => peer.Notice is not null))
             {
                 context.Outbox.Requests.Add((peer.Id, request with { To = new AcceptorId(peer.Id, peer.Notice!.Store) }));
             }
         }
-
-        return awaited.Count > 0
-            ? $"{string.Join(", ", awaited)} must agree, which needs a table, the same seeds and {nameof(GossipOptions.SeedsListAllNodes)} there"
-            : Give(now) == _plan.Id ? null : "this node has just agreed to another node's plan";
     }
 }

@@ -15,11 +15,12 @@ internal sealed record NodeList
     /// <summary>How long the list must be unchanged before its nodes create a register.</summary>
     public static readonly TimeSpan StableTime = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a voter must be off the list before it is lost. If it runs and reads the list, it has stopped voting by then.</summary>
-    public static readonly TimeSpan LossTime = TimeSpan.FromSeconds(15);
-
     private static readonly TimeSpan WithdrawalTime = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan BarTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BarTime = 2 * WithdrawalTime;
+
+    /// <summary>How long a voter must be off the list before it is lost. If it runs, and its list is no later than this one, it has stopped voting.</summary>
+    /// <remarks>To cover a later list, each healing would take <see cref="MaxLag"/> longer. That matters only for a node that outlives its deletion.</remarks>
+    public static TimeSpan LossTime => BarTime + MaxAge;
 
     /// <summary>The addresses. Empty while there is a <see cref="Problem"/>.</summary>
     public ImmutableHashSet<NodeEndpoint> Nodes { get; private init; } = [];

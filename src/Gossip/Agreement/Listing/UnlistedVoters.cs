@@ -24,8 +24,8 @@ internal static class UnlistedVoters
     public static bool MayBeGivenUp(AcceptorId voter) => Mark(voter.Store) == voter.Store;
 
     /// <summary>Whether a voter is lost: it is silent or barred, and no address of a list that has stayed the same can be its own.</summary>
-    public static bool IsLost(AcceptorId voter, NodeList? list, AgreementContext context) =>
-        list?.StableFor >= NodeList.LossTime && voter != context.Setup.Acceptor
+    public static bool IsLost(AcceptorId voter, NodeList list, AgreementContext context) =>
+        list.StableFor >= NodeList.LossTime && voter != context.Setup.Acceptor
         && context.Peers.GetValueOrDefault(voter.Node) switch
         {
             { IsPresent: true, Notice: { } notice } peer => notice.Store != voter.Store || (notice.HasFailed && !IsListed(peer, list)),

@@ -31,7 +31,7 @@ internal sealed class LocalCopy(AgreementContext context)
         var copy = DescribeCopy(now, request.Register.Id, request.WantsValue) with
         {
             Tag = request.Tag,
-            Consent = context.Consent.Answer(now, request),
+            Consent = context.Listing?.Consent.Answer(now, request) ?? Guid.Empty,
             IsLeaving = isLeaving,
         };
         context.Outbox.Replies.Add(new GatedReply(from, copy, null, null));

@@ -18,6 +18,14 @@ namespace Gossip.Agreement;
 /// </param>
 internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven, bool IsSuspected, ImmutableArray<AgreementPeer> Unreachable)
 {
+    public static QuorumLoss None { get; } = new([], IsProven: false, IsSuspected: false, []);
+
+    /// <summary>For how long the proof has held.</summary>
+    public TimeSpan ProvenFor { get; init; }
+
+    /// <summary>Whether this node's store has left the current epoch for a successor, and no majority is present. That needs no further proof.</summary>
+    public bool HasVotedForSuccessor { get; init; }
+
     /// <summary>A present member that is still opening its store, which may have the latest copy or a newer list of acceptors.</summary>
     public AgreementPeer? Opening { get; init; }
 

@@ -12,6 +12,21 @@ internal sealed record SuccessorContent(Sessions Sessions, ReadOnlyMemory<byte> 
     /// <summary>The successor's first state, if it is too large for <see cref="Body"/>, which is then empty.</summary>
     public IRegisterState? LargeState { get; init; }
 
+    /// <summary>Starts from a copy, above the greatest height (version number) that any member has seen.</summary>
+    public static SuccessorContent From(RegisterCopy copy, long height, AgreementSetup setup)
+    {
+        var state = copy.Value?.State ?? setup.Format.Empty;
+        var origin = copy.Register.Epoch > 0 ? $"epoch {copy.Register.Epoch}" : $"the earlier {setup.Name} {copy.Value?.Lineage}";
+        return new SuccessorContent(
+            copy.Value?.Sessions ?? Sessions.None,
+            state.IsLarge ? default : state.CreateSuccessorChange(height),
+            copy.Value is null ? "an empty state" : $"copy {copy.Position} of {origin}, held by {copy.From}",
+            copy.Value?.Forgotten ?? 0)
+        {
+            LargeState = state.IsLarge ? state.CreateSuccessor(height) : null,
+        };
+    }
+
     /// <summary>Gets the first change of the successor. The change has no client, so its identity is derived from the successor's incarnation.</summary>
     public Change CreateChange(Lineage lineage)
     {

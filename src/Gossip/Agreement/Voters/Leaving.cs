@@ -14,11 +14,7 @@ internal sealed class Leaving(AgreementContext context, CopyRescue rescue)
     public bool MayStop { get; private set; }
 
     /// <summary>Whether another voter has withdrawn its offer to vote, for example because it is about to stop, and must be replaced.</summary>
-    public bool HasVoterToReplace => context.Configuration?.Acceptors.Any(voter => NoticeOf(voter) is { OffersVote: false }) == true;
-
-    /// <summary>Whether a majority of the voters is present, which is required to replace a voter.</summary>
-    private bool CanDecide => context.Configuration is { } configuration
-        && configuration.Acceptors.Count(voter => voter == context.Setup.Acceptor || NoticeOf(voter) is not null) >= configuration.Majority;
+    public bool HasVoterToReplace => context.Configuration?.Acceptors.Any(voter => context.NoticeOf(voter) is { OffersVote: false }) == true;
 
     public void OnStarted(long now) => _votersExpectedUntil = context.IsVoter ? now + context.Setup.VoterTiming.ShutdownTimeout.Ticks : now;
 
@@ -43,7 +39,7 @@ internal sealed class Leaving(AgreementContext context, CopyRescue rescue)
             return;
         }
 
-        var isNeeded = context.IsVoter ? now < _shutdownDeadline || CanDecide : IsBecomingVoter(now);
+        var isNeeded = context.IsVoter ? now < _shutdownDeadline || context.IsMajorityPresent : IsBecomingVoter(now);
         var mayGiveUpVote = !isNeeded || !HasOtherCandidate(now, shutdown);
         MayStop = mayGiveUpVote && !rescue.HoldsUpStop;
         if (!mayGiveUpVote && !context.Selection.IsLeaving)
@@ -74,8 +70,4 @@ internal sealed class Leaving(AgreementContext context, CopyRescue rescue)
     /// </summary>
     private bool HasOtherCandidate(long now, VoterShutdown shutdown) => now < _votersExpectedUntil || context.Peers.Values.Any(peer => peer.IsPresent
         && (peer.Notice is { } notice ? notice.OffersVote && !shutdown.IsLeaving(new AcceptorId(peer.Id, notice.Store)) : now < _shutdownDeadline));
-
-    /// <summary>Gets the notice that a voter's node announces by gossip. Returns null if the node is absent or has a different store.</summary>
-    private AgreementNotice? NoticeOf(AcceptorId voter) =>
-        context.Peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Notice: { } notice } && notice.Store == voter.Store ? notice : null;
 }

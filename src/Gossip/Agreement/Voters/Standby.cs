@@ -22,7 +22,7 @@ internal sealed class Standby(AgreementContext context)
     public long NextDeadline => _source is null || _isWriting ? long.MaxValue : _nextQuery;
 
     /// <summary>Chooses which of several voters to copy. That takes too long to do it for each message.</summary>
-    public void ChooseVoter() => _oneOfSeveral = context is { IsListedInMemory: true, IsVoter: false, IsQuorate: true, KeepsCopy: true }
+    public void ChooseVoter() => _oneOfSeveral = context is { IsVoter: false, NeedsSpareCopies: true, IsQuorate: true, KeepsCopy: true }
         ? (context.Client.Register, context.Configuration!.Acceptors.First(voter => QuorumLoss.Serves(voter, context.Lineage, context.Peers)))
         : null;
 

@@ -1,7 +1,7 @@
 using Gossip.Agreement;
 using Gossip.Primitives;
 using Xunit;
-using static Gossip.Tests.Agreement.BootstrapSetup;
+using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Agreement;
 
@@ -142,7 +142,7 @@ public sealed class BootstrapTests
     [Fact]
     public void Single_bootstrap_node_starts_at_once_unless_a_peer_knows_a_table()
     {
-        var founding = Of(Founder(0, Plan(BootstrapKind.Alone), isDurable: false));
+        var founding = Of(Founder(0, Plan(CreationWay.Alone), isDurable: false));
 
         Assert.Equal(BootstrapStep.Bind, Look(founding));
         Assert.Equal(BootstrapStep.Create, Look(founding, isBound: true));
@@ -152,7 +152,7 @@ public sealed class BootstrapTests
     [Fact]
     public void Developer_node_at_the_lowest_port_bootstraps_the_table()
     {
-        var plan = Plan(BootstrapKind.Developer);
+        var plan = Plan(CreationWay.Developer);
         var second = Of(Founder(1, plan));
 
         Assert.Equal(BootstrapStep.Wait, Look(second, isBound: false, Peer(0, plan)));
@@ -165,9 +165,9 @@ public sealed class BootstrapTests
         Assert.Equal(BootstrapStep.Bind, Look(Of(Founder(0, plan, at: at))));
     }
 
-    private static Bootstrap Of(AgreementSetup setup) => new(setup, Timing);
+    private static Bootstrap Of(AgreementSetup setup) => new(setup);
 
     private BootstrapStep Look(Bootstrap founding) => Look(founding, isBound: false);
 
-    private BootstrapStep Look(Bootstrap founding, bool isBound, params AgreementPeer[] peers) => founding.Update(_now, peers, isBound, out _);
+    private BootstrapStep Look(Bootstrap founding, bool isBound, params AgreementPeer[] peers) => founding.Decide(_now, peers, isBound);
 }

@@ -1,7 +1,8 @@
 using Gossip.Agreement;
+using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
-using static Gossip.Tests.Agreement.BootstrapSetup;
+using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Agreement.Succession;
 

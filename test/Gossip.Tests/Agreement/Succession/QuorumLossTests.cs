@@ -1,6 +1,6 @@
 using Gossip.Agreement;
 using Xunit;
-using static Gossip.Tests.Agreement.BootstrapSetup;
+using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Agreement.Succession;
 

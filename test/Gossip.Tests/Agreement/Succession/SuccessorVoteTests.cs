@@ -1,7 +1,8 @@
 using Gossip.Agreement;
+using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
-using static Gossip.Tests.Agreement.BootstrapSetup;
+using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Agreement.Succession;
 
@@ -99,7 +100,7 @@ public sealed class SuccessorVoteTests
             cluster[0].Log.Add(new PromiseRecord(Vote));
         }
 
-        var corrected = new BootstrapPlan(BootstrapKind.Listed, [Endpoints[0], Endpoints[2]]);
+        var corrected = new BootstrapPlan(CreationWay.Listed, [Endpoints[0], Endpoints[2]]);
         cluster.Start(0, corrected, isDurable: true);
         cluster.Start(2, corrected, isDurable: true);
         cluster.Run(15);

@@ -1,7 +1,8 @@
 using Gossip.Agreement;
+using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
-using static Gossip.Tests.Agreement.BootstrapSetup;
+using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Agreement.Succession;
 
@@ -16,7 +17,7 @@ public sealed class SuccessorVotersTests
     public void Nodes_with_two_bootstrap_lists_create_no_successor_and_say_why()
     {
         var cluster = new EngineCluster(31);
-        var other = new BootstrapPlan(BootstrapKind.Listed, [Endpoints[0], Endpoints[1], Endpoints[3]]);
+        var other = new BootstrapPlan(CreationWay.Listed, [Endpoints[0], Endpoints[1], Endpoints[3]]);
         for (var node = 0; node < 3; node++)
         {
             cluster.Start(node, Listed(3));
@@ -55,31 +56,31 @@ public sealed class SuccessorVotersTests
     [Fact]
     public void Member_unaware_of_the_loss_only_delays_the_successor()
     {
-        var foundation = new Bootstrap(Founder(0, Listed(3)), new BootstrapTiming(), LonelyEngine.Lineage);
+        var foundation = new Bootstrap(Founder(0, Listed(3)), LonelyEngine.Lineage);
         var voter = Peer(1, Listed(3));
         voter = voter with { Notice = voter.Notice! with { BootstrapList = foundation.List!.Id } };
-        Assert.Equal(BootstrapStep.Wait, foundation.Update(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.Lineage)], isBound: false, out _));
+        Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.Lineage)], isBound: false));
         _now += new BootstrapTiming().MissingNodesTimeout.Ticks;
-        Assert.Equal(BootstrapStep.Bind, foundation.Update(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.Lineage)], isBound: false, out _));
-        Assert.Equal(BootstrapStep.Wait, foundation.Update(_now, [voter, Peer(2, Listed(5)).Knows(LonelyEngine.Lineage)], isBound: false, out _));
+        Assert.Equal(BootstrapStep.Bind, foundation.Decide(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.Lineage)], isBound: false));
+        Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [voter, Peer(2, Listed(5)).Knows(LonelyEngine.Lineage)], isBound: false));
     }
 
     /// <summary>Six nodes are two of three: behind a cut each half would have its three.</summary>
     [Fact]
     public void No_successor_is_created_if_more_nodes_are_known_than_expected()
     {
-        var foundation = new Bootstrap(Founder(0, Expected(2, 3)), new BootstrapTiming(), LonelyEngine.Lineage);
+        var foundation = new Bootstrap(Founder(0, Expected(2, 3)), LonelyEngine.Lineage);
         var here = new[] { 1, 2 }.Select(node => Peer(node, Expected(2, 3))).Select(peer => peer with { Notice = peer.Notice! with { BootstrapList = foundation.List!.Id } }).ToList();
-        Assert.Equal(BootstrapStep.Bind, foundation.Update(_now, here, isBound: false, out _));
+        Assert.Equal(BootstrapStep.Bind, foundation.Decide(_now, here, isBound: false));
 
         var away = Peer(3, Expected(2, 3)) with { Presence = PeerPresence.Dead };
-        Assert.Equal(BootstrapStep.Wait, foundation.Update(_now, [.. here, away], isBound: false, out _));
+        Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [.. here, away], isBound: false));
         Assert.Contains("more than 3 nodes are known", foundation.WaitReason, StringComparison.Ordinal);
         Assert.Contains("recover the table", foundation.WaitReason, StringComparison.Ordinal);
 
-        Assert.Equal(BootstrapStep.Wait, foundation.Update(_now, [.. here, away with { Presence = PeerPresence.Left }], isBound: false, out _));
+        Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [.. here, away with { Presence = PeerPresence.Left }], isBound: false));
         var gone = away with { Presence = PeerPresence.Left, Notice = away.Notice! with { IsDurable = false } };
-        Assert.Equal(BootstrapStep.Bind, foundation.Update(_now, [.. here, gone], isBound: false, out _));
+        Assert.Equal(BootstrapStep.Bind, foundation.Decide(_now, [.. here, gone], isBound: false));
     }
 
     [Fact]

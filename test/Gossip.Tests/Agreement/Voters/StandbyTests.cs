@@ -1,7 +1,8 @@
 using Gossip.Agreement;
+using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
-using static Gossip.Tests.Agreement.BootstrapSetup;
+using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Agreement;
 
@@ -107,7 +108,7 @@ public sealed class StandbyTests
 
     private void Start(bool isDurable, bool votes = true)
     {
-        _cluster.Start(0, Plan(BootstrapKind.Alone), isDurable);
+        _cluster.Start(0, Plan(CreationWay.Alone), isDurable);
         _cluster.Start(1, BootstrapPlan.Never, isDurable, votes);
         _cluster.Run(10);
         Assert.Equal([Acceptor(0)], _cluster[1].Engine.Configuration!.Acceptors);

@@ -2,7 +2,8 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Gossip.Agreement;
 using Gossip.Primitives;
-using static Gossip.Tests.Agreement.BootstrapSetup;
+using Gossip.Simulation.Registers;
+using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Agreement.Worlds;
 
@@ -104,7 +105,7 @@ internal sealed class BootstrapWorld
                 FoundingAdvice.TheOthers => Inferred(node, Enumerable.Range(0, founders).Where(other => other != node)),
                 FoundingAdvice.SomeOthers => Inferred(node, groups.OrderBy(group => group.Contains(node) ? 0 : 1).First().Where(other => other != node)),
                 FoundingAdvice.OneList => Listed(founders),
-                FoundingAdvice.NoOptions => Plan(BootstrapKind.Developer),
+                FoundingAdvice.NoOptions => Plan(CreationWay.Developer),
                 _ => Expected(founders, founders),
             })];
 
@@ -118,7 +119,7 @@ internal sealed class BootstrapWorld
 
     /// <summary>The lists that all nodes on them name.</summary>
     private static IEnumerable<string> Agreed(BootstrapPlan[] plans) =>
-        plans.Where(plan => plan.IsInferred && plans.Count(other => other.IsInferred && other.Nodes.SequenceEqual(plan.Nodes)) == plan.Nodes.Length).Select(plan => string.Join(' ', plan.Nodes));
+        plans.Where(plan => plan.Way == CreationWay.Inferred && plans.Count(other => other.Way == CreationWay.Inferred && other.Nodes.SequenceEqual(plan.Nodes)) == plan.Nodes.Length).Select(plan => string.Join(' ', plan.Nodes));
 
     private int[] Some(int count)
     {
@@ -135,7 +136,7 @@ internal sealed class BootstrapWorld
     private BootstrapPlan Inferred(int node, IEnumerable<int> others)
     {
         var isEarlier = _hasEarlierNodes && _random.Next(3) == 0;
-        return new BootstrapPlan(BootstrapKind.Listed, [.. (isEarlier ? others : others.Append(node)).Order().Select(Endpoint)]) { IsInferred = !isEarlier };
+        return new BootstrapPlan(isEarlier ? CreationWay.Listed : CreationWay.Inferred, [.. (isEarlier ? others : others.Append(node)).Order().Select(Endpoint)]);
     }
 
     private void Play()

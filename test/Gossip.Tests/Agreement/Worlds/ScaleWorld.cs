@@ -2,8 +2,9 @@ using System.Globalization;
 using System.Text;
 using Gossip.Agreement;
 using Gossip.Primitives;
+using Gossip.Simulation.Registers;
 using Gossip.Tables;
-using static Gossip.Tests.Agreement.BootstrapSetup;
+using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Agreement.Worlds;
 
@@ -222,5 +223,5 @@ internal sealed class ScaleWorld
 
     private void Say(string what) => _order.Add(string.Create(CultureInfo.InvariantCulture, $"{Seconds - 3600:F2} {what}"));
 
-    private void Break(string rule) => Violation ??= $"{rule} (at {Seconds - 3600:F1}, {_plan.Kind}); before that: {string.Join("; ", _order)}";
+    private void Break(string rule) => Violation ??= $"{rule} (at {Seconds - 3600:F1}, {_plan.Way.Founders}); before that: {string.Join("; ", _order)}";
 }

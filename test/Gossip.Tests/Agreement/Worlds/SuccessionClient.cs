@@ -1,6 +1,7 @@
 using System.Text;
 using Gossip.Agreement;
 using Gossip.Primitives;
+using Gossip.Simulation.Registers;
 using Gossip.Tables;
 
 namespace Gossip.Tests.Agreement.Worlds;

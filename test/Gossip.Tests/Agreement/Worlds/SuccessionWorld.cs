@@ -1,7 +1,8 @@
 using System.Globalization;
 using Gossip.Agreement;
 using Gossip.Primitives;
-using static Gossip.Tests.Agreement.BootstrapSetup;
+using Gossip.Simulation.Registers;
+using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Agreement.Worlds;
 

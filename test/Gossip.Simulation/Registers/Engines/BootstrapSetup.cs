@@ -2,9 +2,8 @@ using System.Collections.Immutable;
 using System.Net;
 using Gossip.Agreement;
 using Gossip.Primitives;
-using Gossip.Simulation.Registers;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Simulation.Registers;
 
 /// <summary>Nodes as founding sees them.</summary>
 internal static class BootstrapSetup
@@ -21,13 +20,13 @@ internal static class BootstrapSetup
     public static NodeEndpoint DefaultEndpoint(int node) => NodeEndpoint.From(IPAddress.Loopback, (ushort)(GossipAddress.DefaultPort + node));
 
     /// <summary>A node with a store of its own: no two nodes share one.</summary>
-    public static AcceptorId Acceptor(int node, int store = 1) => AgreementCluster.Id(node + 1, (node * StoresOfNode) + store);
+    public static AcceptorId Acceptor(int node, int store = 1) => new(new NodeId((ulong)node + 1), new Guid((node * StoresOfNode) + store, 0, 0, new byte[8]));
 
-    public static BootstrapPlan Listed(int count) => new(BootstrapKind.Listed, Endpoints[..count]);
+    public static BootstrapPlan Listed(int count) => new(CreationWay.Listed, Endpoints[..count]);
 
-    public static BootstrapPlan Expected(int expected, int of) => new(BootstrapKind.Expected, [], expected, of);
+    public static BootstrapPlan Expected(int expected, int of) => new(CreationWay.Expected, [], expected, of);
 
-    public static BootstrapPlan Plan(BootstrapKind kind) => new(kind, []);
+    public static BootstrapPlan Plan(CreationWay way) => new(way, []);
 
     public static AgreementSetup Founder(int node, BootstrapPlan plan, bool isDurable = true, bool offersSeat = true, NodeEndpoint? at = null, int store = 1) => new()
     {
@@ -45,7 +44,7 @@ internal static class BootstrapSetup
     /// <summary>The notice of such a node before it knows a cluster.</summary>
     public static AgreementPeer Peer(AgreementSetup setup, PeerPresence presence = PeerPresence.Present)
     {
-        var foundation = new Bootstrap(setup, setup.BootstrapTiming);
+        var foundation = new Bootstrap(setup);
         return new AgreementPeer(setup.Self.Id, setup.Address, presence, new AgreementNotice
         {
             Store = setup.Acceptor.Store,

@@ -1,10 +1,9 @@
 using System.Text;
 using Gossip.Agreement;
 using Gossip.Primitives;
-using Gossip.Simulation.Registers;
 using Gossip.Tables;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Simulation.Registers;
 
 /// <summary>
 /// The agreement engines of several nodes, connected in memory with one clock. Messages take a random time, and gossip brings the notices of other nodes a little later. Tests restart, cut off and stop nodes.

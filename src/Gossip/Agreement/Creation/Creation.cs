@@ -1,0 +1,216 @@
+using Gossip.Primitives;
+
+namespace Gossip.Agreement;
+
+/// <summary>Gathers the facts for <see cref="CreationRule"/>, and carries out its decisions. Pure (no I/O or clocks).</summary>
+/// <remarks>The node pursues one vote at a time. An operator's order comes first, then a recovery that has begun, then the node's own way.</remarks>
+internal sealed class Creation(AgreementContext context, EpochFollower follower, LocalCopy localCopy)
+{
+    private readonly HashSet<Lineage> _emptySuccessors = [];
+    private (Bootstrap Vote, long Ticket)? _order;
+    private (Bootstrap Vote, Successor Successor)? _recovery;
+    private Bootstrap? _succession;
+
+    public LossEvidence Evidence { get; } = new(context);
+
+    public QuorumLoss Loss { get; private set; } = QuorumLoss.None;
+
+    /// <summary>Whether the loss of the register is final, so that the vote on its successor has begun.</summary>
+    public bool IsLost => _succession is not null;
+
+    public bool NeedsSuccessor => Loss.IsProven || IsLost;
+
+    /// <summary>Whether this node's store has left the register for a recovery by hand.</summary>
+    public bool IsRecovering => _recovery is not null;
+
+    /// <summary>Whether a decision can change without any news.</summary>
+    public bool NeedsChecks => context.Configuration is null || NeedsSuccessor || _order is not null || IsRecovering
+        || Evidence.Ended.IsWatching || context.Listing is not null;
+
+    /// <summary>Whether this node has created its register as a successor, without any copy of the lost one.</summary>
+    public bool HasBegunEmpty => _emptySuccessors.Contains(context.Lineage);
+
+    /// <summary>The search for the copy that the successor starts from, while one is running.</summary>
+    public RegisterCopySearch? Search => (_order?.Vote ?? _succession)?.Search;
+
+    /// <summary>The vote of the node's own way, on either the first register or a successor.</summary>
+    public Bootstrap ActiveBootstrap => _succession ?? context.Bootstrap;
+
+    /// <summary>Describes what the creation of a successor is waiting for.</summary>
+    public string WaitReason => CreationRule.AwaitProof(Loss, context.Setup)?.Reason ?? context.Listing?.Trouble ?? ActiveBootstrap.WaitReason;
+
+    /// <summary>
+    /// Whether the store may leave its bootstrap list, if it has one. It forgets its promises for that list. So with promises, it leaves only a list whose
+    /// work is finished: one that created the lost register or a predecessor.
+    /// </summary>
+    private bool MayLeaveList => context.Acceptor.Value is null || context.Acceptor.Register.Epoch > 0 || context.Acceptor.PromisedBallot == Ballot.None
+        || context.Acceptor.Register.Id == context.Bootstrap.List?.Id
+        || (context.Lineage.Parent != Guid.Empty && context.Acceptor.Register.Id == context.SuccessorListId(context.Lineage.Parent));
+
+    /// <summary>Gets the node that has a slot in a running vote.</summary>
+    public NodeId NodeOf(AcceptorId slot) => _recovery?.Vote.NodeOf(slot) is { IsNone: false } self ? self : ActiveBootstrap.NodeOf(slot);
+
+    /// <summary>Forgets the loss, because the node switches to another register.</summary>
+    public void Reset(string reason)
+    {
+        AnswerOrder(reason);
+        (_succession, Loss) = (null, QuorumLoss.None);
+    }
+
+    /// <summary>
+    /// Checks whether the register is lost. Every node runs this check, and announces the voters if it suspects a loss. Bootstrap nodes that restarted rely
+    /// on that, because they may have forgotten which stores were voters.
+    /// </summary>
+    public void CheckForLoss(long now)
+    {
+        if (context.Configuration is not { } voters || context.Lineage.IsNone)
+        {
+            return;
+        }
+
+        Loss = Evidence.Assess(now, voters);
+        if (CreationRule.AwaitProof(Loss, context.Setup) is not null)
+        {
+            _succession = null;
+        }
+        else if (_succession is null)
+        {
+            context.Report(AgreementEventKind.Lost, $"{context.Lineage}, {voters}, lost stores {string.Join(", ", Loss.Lost)}");
+            _succession = new Bootstrap(context.Setup, context.Lineage);
+        }
+    }
+
+    /// <summary>Handles an operator's order to recover the register. The answer goes to <see cref="AgreementOutbox.Surveys"/>.</summary>
+    public void Order(long now, long ticket)
+    {
+        if (_order is not null)
+        {
+            context.Outbox.Surveys.Add(new RegisterSurvey(ticket, context.Lineage, [], CopySurvey.Busy));
+            return;
+        }
+
+        var plan = new BootstrapPlan(CreationWay.ByHand, []) { SlotName = $"recovered by {context.Setup.Acceptor}, {context.Random.NextGuid():N}" };
+        _order = (new Bootstrap(context.Setup with { Bootstrap = plan }, context.Lineage), ticket);
+        Pursue(now, _order.Value.Vote);
+    }
+
+    public void Check(long now)
+    {
+        _recovery = _recovery is { } recovery && IsBound(recovery.Vote) ? recovery : null;
+        if ((_order?.Vote ?? _recovery?.Vote ?? (context.Configuration is null ? context.Bootstrap : _succession)) is { } vote)
+        {
+            Pursue(now, vote);
+        }
+    }
+
+    private bool IsBound(Bootstrap vote) => vote.List is { } list && context.Acceptor.Register == new RegisterId(list.Id, 0);
+
+    private void Pursue(long now, Bootstrap vote)
+    {
+        var facts = Gather(now, vote);
+        var decision = CreationRule.Decide(facts);
+        if (decision.Awaits == Awaits.Copy)
+        {
+            var search = vote.Search ??= localCopy.BeginSearch(now);
+            var copy = search.Update(now, context.Peers.Values, context.Outbox.Requests, fetch: true);
+            facts = facts with { Copy = copy, AwaitedHolder = search.Awaited, IsSearchStalled = search.Awaited is null || search.IsStalled(now) };
+            decision = CreationRule.Decide(facts);
+        }
+
+        vote.OnDecided(now, decision);
+        context.Listing?.Consent.OnDecided(now, facts.Listing!, decision.Awaits);
+        switch (decision)
+        {
+            case { Step: BootstrapStep.Bind }:
+                Bind(now, vote, facts);
+                break;
+            case { Step: BootstrapStep.Create }:
+                Create(now, vote, decision.Source);
+                break;
+            case { Awaits: Awaits.Change }:
+                AnswerOrder(decision.Reason);
+                break;
+        }
+
+        // A later search includes the members that have come back.
+        vote.Search = decision is { Step: BootstrapStep.Wait, IsReady: true } ? vote.Search : null;
+        if (facts.Parent.IsNone && CreationRule.ListeningTime(facts.Setup) - facts.Age is { Ticks: > 0 } rest)
+        {
+            context.CheckBy(now + rest.Ticks);
+        }
+    }
+
+    private CreationFacts Gather(long now, Bootstrap vote)
+    {
+        var peers = context.Peers.Values.Where(peer => vote != _succession || !Evidence.Earlier.Contains(peer)).ToList();
+        return vote.Observe(now, peers, context.Proposer.IsReconfiguring) with
+        {
+            Voters = context.Configuration,
+            Loss = Loss,
+            IsQuorate = context.IsQuorate,
+            OffersVote = context.Selection.OffersVote,
+            IsBound = IsBound(vote),
+            IsProposing = context.Proposer.IsReconfiguring,
+            Listing = context.Listing?.Observe(now),
+            Copy = vote == _recovery?.Vote ? _recovery.Value.Successor.Source : null,
+            AutomaticWait = _order is null ? "" : WaitReason,
+        };
+    }
+
+    private void Bind(long now, Bootstrap vote, CreationFacts facts)
+    {
+        if ((vote == _succession && !MayLeaveList) || !follower.TryBind(now, vote.List!, vote.OwnVoterId, facts.Parent))
+        {
+            vote.WaitReason = "this node's store cannot take part, because it has already voted on another list of bootstrap nodes"
+                + (facts.Parent.IsNone ? "" : ", whose successor may still be created")
+                + $": continue without this node, or remove its data directory. {DataLoss.OfDirectory}";
+            AnswerOrder($"this node's store belongs to a different {context.Setup.Name}: run the recovery on another node");
+        }
+        else if (_order is not null)
+        {
+            // On a slow disk, a proposal may time out before the store has answered. The next one has the same successor, so either may succeed.
+            _recovery = (vote, PlanSuccessor(facts.Copy!));
+            context.Report(AgreementEventKind.Recovering, $"{context.Lineage}, starting from {_recovery.Value.Successor.Content.Source}");
+            AnswerOrder(refusal: null);
+        }
+    }
+
+    private void Create(long now, Bootstrap vote, RegisterCopy? source)
+    {
+        var successor = source is null ? null : _recovery?.Successor ?? PlanSuccessor(source);
+        if (successor is not null)
+        {
+            // The proposer may still be following the lost register.
+            context.Proposer.Follow(now, context.Acceptor.Register, context.Acceptor.Value!.Configuration, null);
+        }
+
+        if (successor is { Source.Value: null })
+        {
+            _emptySuccessors.Add(successor.Lineage);
+            context.Report(AgreementEventKind.BeginningEmpty, successor.Content.Source);
+        }
+        else if (successor is not null && !IsRecovering)
+        {
+            context.Report(AgreementEventKind.Succeeding, successor.Content.Source);
+        }
+
+        var lineage = successor?.Lineage ?? new Lineage(context.Random.NextGuid(), Guid.Empty, 0);
+        context.Proposer.CreateRegister(now, lineage, vote.ChooseVoters(context.Peers.Values), successor?.Content, vote.RequiredCount);
+    }
+
+    private Successor PlanSuccessor(RegisterCopy source) => new(
+        new Lineage(context.Random.NextGuid(), context.Lineage.Incarnation, context.Lineage.Ordinal + 1),
+        source,
+        SuccessorContent.From(source, Search!.Height, context.Setup));
+
+    private void AnswerOrder(string? refusal)
+    {
+        if (_order is { } order)
+        {
+            context.Outbox.Surveys.Add(new RegisterSurvey(order.Ticket, context.Lineage, refusal is null ? Search!.Copies : [], refusal));
+            _order = null;
+        }
+    }
+
+    private sealed record Successor(Lineage Lineage, RegisterCopy Source, SuccessorContent Content);
+}

@@ -1,0 +1,88 @@
+using Gossip.Primitives;
+
+namespace Gossip.Agreement;
+
+/// <summary>All that a node knows when it decides whether to create a register.</summary>
+/// <param name="Setup">The setup of the node, which names its <see cref="CreationWay"/>.</param>
+/// <param name="Parent">The register to replace. None for a first register.</param>
+/// <param name="Peers">The other members.</param>
+/// <param name="Slots">The vote in which this node has a slot, or null.</param>
+internal sealed record CreationFacts(AgreementSetup Setup, Lineage Parent, IReadOnlyCollection<AgreementPeer> Peers, SlotFacts? Slots)
+{
+    public BootstrapPlan Plan => Setup.Bootstrap;
+
+    public BootstrapTiming Timing => Setup.BootstrapTiming;
+
+    /// <inheritdoc cref="Bootstrap.PreferredVoters"/>
+    public BootstrapList? KnownFounders { get; init; }
+
+    /// <summary>The time since the first decision about this register.</summary>
+    public TimeSpan Age { get; init; }
+
+    /// <summary>For how long this node has been bound, with all conditions met.</summary>
+    public TimeSpan ReadyFor { get; init; }
+
+    /// <summary>For how long only observers have reported another register.</summary>
+    public TimeSpan OnlyObserversFor { get; init; }
+
+    /// <summary>A new member that has not said yet whether it knows a register.</summary>
+    public AgreementPeer? Unannounced { get; init; }
+
+    /// <summary>A node with a register that has just called this one, and is no member yet.</summary>
+    public NodeEndpoint? Caller { get; init; }
+
+    /// <summary>The voters of <see cref="Parent"/>.</summary>
+    public Configuration? Voters { get; init; }
+
+    public QuorumLoss Loss { get; init; } = QuorumLoss.None;
+
+    public bool IsQuorate { get; init; }
+
+    public bool OffersVote { get; init; } = true;
+
+    /// <summary>Whether this node's store has taken its slot, and so has left the old register for good.</summary>
+    public bool IsBound { get; init; }
+
+    public bool IsProposing { get; init; }
+
+    /// <summary>What follows from the platform's list, if the way uses one.</summary>
+    public ListFacts? Listing { get; init; }
+
+    /// <summary>The latest copy of <see cref="Parent"/> or an ancestor. It has no value if none has survived. Null until the search has ended.</summary>
+    public RegisterCopy? Copy { get; init; }
+
+    /// <inheritdoc cref="RegisterCopySearch.Awaited"/>
+    public AgreementPeer? AwaitedHolder { get; init; }
+
+    public bool IsSearchStalled { get; init; }
+
+    /// <summary>For a recovery by hand: what the automatic way waits for.</summary>
+    public string AutomaticWait { get; init; } = "";
+
+    /// <summary>A member that reports a register other than <see cref="Parent"/> and its ancestors. It is an observer only if all such are.</summary>
+    public AgreementPeer? Witness => Peers.Where(ReportsOtherRegister).MinBy(static peer => peer.Notice!.IsObserver);
+
+    private bool ReportsOtherRegister(AgreementPeer peer) => peer is { IsPresent: true, Notice.Lineage: { IsNone: false } reported }
+        && (Parent.IsNone || (reported.Incarnation != Parent.Incarnation && reported.Ordinal >= Parent.Ordinal));
+}
+
+/// <summary>The attendance at the vote on a new register.</summary>
+/// <param name="List">The slots.</param>
+/// <param name="FirstListId">The identity of the same list in the vote on a first register.</param>
+/// <param name="Present">The number of slots whose node is present.</param>
+/// <param name="Required">The number of nodes that must vote.</param>
+/// <param name="Missing">Names the absent nodes.</param>
+internal sealed record SlotFacts(BootstrapList List, Guid FirstListId, int Present, int Required, string Missing)
+{
+    /// <summary>Whether the list is configured, or all its nodes have inferred it.</summary>
+    public bool IsAgreed { get; init; }
+
+    /// <summary>For how long the required number has been present.</summary>
+    public TimeSpan EnoughFor { get; init; }
+
+    /// <inheritdoc cref="BootstrapAssignment.Rank"/>
+    public int Rank { get; init; }
+
+    /// <inheritdoc cref="BootstrapAssignment.SurplusNode"/>
+    public AgreementPeer? Surplus { get; init; }
+}

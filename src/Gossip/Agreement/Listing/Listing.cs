@@ -1,0 +1,71 @@
+using System.Globalization;
+
+namespace Gossip.Agreement;
+
+/// <summary>Compares the platform's list of all nodes with the members. No other part of the engine reads the list. Pure (no I/O or clocks).</summary>
+internal sealed class Listing(AgreementContext context)
+{
+    public ListConsent Consent { get; } = new(context);
+
+    public ListStanding Standing => Read().Standing;
+
+    /// <inheritdoc cref="NodeList.Problem"/>
+    public string? Problem => Read().Problem;
+
+    /// <summary>Why nothing can be decided from the list, or null.</summary>
+    public string? Trouble => DescribeTrouble(Read());
+
+    /// <summary>Gets a test for voters that one reading of the list shows to be lost.</summary>
+    public Func<AcceptorId, bool> FindLost()
+    {
+        var list = Read();
+        return voter => UnlistedVoters.IsLost(voter, list, context);
+    }
+
+    public ListFacts Observe(long now)
+    {
+        var (list, self) = (Read(), context.Setup.Self);
+        var others = context.Peers.Values
+            .Where(peer => peer.IsPresent && (peer.Notice ?? peer.TableNotice)?.IsObserver != true && UnlistedVoters.IsListed(peer, list)).ToList();
+        var candidates = others.Where(static peer => peer.Notice is { OffersVote: true }).Select(static peer => (peer.Notice!.Generation, peer.Id));
+        var creator = (context.Selection.OffersVote ? candidates.Append((self.Generation, self.Id)) : candidates).DefaultIfEmpty().Min();
+        var trouble = DescribeTrouble(list);
+        var name = string.Create(CultureInfo.InvariantCulture, $"{creator.Id}\0{creator.Generation}\0{context.Client.Register.Epoch}");
+        var plan = BootstrapList.IdOf(name, list.Nodes.Select(static node => $"{node}"), context.Lineage.Incarnation);
+        return new ListFacts(plan, trouble, others.Find(peer => peer.Id == creator.Id), others.FindAll(peer => !Consent.HasConsented(now, peer.Id, plan)))
+        {
+            MayConsent = Consent.MayGive(now, plan),
+            MayPredateVoters = context.Configuration?.Acceptors.Any(voter => !context.IsPresent(voter.Node)) == true
+                && now - context.EpochKnownSince < (NodeList.MaxLag + NodeList.MaxAge).Ticks,
+        };
+    }
+
+    private NodeList Read() => context.Setup.Bootstrap.ReadList();
+
+    private string? DescribeTrouble(NodeList list) =>
+        list.Problem is { } problem ? $"the list of all nodes cannot be used, because {problem}"
+        : !list.Nodes.Any(node => node.SharesAddressWith(context.Setup.Address)) ? Diagnosis.DescribeUnlisted(context.Setup)
+        : UnlistedVoters.FindSilent(list, context) is { } silent
+            ? $"the seeds list {silent}, where no member answers: mend those instances or their network, or delete them "
+                + "(`kubectl delete pod --force` if their machine is lost, `kubectl delete replicaset` after undoing a stuck rollout), or list only members"
+        : context.Peers.Values.FirstOrDefault(peer => peer is { IsPresent: true, Notice.OffersVote: true } && !UnlistedVoters.IsListed(peer, list)) is { } extra
+            ? $"the seeds do not list the member {extra} yet"
+        : context.Lineage.IsNone && list.Nodes.Count < context.Setup.Bootstrap.MaxNodes
+            ? $"the seeds list fewer nodes than {nameof(TableOptions.InitialNodes)}; start the missing nodes"
+        : list.StableFor < NodeList.StableTime ? "the list of all nodes must stay the same for some seconds"
+        : null;
+}
+
+/// <summary>What the platform's list means for a new register.</summary>
+/// <param name="Plan">The identity of the list, its oldest node, and the lost epoch.</param>
+/// <param name="Trouble">Why nothing can be decided from the list, or null.</param>
+/// <param name="OlderNode">The oldest listed node that may vote, if that is another node.</param>
+/// <param name="Unconsenting">The other listed nodes whose consent to the plan is missing.</param>
+internal sealed record ListFacts(Guid Plan, string? Trouble, AgreementPeer? OlderNode, IReadOnlyList<AgreementPeer> Unconsenting)
+{
+    /// <summary>Whether this node is free to consent to the plan.</summary>
+    public bool MayConsent { get; init; }
+
+    /// <summary>Whether silent voters may be so new that a cached list lacks them. Behind a partition, they would go on.</summary>
+    public bool MayPredateVoters { get; init; }
+}

@@ -1,0 +1,50 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Agreement;
+
+/// <summary>Shows an operator which copies of the register the members have. It changes nothing. Pure (no I/O or clocks).</summary>
+internal sealed class CopySurvey(AgreementContext context, LocalCopy localCopy)
+{
+    public const string Busy = "another survey is running on this node";
+
+    private long _ticket;
+
+    public RegisterCopySearch? Search { get; private set; }
+
+    public void Begin(long now, long ticket)
+    {
+        if (Search is not null || context.Lineage.IsNone)
+        {
+            var refusal = Search is not null ? Busy : $"this node does not know of any {context.Setup.Name} to recover";
+            context.Outbox.Surveys.Add(new RegisterSurvey(ticket, context.Lineage, [], refusal));
+            return;
+        }
+
+        (_ticket, Search, context.NextCheck) = (ticket, localCopy.BeginSearch(now), now);
+    }
+
+    public void Check(long now)
+    {
+        Search?.Update(now, context.Peers.Values, context.Outbox.Requests, fetch: false);
+        if (Search is not null && (Search.Awaited is null || Search.IsStalled(now)))
+        {
+            End(refusal: null);
+        }
+    }
+
+    public void End(string? refusal)
+    {
+        if (Search is not null)
+        {
+            context.Outbox.Surveys.Add(new RegisterSurvey(_ticket, context.Lineage, refusal is null ? Search.Copies : [], refusal));
+            Search = null;
+        }
+    }
+}
+
+/// <summary>The result of a survey: the copies of a register that the reachable members have.</summary>
+/// <param name="Ticket">The number of the request.</param>
+/// <param name="Lineage">The register.</param>
+/// <param name="Copies">The copies that the members reported, latest first.</param>
+/// <param name="Refusal">The reason why there is no result, or null.</param>
+internal sealed record RegisterSurvey(long Ticket, Lineage Lineage, ImmutableArray<RegisterCopy> Copies, string? Refusal);

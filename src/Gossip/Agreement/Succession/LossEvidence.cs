@@ -1,0 +1,30 @@
+namespace Gossip.Agreement;
+
+/// <summary>Collects the evidence that the voters of one register are lost, by the node's <see cref="LossProof"/>. Pure (no I/O or clocks).</summary>
+internal sealed class LossEvidence(AgreementContext context)
+{
+    private readonly HeldSince _proven = new();
+    private Guid _incarnation;
+
+    public EndedProcesses Ended { get; } = new(context);
+
+    public EarlierDeaths Earlier { get; } = new(context);
+
+    public QuorumLoss Assess(long now, Configuration voters)
+    {
+        var incarnation = context.Lineage.Incarnation;
+        var loss = QuorumLoss.Assess(voters, incarnation, context.Setup.Acceptor, Ended.MarkAsLeft(), context.IsDamaged, context.Listing?.FindLost());
+        Earlier.Update(now);
+
+        // The time begins anew while a member opens its store, so that it can return if it is restarted meanwhile.
+        _proven.Update(now, incarnation == _incarnation && loss.Opening is null);
+        _incarnation = incarnation;
+        return loss with
+        {
+            Unreachable = loss.Unreachable.RemoveAll(Earlier.Contains),
+            ProvenFor = _proven.Update(now, loss.IsProven),
+            HasVotedForSuccessor = context.VotesForSuccessor && context.Acceptor.PreviousValue is { } before
+                && before.Lineage.Incarnation == incarnation && before.Configuration.Epoch == voters.Epoch && !context.IsQuorate,
+        };
+    }
+}

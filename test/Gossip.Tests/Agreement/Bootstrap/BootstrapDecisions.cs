@@ -1,0 +1,15 @@
+using Gossip.Agreement;
+
+namespace Gossip.Tests.Agreement;
+
+internal static class BootstrapDecisions
+{
+    /// <summary>Decides from the members alone. A lost register counts as lost for good.</summary>
+    public static BootstrapStep Decide(this Bootstrap vote, long now, IReadOnlyCollection<AgreementPeer> peers, bool isBound, bool isProposing = true)
+    {
+        var loss = QuorumLoss.None with { IsProven = true, ProvenFor = TimeSpan.MaxValue };
+        var decision = CreationRule.Decide(vote.Observe(now, peers, isProposing) with { IsBound = isBound, Loss = loss });
+        vote.OnDecided(now, decision);
+        return decision.Step;
+    }
+}
