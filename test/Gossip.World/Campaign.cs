@@ -16,13 +16,16 @@ internal sealed class Campaign(bool showsLog)
     public async Task<int> PlayAsync(IEnumerable<Play> plays, Func<int, HappeningCounts, string?>? check = null)
     {
         var (begun, counts, runs, failed) = (Stopwatch.GetTimestamp(), new HappeningCounts(), 0, 0);
+        List<string> excused = [];
         foreach (var play in plays)
         {
             var world = new NodeWorld(play.Seed, showsLog ? Console.Out : null);
             try
             {
                 await world.PlayAsync(play.RunAsync);
-                Console.WriteLine($"{play.Command}: {world.Trace.Value:x16}, {world.Events} events, {world.Time.Now.TotalSeconds:F0} s {world.Result}");
+                var excuse = string.Join(", and ", world.Excuses);
+                excused.AddRange(excuse.Length > 0 ? [excuse] : []);
+                Console.WriteLine($"{play.Command}: {world.Trace.Value:x16}, {world.Events} events, {world.Time.Now.TotalSeconds:F0} s {world.Result} {excuse}");
             }
             catch (Exception e)
             {
@@ -42,7 +45,12 @@ internal sealed class Campaign(bool showsLog)
             Console.WriteLine($"VIOLATION {violation}");
         }
 
-        Console.WriteLine($"{runs} runs, {failed} violations in {Stopwatch.GetElapsedTime(begun).TotalSeconds:F1} s: {counts}");
+        foreach (var (excuse, count) in excused.CountBy(static excuse => excuse, StringComparer.Ordinal))
+        {
+            Console.WriteLine($"{count} excused: {excuse}");
+        }
+
+        Console.WriteLine($"{runs} runs, {excused.Count} excused, {failed} violations in {Stopwatch.GetElapsedTime(begun).TotalSeconds:F1} s: {counts}");
         return failed > 0 ? 1 : 0;
     }
 }

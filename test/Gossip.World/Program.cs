@@ -9,7 +9,7 @@ return await Task.Run(() => PlayAsync([.. args.Where(static argument => argument
 Task<int> PlayAsync(string[] command) => command switch
 {
     ["deployments", var first, var count] => PlaySeedsAsync(first, count, "deployments {0} 1", RandomDeployment.PlayAsync),
-    ["pods", var first, var count] => PlaySeedsAsync(first, count, "pods {0} 1", Pods.PlayAsync),
+    ["pods", var first, var count] => PlaySeedsAsync(first, count, "pods {0} 1", RandomDeployment.PlayPodsAsync),
     ["laptops", var first, var count] => PlaySeedsAsync(first, count, "laptops {0} 1", Laptop.PlayAsync),
     ["messages", var first, var count] => PlaySeedsAsync(first, count, "messages {0} 1", world => MessagingRun.PlayAsync(world, null), MessagingRun.CheckVariety),
     ["messages", var first, var count, var bug] when Plant.All.TryGetValue(bug, out var plant) =>
@@ -44,7 +44,7 @@ static async Task<int> ExplainAsync()
     await Console.Error.WriteLineAsync($"""
         Runs whole nodes in simulated time. --log prints the nodes' logs.
           deployments FIRST COUNT      random deployments and faults, one for each seed
-          pods FIRST COUNT             lost pods and partitions, with a list of all instances that is late, flaps or fails
+          pods FIRST COUNT             the same events, with a list of all instances that is late, flaps or fails
           laptops FIRST COUNT          two nodes on one machine, which are killed and started again
           messages FIRST COUNT [BUG]   heavy messaging. Bugs to plant: {string.Join(", ", Plant.All.Keys)}
           silos FIRST COUNT [BUG]      messages by tag through rollouts, hiccups and crashes. Bugs to plant: {string.Join(", ", SiloStory.Bugs)}

@@ -10,19 +10,31 @@ internal sealed class Casualties(NodeWorld world)
 
     private readonly Dictionary<NodeProcess, TimeSpan> _strickenUntil = [], _awayUntil = [];
     private readonly TimeSpan[] _lostAt = new TimeSpan[PartitionTable.Size];
-    private TimeSpan _cutUntil, _splitUntil;
-    private long _tiesBeforeCut;
+    private TimeSpan _splitUntil;
 
     private IEnumerable<PartitionTable> Tables => world.Processes.Where(static process => process.IsRunning)
         .Select(static process => process.Get<CacheNode>().Keeper.Link?.Table).OfType<PartitionTable>().DistinctBy(static table => table.Id);
 
-    public void Strike(NodeProcess process, double seconds, bool isCut = false)
+    public void Strike(NodeProcess process, double seconds)
     {
         var end = world.Time.Now + TimeSpan.FromSeconds(seconds) + Aftermath;
         _strickenUntil[process] = end;
         _awayUntil[process] = seconds >= 1 ? end : _awayUntil.GetValueOrDefault(process); // a copy lives through a shorter fault
-        _cutUntil = isCut && end > _cutUntil ? end : _cutUntil;
         Observe();
+    }
+
+    /// <summary>Records a cut. It is an even split if it parts the seats in halves, with or without those of nodes that are ending.</summary>
+    public void CutOff(List<NodeProcess> side, double seconds)
+    {
+        side.ForEach(process => Strike(process, seconds));
+        var (others, end) = (world.Processes.FindAll(process => process.IsRunning && !side.Contains(process)), _strickenUntil[side[0]]);
+        if (end > _splitUntil && Tables.Any(table => CountSeats(table, side) is var near && CountSeats(table, others) <= near && 2 * near <= table.Seats.Length))
+        {
+            _splitUntil = end;
+            world.Excuses.Add("a cut parted the cache in halves");
+        }
+
+        static int CountSeats(PartitionTable table, List<NodeProcess> processes) => processes.Count(process => table.Seats.Any(seat => seat.Node == process.Node.Instance));
     }
 
     public bool IsStricken(NodeProcess process, TimeSpan since) => process.HasCrashed || _strickenUntil.GetValueOrDefault(process) >= since;
@@ -37,7 +49,6 @@ internal sealed class Casualties(NodeWorld world)
         var stricken = _strickenUntil.Keys.Where(process => IsStricken(process, now)).ToDictionary(static process => process.Node.Instance);
         foreach (var table in Tables)
         {
-            (_tiesBeforeCut, _splitUntil) = now > _cutUntil ? (table.Ties, _splitUntil) : (_tiesBeforeCut, table.Ties > _tiesBeforeCut ? _cutUntil : _splitUntil);
             var seats = table.Where(seat => stricken.TryGetValue(seat.Node, out var process) && (process.HasCrashed || _awayUntil.GetValueOrDefault(process) >= now));
             var isOutvoted = 2 * PartitionTable.CountOf(seats) > table.Seats.Length && table.In(seats).Any(seat => !stricken[seat.Node].HasCrashed);
             for (var i = 0; seats != 0 && i < _lostAt.Length; i++)

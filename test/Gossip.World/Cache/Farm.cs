@@ -123,7 +123,7 @@ internal sealed class Farm
 
     public Task BlockStatusesAsync(double seconds)
     {
-        _casualties.Strike(this[0], seconds, isCut: true);
+        _casualties.CutOff([this[0]], seconds);
         return DelayStatusesAsync(seconds, seconds, seconds);
     }
 
@@ -131,7 +131,7 @@ internal sealed class Farm
 
     public Task SplitAsync(List<NodeProcess> side, double seconds)
     {
-        side.ForEach(process => _casualties.Strike(process, seconds, isCut: true));
+        _casualties.CutOff(side, seconds);
         int[] machines = [.. side.Select(static process => process.Machine)];
         return _faults.CutAsync(machines, [.. Enumerable.Range(1, Machines).Except(machines)], seconds);
     }

@@ -39,6 +39,9 @@ internal sealed class Deployment
 
     public List<Instance> Wanted => Instances.FindAll(static instance => instance.IsWanted);
 
+    /// <summary>The processes that outlive their deletion behind a cut. With a late list, they cannot know in time that they must stop voting.</summary>
+    public HashSet<NodeProcess> Stranded { get; } = [];
+
     /// <summary>Whether the users rest, which makes a long time cheap.</summary>
     public bool IsIdle { get; set; }
 
@@ -110,6 +113,16 @@ internal sealed class Deployment
         Faults.Crash(instance.Process);
         return instance.Process.Ended;
     }
+
+    public async Task CrashAndStartAsync(List<Instance> instances, bool isReplaced)
+    {
+        await Task.WhenAll(instances.Select(CrashAsync));
+        instances.FindAll(_ => isReplaced).ForEach(Replace);
+        await Task.WhenAll(instances.Select(StartAsync));
+    }
+
+    public Task CutOffAsync(List<Instance> side, double seconds) =>
+        Faults.CutAsync([.. side.Select(static one => one.Machine)], [.. Wanted.Except(side).Select(static one => one.Machine)], seconds);
 
     /// <summary>Gives an instance that is down an empty disk, and a new address unless it is a seed.</summary>
     public void Replace(Instance instance)
@@ -191,7 +204,8 @@ internal sealed class Deployment
 
     private void Configure(GossipOptions options, int machine, bool isClient)
     {
-        (options.Client, options.Table) = (isClient, new TableOptions { InitialNodes = Layout is { IsListedByPlatform: true, ListsAll: false } && !isClient ? Layout.Nodes : 0 });
+        var isCounted = Layout.IsListedByPlatform && (!Layout.ListsAll || Layout.Directories == Directories.All) && !isClient;
+        (options.Client, options.Table) = (isClient, new TableOptions { InitialNodes = isCounted ? Layout.Nodes : 0 });
         options.EncryptionKeys.Add(_key);
         options.NodeId = Layout.IsNumbered ? $"app-{machine - 1}" : null;
         if (Layout.HasSiloPorts && !isClient)
@@ -210,7 +224,7 @@ internal sealed class Deployment
         }
         else if (Layout.IsListedByPlatform)
         {
-            options.SeedProviders.Add(SeedProvider.From(_ => new([.. Wanted.Select(instance => $"{World.Network.AddressOf(instance.Machine)}")])));
+            options.SeedProviders.Add(SeedProvider.From(_ => new([.. Wanted.Select(static one => one.Machine).Concat(List.Stuck).Select(listed => $"{World.Network.AddressOf(listed)}")])));
         }
     }
 

@@ -3,11 +3,28 @@ namespace Gossip.World;
 /// <summary>A refused connection counts against a silo or a voter only after a suspicion. So none may arise while one member gets answers.</summary>
 internal static class Firewalls
 {
+    public const double PolicySeconds = 70;
     private const double Seconds = 20;
     private const double Step = 0.05;
 
     /// <summary>So many members that the helpers of a probe miss a given one half of the time.</summary>
     public static Layout Eight { get; } = new(8, Seeds: 3);
+
+    /// <summary>A network policy rejects new connections between two sides, and resets the open ones.</summary>
+    public static async Task RejectAsync(Deployment cluster, List<Instance> side)
+    {
+        var network = cluster.World.Network;
+        cluster.World.Note("a firewall rejects");
+        network.Rejects = true;
+        foreach (var (one, other) in side.SelectMany(one => cluster.Wanted.Except(side).Select(other => (one.Machine, other.Machine))))
+        {
+            network.Break(one, other);
+            network.Break(other, one);
+        }
+
+        await cluster.CutOffAsync(side, PolicySeconds);
+        network.Rejects = false;
+    }
 
     public static async Task RejectAllButOneAsync(Deployment cluster)
     {

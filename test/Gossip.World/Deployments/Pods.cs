@@ -5,41 +5,10 @@ internal static class Pods
 {
     public static Layout Of(int nodes) => new(nodes, Seeds: 0) { ListsAll = true, HasSiloPorts = true };
 
-    /// <summary>One seed: a bad list, a few events in a row, and then a calm.</summary>
-    public static async Task PlayAsync(NodeWorld world)
-    {
-        var cluster = await Deployment.StartAsync(world, Of(world.Pick(1, 2, 3, 3, 3, 4, 5, 7)));
-        var (lag, failures) = (world.Pick(0, 5, 30), world.Pick(0, 0, 0.1, 1));
-        cluster.List.Lag = world.Pick<Func<int, double>>(_ => lag, machine => machine % 2 * lag, _ => world.Between(0, lag));
-        cluster.List.Distort = (machine, listed) => world.Between(0, 1) >= failures ? listed : machine % 2 == 0 ? [] : throw new IOException("no answer");
-        if (world.Random.Next(3) == 0)
-        {
-            cluster.AddStuckPod();
-        }
-
-        for (var left = 1 + world.Random.Next(3); left > 0; left--)
-        {
-            var some = cluster.Wanted.OrderBy(_ => world.Random.NextUInt64()).Take(1 + world.Random.Next(cluster.Wanted.Count)).ToList();
-            await world.Pick<Func<Task>>(
-                () => CrashAsync(cluster, some, isReplaced: true),
-                () => CrashAsync(cluster, some, isReplaced: true),
-                () => CrashAsync(cluster, some, isReplaced: false),
-                () => cluster.ScaleAsync(world.Pick(1, 2, 3, 5)),
-                () => cluster.RollAsync(surges: true),
-                () => RejectAsync(cluster, some, CrashAsync(cluster, cluster.Wanted.FindAll(_ => world.Pick(true, false)), world.Pick(true, false))),
-                () => cluster.Faults.PauseAsync(some[0].Process, 40),
-                () => CutAsync(cluster, some, world.Pick(10, 50)))();
-            await WatchAsync(cluster, world.Between(1, 30));
-        }
-
-        cluster.List.Distort = static (_, listed) => listed;
-        await Recovery.DemandWorkingAsync(cluster);
-    }
-
     public static async Task LoseMajorityAsync(Deployment cluster)
     {
         var before = await TakeTokenAsync();
-        await CrashAsync(cluster, [.. Voters(cluster).Take(2)], isReplaced: true);
+        await cluster.CrashAndStartAsync([.. Voters(cluster).Take(2)], isReplaced: true);
         await HealsWithinAsync(cluster, 60);
         Demand(await TakeTokenAsync() > before, "the tokens of the successor are not higher");
 
@@ -62,10 +31,10 @@ internal static class Pods
             if (!isLost && survivor is { Lineage.Ordinal: 1, Acceptor.Staged: null, Acceptor.Value: null })
             {
                 isLost = true;
-                cluster.World.Watch(CrashAsync(cluster, [voters[0]], isReplaced: true));
+                cluster.World.Watch(cluster.CrashAndStartAsync([voters[0]], isReplaced: true));
             }
         };
-        await CrashAsync(cluster, voters[2..], isReplaced: true);
+        await cluster.CrashAndStartAsync(voters[2..], isReplaced: true);
         Demand(await cluster.World.UntilAsync(120, () => survivor.Lineage.Ordinal == 2), "the first successor was not lost");
         await DemandKeptAsync(cluster);
     }
@@ -75,7 +44,7 @@ internal static class Pods
     {
         await KeepAsync(cluster);
         var survivor = cluster.Wanted.MaxBy(static one => (!one.Node.TableOrNull!.Agreement.Engine.IsVoter, one.Node.Id))!;
-        await CrashAsync(cluster, cluster.Wanted.FindAll(one => one != survivor), isReplaced: true);
+        await cluster.CrashAndStartAsync(cluster.Wanted.FindAll(one => one != survivor), isReplaced: true);
         await DemandKeptAsync(cluster);
     }
 
@@ -84,7 +53,7 @@ internal static class Pods
     {
         await KeepAsync(cluster);
         var last = cluster.Wanted.MinBy(static one => one.Node.TableOrNull!.Agreement.Engine.IsVoter)!;
-        await CrashAsync(cluster, cluster.Wanted.FindAll(one => one != last), isReplaced: true);
+        await cluster.CrashAndStartAsync(cluster.Wanted.FindAll(one => one != last), isReplaced: true);
         await WatchAsync(cluster, 2);
         last.IsWanted = false;
         await cluster.StopAsync(last);
@@ -124,13 +93,13 @@ internal static class Pods
     {
         cluster.AddStuckPod();
         await WatchAsync(cluster, 40);
-        await CrashAsync(cluster, [.. cluster.Wanted.Take(2)], isReplaced);
+        await cluster.CrashAndStartAsync([.. cluster.Wanted.Take(2)], isReplaced);
         await HealsWithinAsync(cluster, 45);
     }
 
     /// <summary>All pods restart in place behind a network policy, and so none of them knows the others.</summary>
     public static Task RestartBehindPolicyAsync(Deployment cluster) =>
-        RejectAsync(cluster, [cluster[0]], CrashAsync(cluster, cluster.Wanted, isReplaced: false));
+        RejectAsync(cluster, [cluster[0]], cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: false));
 
     /// <summary>A policy rejects all ports between the voters. They are known, so a refusal proves nothing.</summary>
     public static async Task RejectVotersAsync(Deployment cluster)
@@ -194,9 +163,9 @@ internal static class Pods
 
     public static async Task KillAfterEarlierDeathAsync(Deployment cluster)
     {
-        await CrashAsync(cluster, [cluster[0]], isReplaced: true);
+        await cluster.CrashAndStartAsync([cluster[0]], isReplaced: true);
         await WatchAsync(cluster, 30);
-        await CrashAsync(cluster, cluster.Instances[1..], isReplaced: false);
+        await cluster.CrashAndStartAsync(cluster.Instances[1..], isReplaced: false);
         await HealsWithinAsync(cluster, 35);
     }
 
@@ -234,34 +203,15 @@ internal static class Pods
 
     private static List<Instance> Voters(Deployment cluster) => cluster.Wanted.FindAll(static one => one.Node.TableOrNull?.Agreement.Engine.IsVoter == true);
 
-    private static async Task CrashAsync(Deployment cluster, List<Instance> instances, bool isReplaced)
-    {
-        await Task.WhenAll(instances.Select(cluster.CrashAsync));
-        instances.FindAll(_ => isReplaced).ForEach(cluster.Replace);
-        await Task.WhenAll(instances.Select(cluster.StartAsync));
-    }
-
     private static async Task CutAsync(Deployment cluster, List<Instance> side, double seconds)
     {
-        var cut = cluster.Faults.CutAsync([.. side.Select(static one => one.Machine)], [.. cluster.Wanted.Except(side).Select(static one => one.Machine)], seconds);
+        var cut = cluster.CutOffAsync(side, seconds);
         await WatchAsync(cluster, seconds);
         await cut;
     }
 
-    /// <summary>A network policy rejects new connections between two sides, and resets the open ones.</summary>
-    private static async Task RejectAsync(Deployment cluster, List<Instance> side, Task meanwhile)
-    {
-        var network = cluster.World.Network;
-        network.Rejects = true;
-        foreach (var (one, other) in side.SelectMany(one => cluster.Wanted.Except(side).Select(other => (one.Machine, other.Machine))))
-        {
-            network.Break(one, other);
-            network.Break(other, one);
-        }
-
-        await Task.WhenAll(CutAsync(cluster, side, 70), meanwhile);
-        network.Rejects = false;
-    }
+    private static Task RejectAsync(Deployment cluster, List<Instance> side, Task meanwhile) =>
+        Task.WhenAll(Firewalls.RejectAsync(cluster, side), WatchAsync(cluster, Firewalls.PolicySeconds), meanwhile);
 
     private static async Task KeepAsync(Deployment cluster)
     {
@@ -276,11 +226,11 @@ internal static class Pods
         Demand(await cluster.Wanted[0].Node.Store.IncrementAsync("kept") == 2, "the store is empty, although a copy survived");
     }
 
-    private static async Task WatchAsync(Deployment cluster, double seconds) =>
+    public static async Task WatchAsync(Deployment cluster, double seconds) =>
         Demand(!await cluster.World.UntilAsync(seconds, () => CountTables(cluster) > 1), "two tables have a majority");
 
     /// <summary>Counts the tables of which a majority of the voters runs and would vote, whatever the nodes know of each other.</summary>
-    private static int CountTables(Deployment cluster) => cluster.World.Processes.Where(static process => process.IsRunning)
+    private static int CountTables(Deployment cluster) => cluster.World.Processes.Where(process => process.IsRunning && !cluster.Stranded.Contains(process))
         .Select(static process => process.Node.TableOrNull!.Agreement.Engine).Where(static engine => engine is { IsVoter: true, Notice.HasFailed: false })
         .GroupBy(static engine => engine.Lineage.Incarnation).Count(static voters => voters.Any(voter => voters.Count() >= voter.Configuration!.Majority));
 

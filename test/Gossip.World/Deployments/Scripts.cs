@@ -52,6 +52,7 @@ internal static class Scripts
         ["pods-planted-lag"] = Pods.FindsPlanted(Pods.Of(1), static cluster => Pods.CutBeforeListedAsync(cluster, lag: 60)),
         ["pods-planted-health-list"] = Pods.FindsPlanted(Pods.Of(3), Pods.ListOnlyReachableAsync),
         ["succession-after-earlier-death"] = On(new(3, Seeds: 0), Pods.KillAfterEarlierDeathAsync),
+        ["last-copy-stops-beside-seeds"] = On(new(3, Seeds: 3), Pods.StopLastCopyAsync),
         ["loss-after-clean-stop"] = On(new(4, Seeds: 0, Directories.All), Pods.LoseOneAfterCleanStopAsync),
         ["stateful-set-through-zero"] = On(new(3, Seeds: 0, Directories.All) { IsNumbered = true }, Pods.ShrinkSetThroughZeroAsync),
         ["laptop-voter-killed"] = On(Laptop.Two, Laptop.KillVoterAsync),

@@ -43,6 +43,9 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
 
     public bool RejectsAllPorts { get; set; }
 
+    /// <summary>Whether a dial across a cut, or to a lost machine, fails with "no route to host".</summary>
+    public bool ReportsNoRoute { get; set; }
+
     /// <summary>Whether the bytes behind a healed cut wait for TCP's next retransmission. Otherwise they arrive at once.</summary>
     public bool BacksOff { get; set; }
 
@@ -129,6 +132,7 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
         {
             counts.Count(Happening.DialLost);
             await Task.Delay(DialRetry, from.Time, cancellationToken);
+            DemandRoute(from.Machine, to);
         }
 
         await Task.Delay(TimeSpan.FromMilliseconds(1) + Delay() + Delay(), from.Time, cancellationToken);
@@ -150,11 +154,20 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     public async Task CheckPortAsync(ProcessTransport from, IPEndPoint port, CancellationToken cancellationToken)
     {
         var to = MachineOf(NodeEndpoint.From(port));
+        DemandRoute(from.Machine, to);
         var isCut = IsCut(from.Machine, to) || IsCut(to, from.Machine);
         await Task.Delay(_gone.Contains(to) || (isCut && !Rejects) ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(2), from.Time, cancellationToken);
         if (!_listening.ContainsKey(to) || (isCut && (port.Port == GossipAddress.DefaultPort || RejectsAllPorts)))
         {
             throw new SocketException((int)SocketError.ConnectionRefused);
+        }
+    }
+
+    private void DemandRoute(int from, int to)
+    {
+        if (ReportsNoRoute && IsCut(from, to))
+        {
+            throw new SocketException((int)SocketError.HostUnreachable);
         }
     }
 

@@ -19,7 +19,8 @@ internal sealed class NodeProcess : IHostLifetime
 
     public NodeProcess(NodeWorld world, int machine, SimulatedDisk? disk, Action<GossipOptions> configure, Action<IServiceCollection>? addServices = null)
     {
-        (_world, Machine, Disk, Time, StartedAt) = (world, machine, disk, new ProcessTime(world.Time), world.Time.Now);
+        (_world, Machine, Disk, StartedAt) = (world, machine, disk, world.Time.Now);
+        Time = new ProcessTime(world.Time, () => world.ClockSkews.GetValueOrDefault(machine));
         _transport = new ProcessTransport(world.Network, machine, Time);
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<IHostLifetime>(this).AddSingleton<ILoggerFactory>(new ProcessLog(world, this)).AddGossip(options =>

@@ -37,6 +37,12 @@ internal sealed class NodeWorld
     /// <summary>All processes that have been started.</summary>
     public List<NodeProcess> Processes { get; } = [];
 
+    /// <summary>By how much the wall clocks of machines are wrong.</summary>
+    public Dictionary<int, TimeSpan> ClockSkews { get; } = [];
+
+    /// <summary>Why a check has demanded less of this run than usual.</summary>
+    public SortedSet<string> Excuses { get; } = new(StringComparer.Ordinal);
+
     public long Events { get; private set; }
 
     /// <summary>A hash of the times of all events, and of the notes. Two runs of one seed have the same hash.</summary>

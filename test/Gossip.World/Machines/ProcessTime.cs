@@ -1,7 +1,7 @@
 namespace Gossip.World;
 
 /// <summary>The clock of one process. During a pause, its timers and its input wait, while the time goes on.</summary>
-internal sealed class ProcessTime(VirtualTime time) : TimeProvider
+internal sealed class ProcessTime(VirtualTime time, Func<TimeSpan> skew) : TimeProvider
 {
     private TaskCompletionSource? _pause;
 
@@ -14,7 +14,7 @@ internal sealed class ProcessTime(VirtualTime time) : TimeProvider
 
     public override long GetTimestamp() => time.GetTimestamp();
 
-    public override DateTimeOffset GetUtcNow() => time.GetUtcNow();
+    public override DateTimeOffset GetUtcNow() => time.GetUtcNow() + skew();
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

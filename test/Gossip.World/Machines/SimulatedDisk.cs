@@ -51,6 +51,24 @@ internal sealed class SimulatedDisk(SeededRandom random)
         _writing.Clear();
     }
 
+    /// <summary>Flips a bit in an acknowledged write of a closed log. Returns the folder of its store, or null if no log has such a write.</summary>
+    public string? DamageLog()
+    {
+        var logs = (Directory.Exists(Folder) ? Directory.GetFiles(Folder, "log-*", SearchOption.AllDirectories) : [])
+            .Where(static log => !log.Contains("damaged-", StringComparison.Ordinal) && LogFrame.TryRead(File.ReadAllBytes(log), out _, out _))
+            .Order(StringComparer.Ordinal).ToList();
+        if (logs.Count == 0)
+        {
+            return null;
+        }
+
+        var path = logs[random.Next(logs.Count)];
+        var bytes = File.ReadAllBytes(path);
+        bytes[LogFrame.HeaderSize] ^= 1;
+        File.WriteAllBytes(path, bytes);
+        return Path.GetDirectoryName(path);
+    }
+
     public void Delete()
     {
         if (Directory.Exists(Folder))

@@ -9,7 +9,7 @@ internal static class Recovery
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(150);
 
     private static readonly string[] Advice =
-        ["`gossip table recover`", "Stop this node's side", "Stop the other side", "raise Table.InitialNodes", "start the missing nodes"];
+        ["`gossip table recover`", "Stop this node's side", "Stop the other side", "raise Table.InitialNodes", "start the missing nodes", "`kubectl delete replicaset`"];
 
     public static async Task DemandWorkingAsync(Deployment cluster)
     {
@@ -41,7 +41,7 @@ internal static class Recovery
             }
         }
 
-        cluster.World.Result = cluster.Registers.MayBeSplit ? "needs a person after a second table" : "needs a person after a lost majority";
+        cluster.World.Excuses.Add(cluster.Registers.MayBeSplit ? "it needs a person" : "a lost majority needs a person");
     }
 
     /// <summary>Waits until everything works. Returns the problem that remains at the limit, or null.</summary>

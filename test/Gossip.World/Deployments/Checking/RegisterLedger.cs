@@ -31,13 +31,24 @@ internal sealed class RegisterLedger
     public bool MayBeSplit { get; private set; }
 
     /// <summary>Whether the running nodes lack a majority of the stores of a register that has no successor.</summary>
-    public bool LacksMajority => _registers.Values.Any(register => !register.HasSuccessor && !HasMajority(register));
+    public bool LacksMajority => _registers.Values.Any(register => register is { HasSuccessor: false, IsExtinct: false } && !HasMajority(register));
 
     public bool HasSuccessor => _registers.Values.Any(static register => register.HasSuccessor);
+
+    /// <summary>The processes that run on after the platform has deleted them. No seed leads a new node to them.</summary>
+    public HashSet<NodeProcess> Deleted { get; } = [];
 
     public RegisterRecord this[Guid incarnation] => _registers[incarnation];
 
     public void Add(NodeProcess process) => _replicas.AddRange(new Replica(process, isTable: true), new Replica(process, isTable: false));
+
+    public void OnDamaged(SimulatedDisk disk, bool isTable)
+    {
+        foreach (var register in _registers.Values.Where(register => register.IsTable == isTable))
+        {
+            _copies.Remove((disk, register.Lineage.Incarnation));
+        }
+    }
 
     public void Observe()
     {
@@ -94,18 +105,30 @@ internal sealed class RegisterLedger
             }
 
             (register.Counter, register.History, parent.HasSuccessor) = (Math.Min(parent.Counter, best), isRival ? register : parent.History, true);
-            MayBeSplit |= isRival;
+            Excuse(isRival, "a successor arose out of reach of its rival");
         }
-        else if (!MayBeSplit && near.Find(other => other.KnownSince < since && other != creator) is { } witness)
+        else if (!MayBeSplit && near.Find(other => other.KnownSince < since && other != creator && !Deleted.Contains(other.Process)) is { } witness)
         {
             throw new ViolationException("one-table", $"{creator.Process} has a new {(creator.IsTable ? "table" : "lock store")}, while {witness.Process} has one and can reach it");
         }
-        else
+        else if (creator.IsTable)
         {
-            MayBeSplit |= creator.IsTable && _registers.Count > 0;
+            var mayReturn = _replicas.Exists(other => other.KnownSince < now)
+                || _world.Processes.Exists(static process => process is { Disk: not null, IsEnding: true });
+            Excuse(mayReturn && _registers.Count > 0, "a new table arose where no member with the old one was in reach");
+            _registers.Values.ToList().ForEach(old => old.IsExtinct |= !mayReturn);
         }
 
         return _registers[lineage.Incarnation] = register;
+    }
+
+    private void Excuse(bool maySplit, string reason)
+    {
+        if (maySplit)
+        {
+            MayBeSplit = true;
+            _world.Excuses.Add(reason);
+        }
     }
 
     /// <summary>Gets the counter in the latest copy of a register or else of its nearest ancestor. A pod that stopped cleanly must have handed its copy over.</summary>
@@ -158,6 +181,9 @@ internal sealed class RegisterRecord(bool isTable, Configuration voters)
     public Configuration Voters { get; set; } = voters;
 
     public bool HasSuccessor { get; set; }
+
+    /// <summary>Whether it has ended with the last process that knew it, and so excuses nothing.</summary>
+    public bool IsExtinct { get; set; }
 
     /// <summary>The first register of the line of successors in which a lock has one holder.</summary>
     public RegisterRecord History { get => field ?? this; set; }
