@@ -31,7 +31,8 @@ public static class OrderedNode
     /// <param name="key">Seals all traffic; empty: nothing does.</param>
     /// <param name="seeds">Other nodes; without any this one makes the table.</param>
     /// <param name="isClient">Whether the node is a client.</param>
-    public static async Task RunAsync(string cluster, string key, string[] seeds, bool isClient = false)
+    /// <param name="configure">Sets options that not every version has.</param>
+    public static async Task RunAsync(string cluster, string key, string[] seeds, bool isClient = false, Action<GossipOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(seeds);
@@ -54,6 +55,7 @@ public static class OrderedNode
             options.EncryptionKeys.Add(key);
         }
 
+        configure?.Invoke(options);
         Register(options.MessageTypes);
         ConcurrentQueue<string> heard = [];
         await using var node = await GossipNode.StartAsync(options);
@@ -102,6 +104,7 @@ public static class OrderedNode
 #if STORE
                     ["set", var key, var text] => $"{await node.Store.SetAsync(key, text) is not null}",
                     ["get", var key] => (await node.Store.GetAsync(key))?.ReadText() ?? "none",
+                    ["voters"] => $"{(await node.GetCoordinationStatusAsync())?.Acceptors.Length}",
                     ["note", var key] => (await node.Store.GetAsync(key))!.Read<Note>().Text,
                     ["lock", var name] => $"{(await node.Locks.TryAcquireAsync(name))?.Token}",
 #endif

@@ -2,6 +2,7 @@
 //
 //   node CLUSTER KEY [SEED]   a node that takes its orders line by line; it ends with its input
 //   client CLUSTER KEY SEED   the same as a client
+//   pod CLUSTER FILE          a node whose seeds file lists all nodes, from version 0.4 on
 //   tables FOLDER             writes data directories of the table, as text
 //   packets TESTS.DLL         prints the golden packets of that version's own tests, as text
 //
@@ -29,6 +30,12 @@ switch (args)
     case ["packets", var tests]:
         GoldenBytes.Print(tests);
         return 0;
+#if LIST
+    case ["pod", var cluster, var list]:
+        await OrderedNode.RunAsync(cluster, key: "", seeds: [], configure: options =>
+            (options.SeedsFile, options.SeedsListAllNodes, options.Table, options.Profile) = (list, true, new(), Gossip.GossipProfile.Lan));
+        return 0;
+#endif
 #if SILO
     case ["fill", var directory]:
         Console.WriteLine(string.Join('\n', await StoredSilo.WriteAsync(directory)));

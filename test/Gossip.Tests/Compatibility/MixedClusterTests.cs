@@ -143,6 +143,30 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
         }
     }
 
+    /// <summary>The first cluster is the control. They run side by side, because each mostly waits for its list.</summary>
+    [Fact]
+    public async Task Listed_nodes_of_0_4_and_today_heal_together_with_their_store()
+    {
+        var (old, today) = (await source.GetAssemblyAsync(ReleasedWithNames), ListedPods.Today);
+
+        await Task.WhenAll(LoseTwoOfThreeAsync(old, old), LoseTwoOfThreeAsync(old, today), LoseTwoOfThreeAsync(today, old));
+
+        static async Task LoseTwoOfThreeAsync(string surviving, string others)
+        {
+            await using var pods = new ListedPods();
+            var first = await pods.ChangeAsync(lost: [], surviving, others, others);
+            await Awaiting.UntilAsync(async () => await first[0].DoAsync("set kept red") == "True");
+            await Awaiting.UntilAsync(async () => await first[0].DoAsync("voters") == $"{Voters}");
+            await Awaiting.UntilAsync(async () => await first[0].DoAsync("set later green") == "True");
+
+            var added = await pods.ChangeAsync(lost: first[1..], others);
+
+            await Awaiting.UntilAsync(async () => await added[0].DoAsync("set after blue") == "True");
+            await Awaiting.UntilAsync(async () => await first[0].DoAsync("get after") == "blue");
+            Assert.Equal("red", await added[0].DoAsync("get kept"));
+        }
+    }
+
     [Fact]
     public async Task Released_node_follows_the_fallback_from_UDP() =>
         await NetworkNamespace.RunAsync(typeof(MixedClusterTests), nameof(Behind_a_firewall), argument: await source.GetAssemblyAsync(Released));
