@@ -28,8 +28,19 @@ Task<int> PlayAsync(string[] command) => command switch
     ["scripts"] => PlayScriptsAsync(ofPods: false),
     ["pods"] => PlayScriptsAsync(ofPods: true),
     ["scripts", var name] when Scripts.All.TryGetValue(name, out var script) => campaign.PlayAsync([new Play($"scripts {name}", 1, script)]),
+    ["-"] => PlayInputAsync(),
     _ => ExplainAsync(),
 };
+
+async Task<int> PlayInputAsync()
+{
+    while (await Console.In.ReadLineAsync() is { } line)
+    {
+        Console.WriteLine($"exit {await PlayAsync(line.Split(' ', StringSplitOptions.RemoveEmptyEntries))}");
+    }
+
+    return 0;
+}
 
 Task<int> PlayScriptsAsync(bool ofPods) => campaign.PlayAsync(Scripts.All
     .Where(script => script.Key.StartsWith("pods-", StringComparison.Ordinal) == ofPods).Select(static script => new Play($"scripts {script.Key}", 1, script.Value)));
@@ -53,6 +64,7 @@ static async Task<int> ExplainAsync()
           caches                       all stories of the cache: {string.Join(", ", CacheStories.All.Keys)}
           pods                         the scripts whose names begin with "pods-"
           scripts [NAME]               all other scripts, or one of: {string.Join(", ", Scripts.All.Keys)}
+          -                            each line of the input as such a command
         """);
     return 2;
 }

@@ -83,6 +83,7 @@ internal sealed class ContainerCluster : IAsyncDisposable
             ["Logging__LogLevel__Microsoft.AspNetCore"] = "Warning", // ten lines for each request would bury a failure
             ["DOTNET_gcServer"] = "0", // many share few cores
             ["DOTNET_TieredPGO"] = "0",
+            ["DOTNET_EnableWriteXorExecute"] = "0",
             ["DOTNET_TC_CallCountThreshold"] = "1000", // as in .ci/stages
             ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
         };

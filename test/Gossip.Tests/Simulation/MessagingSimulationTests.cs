@@ -8,7 +8,7 @@ namespace Gossip.Tests.Simulation;
 /// processes crash. It runs in a process of its own, because it needs the thread pool alone. This command runs more seeds: <c>dotnet run -c Release
 /// --project test/Gossip.World -- messages 1 1000</c>.
 /// </summary>
-public sealed class MessagingSimulationTests
+public sealed class MessagingSimulationTests(WorldProcess world) : IClassFixture<WorldProcess>
 {
     private const int SeedsForABug = 3;
 
@@ -62,7 +62,7 @@ public sealed class MessagingSimulationTests
     public async Task Same_seed_gives_the_same_run_in_another_process()
     {
         var first = await PlayAsync(2, 1);
-        var again = await PlayAsync(2, 1);
+        var again = await WorldProcess.RunAloneAsync("messages 2 1");
 
         Assert.StartsWith("messages 2 1: ", first.Output, StringComparison.Ordinal);
         Assert.Equal(FirstLine(first.Output), FirstLine(again.Output));
@@ -70,5 +70,5 @@ public sealed class MessagingSimulationTests
 
     private static string FirstLine(string text) => text.Split('\n')[0];
 
-    private static Task<(int ExitCode, string Output)> PlayAsync(int first, int seeds, string? bug = null) => WorldProcess.RunAsync($"messages {first} {seeds} {bug}");
+    private Task<(int ExitCode, string Output)> PlayAsync(int first, int seeds, string? bug = null) => world.RunAsync($"messages {first} {seeds} {bug}");
 }

@@ -3,7 +3,7 @@ using Xunit;
 namespace Gossip.Tests.Simulation;
 
 /// <summary>Whole nodes in simulated time, through what operators do to them. A failure prints the command that repeats it.</summary>
-public sealed class WorldTests
+public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
 {
     [Fact]
     public Task Scripts_violate_no_rule() => PlayAsync("scripts");
@@ -22,7 +22,7 @@ public sealed class WorldTests
     [InlineData("long-lease", "old (value|copy)")]
     [Long(IsPatient = true)]
     public async Task Planted_fault_of_the_cache_is_found(string bug, string rule) =>
-        Assert.Matches($"VIOLATION .*{rule}", (await WorldProcess.RunAsync($"caches 1 3 {bug}")).Output);
+        Assert.Matches($"VIOLATION .*{rule}", (await world.RunAsync($"caches 1 3 {bug}")).Output);
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
@@ -33,7 +33,7 @@ public sealed class WorldTests
     [InlineData("no-notice", "succeeded")]
     [Long(IsPatient = true)]
     public async Task Planted_fault_of_messages_to_silos_is_found(string bug, string rule) =>
-        Assert.Matches($"VIOLATION .*{rule}: ", (await WorldProcess.RunAsync($"silos 1 2 {bug}")).Output);
+        Assert.Matches($"VIOLATION .*{rule}: ", (await world.RunAsync($"silos 1 2 {bug}")).Output);
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
@@ -44,7 +44,7 @@ public sealed class WorldTests
     [InlineData("idle", "detection")]
     [Long(IsPatient = true)]
     public async Task Early_or_missing_report_of_a_death_is_found(string bug, string rule) =>
-        Assert.Matches($"VIOLATION .*{rule}", (await WorldProcess.RunAsync($"deaths 1 3 {bug}")).Output);
+        Assert.Matches($"VIOLATION .*{rule}", (await world.RunAsync($"deaths 1 3 {bug}")).Output);
 
     [Fact]
     [Long(IsPatient = true)]
@@ -66,14 +66,14 @@ public sealed class WorldTests
     [Long(IsPatient = true)]
     public async Task Seed_gives_the_same_run_in_another_process_and_after_other_seeds()
     {
-        var runs = await Task.WhenAll(PlayAsync("deployments 31 10"), PlayAsync("deployments 33 8"));
+        var (here, alone) = (await PlayAsync("deployments 31 10"), await WorldProcess.RunAloneAsync("deployments 33 8"));
 
-        Assert.Equal(runs[0][2..10], runs[1][..8]);
+        Assert.Equal(here[2..10], alone.Output.Split('\n')[..8]);
     }
 
-    private static async Task<string[]> PlayAsync(string arguments)
+    private async Task<string[]> PlayAsync(string arguments)
     {
-        var (exitCode, output) = await WorldProcess.RunAsync(arguments);
+        var (exitCode, output) = await world.RunAsync(arguments);
         Assert.True(exitCode == 0, output);
         return output.Split('\n');
     }
