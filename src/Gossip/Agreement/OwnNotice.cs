@@ -6,7 +6,7 @@ internal sealed class OwnNotice(AgreementContext context, Creation creation, Sto
     private AgreementNotice? _notice;
 
     /// <summary>Whether no voter can announce the voters, which a new node needs to say what is wrong, and to recover the register.</summary>
-    private bool AreAllVotersAway => context.Setup.OffersVote && context.Configuration?.Acceptors.Any(voter => context.IsPresent(voter.Node)) == false;
+    private bool AreAllVotersAway => context.Setup.OffersVote && context.Configuration?.Acceptors.Any(MayAnnounce) == false;
 
     /// <summary>The notice. The same instance is returned until its content changes.</summary>
     public AgreementNotice Current
@@ -48,4 +48,6 @@ internal sealed class OwnNotice(AgreementContext context, Creation creation, Sto
             };
         }
     }
+
+    private bool MayAnnounce(AcceptorId voter) => context.Peers.GetValueOrDefault(voter.Node) is { IsPresent: true } peer && !peer.MayHaveLost(voter);
 }

@@ -50,6 +50,13 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, Port
                 AgreementLog.Unlisted(node.Logger, node.Endpoint.ToString());
             }
 
+            if (_list.Problem is null && !_list.Nodes.SetEquals(before.Nodes) && !_list.Nodes.Any(listed => node.Runtime.Seeds.IsAlive(node.View, listed)))
+            {
+                // No seed leads the listed nodes to a member. With fresh seeds, this node calls them before they create a second table.
+                await node.Runtime.Seeds.PollProvidersAsync(node.Stopped).ConfigureAwait(false);
+                await node.Runtime.Seeds.ResolveAsync(node.Stopped).ConfigureAwait(false);
+            }
+
             if (_delistings.Update(time, _list, node.View) is { } unlisted)
             {
                 await node.Runtime.Pump.CallAsync((engine, _) => engine.Verdicts.OnList(unlisted), node.Stopped).ConfigureAwait(false);

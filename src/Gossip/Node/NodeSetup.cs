@@ -31,6 +31,12 @@ internal static class NodeSetup
         {
             Name = ChooseName(options, plan.Advertised),
         };
+        if (time.GetUtcNow() < HybridTimestamp.Epoch)
+        {
+            // Such a clock would give each start the same generation, and the members would take a new process for the old one.
+            identity.AdvanceGeneration(time.GetUtcNow(), above: 0, random);
+        }
+
         plan.Tls?.Self = identity.Instance.Id;
         var setup = new RuntimeSetup(
             identity,

@@ -39,7 +39,7 @@ internal sealed class Deployment
 
     public List<Instance> Wanted => Instances.FindAll(static instance => instance.IsWanted);
 
-    /// <summary>The processes that outlive their deletion behind a cut. With a late list, they cannot know in time that they must stop voting.</summary>
+    /// <summary>The processes that outlive their deletion, and cannot find their replacements: they are cut off, or all have a bad list.</summary>
     public HashSet<NodeProcess> Stranded { get; } = [];
 
     /// <summary>Whether the users rest, which makes a long time cheap.</summary>
@@ -119,6 +119,16 @@ internal sealed class Deployment
         await Task.WhenAll(instances.Select(CrashAsync));
         instances.FindAll(_ => isReplaced).ForEach(Replace);
         await Task.WhenAll(instances.Select(StartAsync));
+    }
+
+    /// <summary>The platform forgets an instance and starts another, while the old one runs on.</summary>
+    public void DeleteByForce(Instance instance)
+    {
+        World.Note($"{instance} is deleted by force");
+        instance.IsWanted = false;
+        Registers.Deleted.Add(instance.Process);
+        Instances.Remove(instance);
+        Add();
     }
 
     public Task CutOffAsync(List<Instance> side, double seconds) =>

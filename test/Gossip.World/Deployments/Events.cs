@@ -78,21 +78,13 @@ internal sealed class Events(NodeWorld world, Deployment cluster)
         await cluster.ScaleAsync(world.Pick(1, 2, 3, 5, cluster.Layout.Nodes, cluster.Layout.Nodes));
     }
 
-    /// <summary>The platform forgets instances and starts others, while the old ones run on. Sometimes they are cut off.</summary>
+    /// <summary>The deleted instances run on for a while. Sometimes they are cut off.</summary>
     private async Task DeleteByForceAsync()
     {
         var (deleted, seconds) = (Some.FindAll(instance => !cluster.IsSeed(instance)), AnyTime);
-        foreach (var instance in deleted)
-        {
-            world.Note($"{instance} is deleted by force");
-            instance.IsWanted = false;
-            cluster.Registers.Deleted.Add(instance.Process);
-            cluster.Instances.Remove(instance);
-            cluster.Add();
-        }
-
-        var isCut = deleted.Count > 0 && Maybe;
-        cluster.Stranded.UnionWith(deleted.Where(_ => isCut).Select(static instance => instance.Process));
+        var (isCut, areAll) = (deleted.Count > 0 && Maybe, deleted.Count == cluster.Wanted.Count);
+        deleted.ForEach(cluster.DeleteByForce);
+        cluster.Stranded.UnionWith(deleted.Where(_ => isCut || (areAll && cluster.List.IsBad)).Select(static instance => instance.Process));
         await (isCut ? cluster.CutOffAsync(deleted, seconds) : world.PassAsync(seconds));
         await Task.WhenAll(deleted.Select(cluster.CrashAsync));
     }

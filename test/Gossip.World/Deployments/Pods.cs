@@ -151,6 +151,20 @@ internal static class Pods
         await Task.WhenAll(deleted.Select(cluster.CrashAsync));
     }
 
+    /// <summary>All pods are deleted by force, and run on. The new ones find only each other on the list, so the old ones must call them.</summary>
+    public static async Task DeleteAllByForceAsync(Deployment cluster)
+    {
+        await KeepAsync(cluster);
+        cluster.AddStuckPod(); // the retries of seeds back off
+        await WatchAsync(cluster, 40);
+        cluster.List.Stuck.Clear();
+        var deleted = cluster.Wanted;
+        deleted.ForEach(cluster.DeleteByForce);
+        await WatchAsync(cluster, 15);
+        await Task.WhenAll(deleted.Select(cluster.CrashAsync));
+        await DemandKeptAsync(cluster);
+    }
+
     /// <summary>Two voters are off the list for long, but have directories, or the seeds are not declared to list all.</summary>
     public static async Task AwaitVotersAsync(Deployment cluster)
     {

@@ -33,6 +33,7 @@ internal static class RandomDeployment
         var cluster = await Deployment.StartAsync(world, Pods.Of(world.Pick(1, 2, 3, 3, 3, 4, 5, 7)) with { Directories = directories });
         var (lag, failures) = (world.Pick(0, 5, 30), world.Pick(0, 0, 0.1, 1));
         world.Note($"the list is up to {lag} s late, and fails with a chance of {failures}");
+        cluster.List.IsBad = lag > 0 || failures > 0;
         cluster.List.Lag = world.Pick<Func<int, double>>(_ => lag, machine => machine % 2 * lag, _ => world.Between(0, lag));
         cluster.List.Distort = (machine, listed) => world.Between(0, 1) >= failures ? listed : machine % 2 == 0 ? [] : throw new IOException("no answer");
         if (world.Random.Next(4) == 0)

@@ -12,6 +12,7 @@ internal static class Scripts
         ["seed-with-new-disk"] = On(new(3, Seeds: 1, Directories.All), static cluster => RestartSeedAsync(cluster, seconds: 300)),
         ["seed-back-before-suspicion"] = On(new(2, Seeds: 1, Directories.All), ReplaceSeedAtOnceAsync),
         ["succession-beside-slow-store"] = On(new(3, Seeds: 3, Directories.All), SucceedBesideSlowStoreAsync),
+        ["restarts-with-unset-clock"] = On(new(3, Seeds: 3), RestartWithUnsetClockAsync),
         ["cut-link"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30)),
         ["cut-link-one-way"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30, isOneWay: true)),
         ["firewall-rejects-all-but-one"] = On(Firewalls.Eight, Firewalls.RejectAllButOneAsync),
@@ -24,6 +25,7 @@ internal static class Scripts
         ["site-outlives-cluster"] = On(new(3, Seeds: 0), ReplaceAllBesideSiteAsync),
         ["site-outlives-pods"] = On(Pods.Of(3), ReplaceAllBesideSiteAsync),
         ["recovery-on-new-node"] = On(new(2, Seeds: 0, Directories.All), RecoverOnNewNodeAsync),
+        ["advice-on-new-node"] = AdviseNewNodeAsync,
         ["cache-through-rolling-update"] = On(new(3, Seeds: 3), RollWithCacheAsync, static services => services.AddGossipCache()),
         ["silences-of-three"] = On(new(3, Seeds: 3), Silences.PlayAsync),
         ["absence-by-pause"] = On(Absences.Five, Absences.PauseAsync),
@@ -47,6 +49,7 @@ internal static class Scripts
         ["pods-scale-through-zero"] = On(Pods.Of(3), Pods.ScaleThroughZeroAsync),
         ["pods-cut-before-listed"] = On(Pods.Of(1), static cluster => Pods.CutBeforeListedAsync(cluster, lag: 30)),
         ["pods-deleted-by-force"] = On(Pods.Of(3), Pods.DeleteByForceAsync),
+        ["pods-all-deleted-by-force"] = On(Pods.Of(3), Pods.DeleteAllByForceAsync),
         ["pods-with-volumes"] = On(Pods.Of(3) with { Directories = Directories.All }, Pods.AwaitVotersAsync),
         ["pods-without-option"] = On(new(3, Seeds: 0), Pods.AwaitVotersAsync),
         ["pods-planted-lag"] = Pods.FindsPlanted(Pods.Of(1), static cluster => Pods.CutBeforeListedAsync(cluster, lag: 60)),
@@ -91,6 +94,17 @@ internal static class Scripts
             await cluster.CrashAsync(cluster[0]);
             cluster.Replace(cluster[0]);
             await cluster.StartAsync(cluster[0]);
+        }
+    }
+
+    /// <summary>A machine without a battery starts in 1970.</summary>
+    private static async Task RestartWithUnsetClockAsync(Deployment cluster)
+    {
+        cluster.World.ClockSkews[cluster[0].Machine] = DateTimeOffset.UnixEpoch - cluster.World.Time.GetUtcNow();
+        for (var round = 0; round < 3; round++)
+        {
+            await cluster.CrashAndStartAsync([cluster[0]], isReplaced: false);
+            await Recovery.DemandWorkingAsync(cluster);
         }
     }
 
@@ -186,6 +200,17 @@ internal static class Scripts
         await cluster.ScaleAsync(2);
         await cluster.World.PassAsync(10);
         await voter.Node.RecoverAsync();
+    }
+
+    /// <summary>All voters are lost. Only the seed remembers them, on a disk that has never voted.</summary>
+    private static async Task AdviseNewNodeAsync(NodeWorld world)
+    {
+        var cluster = await Deployment.StartAsync(world, new(3, Seeds: 1, Directories.All));
+        await world.PassAsync(6);
+        await cluster.CrashAndStartAsync([cluster[0], cluster[2]], isReplaced: true);
+        await world.PassAsync(4);
+        await Task.WhenAll(cluster.CrashAndStartAsync([cluster[0]], isReplaced: false), cluster.CrashAndStartAsync(cluster.Instances[1..], isReplaced: true));
+        await Recovery.DemandWorkingOrAdviceAsync(cluster);
     }
 
     private static async Task RollWithCacheAsync(Deployment cluster)

@@ -38,7 +38,7 @@ internal static class CreationConditions
         var present = facts.Peers.Where(peer => peer is { IsPresent: true, Notice: not null } && seeds.IndexOf(peer.Address) >= 0).ToList();
         if (present.Exists(peer => HasList(peer.Notice!, seeds.Id)))
         {
-            return Wait($"the bootstrap nodes {seeds} have not created the table yet, or cannot be reached");
+            return Wait(CreationRule.DescribeFounders(facts));
         }
 
         const string remedy = $"list the same nodes in {nameof(GossipOptions.Seeds)} on every node, "

@@ -46,7 +46,8 @@ internal static class CreationRule
     {
         { Parent.IsNone: false } => $"the bootstrap nodes must create a successor{(facts.KnownFounders is { } known ? $" ({known})" : "")}; "
             + $"if they are lost for good, {Diagnosis.AdviseRecovery(facts.Setup.Name)}",
-        { Plan.Nodes.IsEmpty: false } => $"the bootstrap nodes {facts.KnownFounders} have not created the table yet, or cannot be reached",
+        { Plan.Nodes.IsEmpty: false } =>
+            $"the bootstrap nodes {facts.KnownFounders} have not created the table yet, or cannot be reached: start them, or see their health checks",
         { Slots: null } => "no table was found, and this node does not create one: set Seeds to nodes of an existing cluster",
         _ => "this node is looking for the bootstrap nodes",
     };

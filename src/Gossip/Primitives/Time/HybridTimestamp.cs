@@ -19,7 +19,7 @@ public readonly record struct HybridTimestamp : IComparable<HybridTimestamp>
     internal const ulong MaxMicros = ulong.MaxValue >> CounterBits;
 
     // A recent epoch leaves more of the 54 bits for the future.
-    private static readonly DateTimeOffset Epoch = new(2025, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    internal static readonly DateTimeOffset Epoch = new(2025, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     internal HybridTimestamp(ulong value) => Value = value;
 

@@ -11,6 +11,9 @@ internal static class Recovery
     private static readonly string[] Advice =
         ["`gossip table recover`", "Stop this node's side", "Stop the other side", "raise Table.InitialNodes", "start the missing nodes", "`kubectl delete replicaset`"];
 
+    /// <summary>What a bootstrap node says whose damaged log was the only copy, and what the nodes say that wait for it.</summary>
+    private static readonly string[] AdviceOnDamage = ["move this node's data directory away", "see their health checks"];
+
     public static async Task DemandWorkingAsync(Deployment cluster)
     {
         if (await WaitAsync(cluster) is { } problem)
@@ -32,10 +35,11 @@ internal static class Recovery
             throw new ViolationException("recovery", problem);
         }
 
+        string[] remedies = cluster.Registers.HasDamagedTable ? [.. Advice, .. AdviceOnDamage] : Advice;
         foreach (var member in cluster.Wanted)
         {
             var health = await member.Process.CheckHealthAsync();
-            if (health.Status == HealthStatus.Healthy || !Advice.Any(advice => health.Description!.Contains(advice, StringComparison.Ordinal)))
+            if (health.Status == HealthStatus.Healthy || !remedies.Any(advice => health.Description!.Contains(advice, StringComparison.Ordinal)))
             {
                 throw new ViolationException("advice", $"{member} is {health.Status}: {health.Description} But {problem}");
             }

@@ -38,12 +38,15 @@ internal sealed class RegisterLedger
     /// <summary>The processes that run on after the platform has deleted them. No seed leads a new node to them.</summary>
     public HashSet<NodeProcess> Deleted { get; } = [];
 
+    public bool HasDamagedTable { get; private set; }
+
     public RegisterRecord this[Guid incarnation] => _registers[incarnation];
 
     public void Add(NodeProcess process) => _replicas.AddRange(new Replica(process, isTable: true), new Replica(process, isTable: false));
 
     public void OnDamaged(SimulatedDisk disk, bool isTable)
     {
+        HasDamagedTable |= isTable;
         foreach (var register in _registers.Values.Where(register => register.IsTable == isTable))
         {
             _copies.Remove((disk, register.Lineage.Incarnation));
