@@ -155,13 +155,15 @@ internal static class Pods
     public static async Task DeleteAllByForceAsync(Deployment cluster)
     {
         await KeepAsync(cluster);
-        cluster.AddStuckPod(); // the retries of seeds back off
-        await WatchAsync(cluster, 40);
-        cluster.List.Stuck.Clear();
-        var deleted = cluster.Wanted;
-        deleted.ForEach(cluster.DeleteByForce);
-        await WatchAsync(cluster, 15);
-        await Task.WhenAll(deleted.Select(cluster.CrashAsync));
+        for (var round = 0; round < 12; round++)
+        {
+            await WatchAsync(cluster, 20 + (0.5 * round)); // at each point between two polls of the seeds
+            var deleted = cluster.Wanted;
+            deleted.ForEach(cluster.DeleteByForce);
+            await WatchAsync(cluster, 12);
+            await Task.WhenAll(deleted.Select(cluster.CrashAsync));
+        }
+
         await DemandKeptAsync(cluster);
     }
 

@@ -49,7 +49,7 @@ internal static class Scripts
         ["pods-scale-through-zero"] = On(Pods.Of(3), Pods.ScaleThroughZeroAsync),
         ["pods-cut-before-listed"] = On(Pods.Of(1), static cluster => Pods.CutBeforeListedAsync(cluster, lag: 30)),
         ["pods-deleted-by-force"] = On(Pods.Of(3), Pods.DeleteByForceAsync),
-        ["pods-all-deleted-by-force"] = On(Pods.Of(3), Pods.DeleteAllByForceAsync),
+        ["pods-all-deleted-by-force"] = On(Pods.Of(1), Pods.DeleteAllByForceAsync),
         ["pods-with-volumes"] = On(Pods.Of(3) with { Directories = Directories.All }, Pods.AwaitVotersAsync),
         ["pods-without-option"] = On(new(3, Seeds: 0), Pods.AwaitVotersAsync),
         ["pods-planted-lag"] = Pods.FindsPlanted(Pods.Of(1), static cluster => Pods.CutBeforeListedAsync(cluster, lag: 60)),
