@@ -13,6 +13,7 @@ internal static class Scripts
         ["seed-back-before-suspicion"] = On(new(2, Seeds: 1, Directories.All), ReplaceSeedAtOnceAsync),
         ["succession-beside-slow-store"] = On(new(3, Seeds: 3, Directories.All), SucceedBesideSlowStoreAsync),
         ["restarts-with-unset-clock"] = On(new(3, Seeds: 3), RestartWithUnsetClockAsync),
+        ["client-outlives-clock"] = On(new(1, Seeds: 1, Directories.All), SetClockBackBesideClientAsync),
         ["cut-link"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30)),
         ["cut-link-one-way"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30, isOneWay: true)),
         ["firewall-rejects-all-but-one"] = On(Firewalls.Eight, Firewalls.RejectAllButOneAsync),
@@ -104,6 +105,20 @@ internal static class Scripts
         for (var round = 0; round < 3; round++)
         {
             await cluster.CrashAndStartAsync([cluster[0]], isReplaced: false);
+            await Recovery.DemandWorkingAsync(cluster);
+        }
+    }
+
+    /// <summary>The only member returns with a lower generation, after the client has forgotten it.</summary>
+    private static async Task SetClockBackBesideClientAsync(Deployment cluster)
+    {
+        cluster.StartClient();
+        foreach (var hours in new[] { 1, 0 })
+        {
+            await cluster.CrashAsync(cluster[0]);
+            cluster.World.ClockSkews[cluster[0].Machine] = TimeSpan.FromHours(hours);
+            await cluster.World.PassAsync(5);
+            await cluster.StartAsync(cluster[0]);
             await Recovery.DemandWorkingAsync(cluster);
         }
     }

@@ -103,7 +103,9 @@ internal sealed class VoterSelection(AgreementSetup setup)
         }
         else
         {
-            _health.SetMissing(voter, now, GetTimeout(peer), peer is not null && Departures.HasDeparted(peer));
+            // Only this node may have seen a dead voter refuse. The register whose voters this one follows decides on that.
+            var isKept = peer?.Presence == PeerPresence.Dead && setup.PreferredVoters?.Invoke()?.HasVoterOn(voter.Node) == true;
+            _health.SetMissing(voter, now, GetTimeout(peer), peer is not null && !isKept && Departures.HasDeparted(peer));
         }
     }
 

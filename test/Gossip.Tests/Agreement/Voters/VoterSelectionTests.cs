@@ -21,6 +21,18 @@ public sealed class VoterSelectionTests
     }
 
     [Fact]
+    public void Lock_store_keeps_a_refusing_voter_while_the_table_does()
+    {
+        var (self, other, ended) = (Founder(0, Listed(3)), Founder(1, Listed(3)), Founder(2, Listed(3), isDurable: false));
+        var voters = Configuration.Of(1, [self.Acceptor, other.Acceptor, ended.Acceptor]);
+        var selection = new VoterSelection(self with { PreferredVoters = () => voters });
+        var peers = new[] { Peer(other), Peer(ended, PeerPresence.Dead) with { IsRefusing = true } }.ToDictionary(static peer => peer.Id);
+
+        Assert.Null(selection.Choose(0, voters, Peer(self).Notice!, peers, null, new AcceptorResponses()));
+        Assert.Null(selection.Choose(TimeSpan.TicksPerHour, voters, Peer(self).Notice!, peers, null, new AcceptorResponses()));
+    }
+
+    [Fact]
     public void Coordinator_ranks_itself_as_a_bootstrap_node_when_they_are_given_by_number()
     {
         var list = BootstrapList.ForNodeCount(Cluster, expected: 3, maxNodes: 3);

@@ -30,6 +30,7 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
 
     private readonly HashSet<NodeId> _tried = [];
     private readonly Dictionary<NodeId, int> _unansweredChecks = [];
+    private List<Member> _forgotten = [];
     private NodeId _contact;
     private ulong _lastSequence = FirstSequence;
     private int _unanswered;
@@ -55,6 +56,7 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
         if (GetOrChooseContact() is { } contact)
         {
             Poll(contact);
+            CorrectGenerations();
         }
 
         if (antiEntropy.UnknownToContact.Count + _unansweredChecks.Count > 0)
@@ -164,6 +166,24 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
         antiEntropy.UnknownToContact.Clear();
     }
 
+    /// <summary>
+    /// Makes a member raise its generation if it has restarted with a lower one, after its clock went back. Only this client may remember the higher one,
+    /// and its messages go to no lower generation.
+    /// </summary>
+    private void CorrectGenerations()
+    {
+        foreach (var former in _forgotten)
+        {
+            if (context.Table.TryFind(former.Id, out var member) && member.IsPresent && member.Endpoint == former.Endpoint
+                && member.Instance.Generation < former.Instance.Generation)
+            {
+                var writer = context.Packets.BeginFrame();
+                former.ToStatement(context.Now.Ticks, history: false).Write(ref writer);
+                context.Packets.SendFrame(ref writer, member);
+            }
+        }
+    }
+
     private void ForgetAll()
     {
         _tried.Clear();
@@ -176,6 +196,7 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
             }
         }
 
+        _forgotten = known.Count > 0 ? known : _forgotten;
         foreach (var member in known)
         {
             context.Table.Remove(member);
