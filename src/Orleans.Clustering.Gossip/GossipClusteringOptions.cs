@@ -22,7 +22,7 @@ public sealed class GossipClusteringOptions : GossipOptions
     private readonly Choice<TimeSpan> _reportDeathsAfter = new();
 
     /// <summary>
-    /// Creates options with <see cref="GossipOptions.Table"/> already set, because every silo needs the table. It also sets
+    /// Creates options with <see cref="GossipOptions.Table"/> already set. Beside another provider, it becomes null if it is unused. It also sets
     /// <see cref="GossipOptions.AllowClusterRename"/>, because Orleans' data belongs to the service and not to the cluster.
     /// </summary>
     public GossipClusteringOptions() => (Table, AllowClusterRename) = (new TableOptions(), true);
@@ -77,6 +77,9 @@ public sealed class GossipClusteringOptions : GossipOptions
     /// when Orleans retries the client's startup. The node cannot repeat it, because a node starts only once.
     /// </summary>
     internal bool ClientSeedsMustResolve { get; set; }
+
+    /// <summary>Beside another provider: the gossip port that the application has set, or 0. Other silos probably have it too.</summary>
+    internal int ConfiguredPort { get; set; }
 
     /// <summary>An option for which it matters whether it was set. .NET's configuration binder reads each property without a key, and writes it back.</summary>
     private sealed class Choice<T>

@@ -14,7 +14,7 @@ namespace Gossip.Hosting;
 
 /// <summary>
 /// Reports whether the node takes part in the cluster. The result is unhealthy if the node is not running. It is degraded if the node has seeds but found
-/// no other member, if its own UDP is blocked, or if its probes often go unanswered.
+/// no other member, if it does not reach an active Orleans silo, if its own UDP is blocked, or if its probes often go unanswered.
 /// </summary>
 /// <remarks>
 /// If the node has a table (<see cref="GossipOptions.Table"/>), the check also reports whether calls to the table can succeed, judging by local knowledge only.
@@ -57,6 +57,11 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
             result = new HealthCheckResult(status, $"{result.Description} {problem}", result.Exception, result.Data);
         }
 
+        if (node.Messages.HostLink.Unreached is [_, ..] silos)
+        {
+            result = new HealthCheckResult(status, $"{result.Description} {DescribeUnreached(silos, runtime)}", result.Exception, result.Data);
+        }
+
         var (rivalry, role) = FindRivalry(node.View);
         if (table is { IsAvailable: true, IsPreparing: false, Coordination: not { IsPreparing: true } } && rivalry is not { MustStop: true })
         {
@@ -73,6 +78,10 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
             ? new HealthCheckResult(status, $"{result.Description} {usage.Warning}", result.Exception, result.Data)
             : result;
     }
+
+    private static string DescribeUnreached(IReadOnlyList<string> silos, NodeRuntime runtime) =>
+        $"Messages do not reach these silos, which Orleans lists as active: {string.Join(", ", silos)}. "
+        + $"Check that they run gossip with the same key, and that their gossip port is open for TCP and UDP. {runtime.Seeds.LastFailure}".TrimEnd();
 
     private static (TableRivalry? Rivalry, RegisterRole Role) FindRivalry(ClusterView view) =>
         (Rivalries.FindInside(view, NodeTable.Role) ?? Rivalries.FindOutside(view)) is { } tables
@@ -144,7 +153,7 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
         }
 
         var summary = string.Create(CultureInfo.InvariantCulture, $"Members present: {present}.");
-        if (present == 1 && !node.Options.GuessesSeeds())
+        if (present == 1 && !node.Options.GuessesSeeds() && (!node.Options.HasSilosAsSeeds || node.Options.Client))
         {
             return HealthCheckResult.Degraded("The node has seeds, but is the only member. See the log for the result of contacting each seed.", data: data);
         }

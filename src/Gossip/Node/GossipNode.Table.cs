@@ -105,7 +105,8 @@ public sealed partial class GossipNode
     internal Exception? StoreError => TableOrNull?.Agreement.StoreError ?? CoordinationOrNull?.Host?.Agreement.StoreError;
 
     private static InvalidOperationException CreateNoTableException() =>
-        new("This node has no table. Set GossipOptions.Table, for example to a new TableOptions, before it starts.");
+        new("This node has no table, which the store and locks need. Set GossipOptions.Table, for example to a new TableOptions, before it starts. "
+            + "With Orleans and AddGossip(), set Table.InitialNodes on all silos and clients to the number of silos that always run, such as 3.");
 
     private NodeTable GetTable() =>
         TableOrNull ?? throw (RuntimeOrNull is null ? new GossipStateException("This operation", State) : CreateNoTableException());

@@ -13,10 +13,9 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 /// <remarks>The methods with a cancellation token are virtual for the same reason as those of <see cref="GossipMembershipTable"/>.</remarks>
 internal partial class GossipGatewayListProvider(
-    GossipNode node, NodeStop stop, IOptions<GossipClusteringOptions> options, IOptions<GatewayOptions> gateways, ILogger<GossipGatewayListProvider> logger)
-    : IGatewayListProvider, ILifecycleParticipant<IClusterClientLifecycle>, ILifecycleObserver
+    GossipNode node, ClientNode client, IOptions<GossipClusteringOptions> options, IOptions<GatewayOptions> gateways, ILogger<GossipGatewayListProvider> logger)
+    : IGatewayListProvider
 {
-    private readonly NodeStart _start = new(node, () => node.StartAsync());
     private volatile IList<Uri> _cachedGateways = [];
     private volatile bool _isStale;
 
@@ -24,16 +23,13 @@ internal partial class GossipGatewayListProvider(
 
     public bool IsUpdatable => true;
 
-    /// <inheritdoc cref="NodeStart.WaitAsync"/>
-    public Task StartNodeAsync(CancellationToken cancellationToken) => _start.WaitAsync(cancellationToken);
-
     public Task InitializeGatewayListProvider() => InitializeGatewayListProviderAsync(CancellationToken.None);
 
     public Task<IList<Uri>> GetGateways() => GetGatewaysAsync(CancellationToken.None);
 
     public virtual async Task InitializeGatewayListProviderAsync(CancellationToken cancellationToken)
     {
-        await _start.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await client.StartAsync(cancellationToken).ConfigureAwait(false);
         if (options.Value.ClientSeedsMustResolve && node.View.Members.Length == 1)
         {
             // If this throws, Orleans retries as often as its retry filter allows. A host name that does not resolve yet may resolve by then.
@@ -47,7 +43,7 @@ internal partial class GossipGatewayListProvider(
 
     public virtual async Task<IList<Uri>> GetGatewaysAsync(CancellationToken cancellationToken)
     {
-        await _start.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await client.StartAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             var table = await node.Table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
@@ -67,13 +63,6 @@ internal partial class GossipGatewayListProvider(
 
         return _cachedGateways;
     }
-
-    public void Participate(IClusterClientLifecycle lifecycle) =>
-        lifecycle.Subscribe(nameof(GossipGatewayListProvider), ServiceLifecycleStage.RuntimeInitialize - 1, this);
-
-    public Task OnStart(CancellationToken cancellationToken = default) => Task.CompletedTask;
-
-    public Task OnStop(CancellationToken cancellationToken = default) => stop.RequestAsync(node, cancellationToken);
 
     private static bool IsGateway(MembershipEntry entry) => entry is { Status: SiloStatus.Active, ProxyPort: not 0 };
 

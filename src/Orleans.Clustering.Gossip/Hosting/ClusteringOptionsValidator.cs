@@ -8,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>Validates the clustering options before the node opens a socket, and reports all problems at once. Each message says what to change.</summary>
 internal class ClusteringOptionsValidator(
-    IOptions<GossipClusteringOptions> options, IOptions<ClusterOptions> cluster, IEnumerable<IValidateOptions<GossipOptions>> validators)
+    IOptions<GossipClusteringOptions> options, IOptions<ClusterOptions> cluster, IEnumerable<IValidateOptions<GossipOptions>> validators, TableChoice table)
         : IConfigurationValidator
 {
     /// <summary>The time that Orleans gives a silo to join by default.</summary>
@@ -17,6 +17,8 @@ internal class ClusteringOptionsValidator(
     private static readonly TimeSpan MaxReportDeathsAfter = TimeSpan.FromHours(1);
 
     protected GossipClusteringOptions Options => options.Value;
+
+    protected bool IsBeside => table.IsBeside;
 
     public void ValidateConfiguration()
     {
@@ -34,7 +36,7 @@ internal class ClusteringOptionsValidator(
             $"{nameof(GossipOptions.ServiceId)} is '{Options.ServiceId}' and the silo's {nameof(ClusterOptions.ServiceId)} is '{cluster.Value.ServiceId}': "
             + "remove the gossip option, because its value is taken from Orleans' ClusterOptions.");
         Require(
-            Options.Table is not null,
+            Options.Table is not null || IsBeside,
             failures,
             $"{nameof(GossipOptions.Table)} is null, but silos need the table: keep the default object, or set it to a new {nameof(TableOptions)}.");
         Require(Options.InitializationTimeout > TimeSpan.Zero && Options.InitializationTimeout < MaxInitializationTimeout, failures,
@@ -54,9 +56,9 @@ internal class ClusteringOptionsValidator(
     {
     }
 
-    protected virtual void Check(List<string> failures)
-    {
-    }
+    protected virtual void Check(List<string> failures) => Require(!IsBeside || Options is not { Client: false, WebOnly: false, BindAddress: null }, failures,
+        "This client uses the cluster's cache or SignalR backplane, so the silos must be able to reach it: "
+        + $"set {nameof(GossipOptions.BindAddress)}, such as 0.0.0.0:{GossipAddress.DefaultPort}, or 127.0.0.1:0 if the silos listen on loopback.");
 
     protected static void Require(bool condition, List<string> failures, string failure)
     {
@@ -74,8 +76,9 @@ internal sealed class SiloClusteringValidator(
     IEnumerable<IValidateOptions<GossipOptions>> validators,
     IOptions<EndpointOptions> endpoints,
     IOptions<ClusterMembershipOptions> membership,
-    KubernetesPod pod)
-    : ClusteringOptionsValidator(options, cluster, validators)
+    KubernetesPod pod,
+    TableChoice table)
+    : ClusteringOptionsValidator(options, cluster, validators, table)
 {
     /// <summary>
     /// The minimum <c>StopWithoutMajorityAfter</c>. The table is briefly unavailable whenever its coordinator (the node that commits writes) fails. The minimum
@@ -96,7 +99,7 @@ internal sealed class SiloClusteringValidator(
         pod.Check(silo, Options, failures);
         CheckPortIsFree(silo.SiloListeningEndpoint, silo.SiloPort, nameof(EndpointOptions.SiloPort), failures);
         CheckPortIsFree(silo.GatewayListeningEndpoint, silo.GatewayPort, nameof(EndpointOptions.GatewayPort), failures);
-        if (Options.BindAddress is { } bind && PortOf(bind) is > 0 and var port)
+        if (Options.BindAddress is { } bind && GossipPorts.PortOf(bind) is > 0 and var port)
         {
             Require(port != endpoints.Value.SiloPort, failures, PortConflictMessage(bind, nameof(EndpointOptions.SiloPort), port));
             Require(port != endpoints.Value.GatewayPort, failures, PortConflictMessage(bind, nameof(EndpointOptions.GatewayPort), port));
@@ -107,6 +110,8 @@ internal sealed class SiloClusteringValidator(
     private void CheckStopWithoutMajorityAfter(List<string> failures)
     {
         const string option = nameof(GossipClusteringOptions.StopWithoutMajorityAfter);
+        Require(Options.StopWithoutMajorityAfter is null || !IsBeside, failures,
+            $"{option} is set, but another provider keeps the membership table, so no majority of silos decides who is alive: remove the option.");
         var longest = MajorityWatch.GetMaxStopWithoutMajorityAfter(Options, membership.Value);
         Require(
             !(Options.StopWithoutMajorityAfter < MinStopWithoutMajorityAfter),
@@ -140,14 +145,4 @@ internal sealed class SiloClusteringValidator(
             CultureInfo.InvariantCulture,
             $"{nameof(GossipOptions.BindAddress)} '{bind}' has the port of Orleans' {option}, {port}: "
             + $"choose a different port, such as {GossipAddress.DefaultPort}.");
-
-    /// <summary>
-    /// Gets the port of a bind address, or 0 for any free port. Falls back to <see cref="IPEndPoint"/>, because <see cref="GossipAddress"/> rejects
-    /// addresses that a node cannot connect to, such as 0.0.0.0.
-    /// </summary>
-    private static int PortOf(string bind) =>
-        bind.EndsWith(":0", StringComparison.Ordinal) ? 0
-        : GossipAddress.TryParse(bind, out var address) ? address.Port
-        : IPEndPoint.TryParse(bind, out var endpoint) && endpoint.Port > 0 ? endpoint.Port
-        : GossipAddress.DefaultPort;
 }

@@ -11,6 +11,52 @@ namespace Orleans.Hosting;
 public static class GossipClientBuilderExtensions
 {
     /// <summary>
+    /// Lets a client with any clustering provider send and handle messages, and see the silos' tags and metadata. The silos must call <c>AddGossip</c> too. The
+    /// client finds them through Orleans, and only makes outbound connections. Options are read from the configuration section <c>Gossip</c>.
+    /// </summary>
+    /// <param name="builder">The client builder.</param>
+    /// <returns>The client builder.</returns>
+    public static IClientBuilder AddGossip(this IClientBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        var services = builder.Services;
+        services.AddGossipClustering(builder.Configuration);
+        if (services.Any(static service => service.ServiceType == typeof(ClientNode)))
+        {
+            return builder;
+        }
+
+        services.AddGossipNode(
+            static (provider, cancellationToken) => provider.GetRequiredService<ClientNode>().StartAsync(cancellationToken),
+            static (provider, cancellationToken) => provider.GetRequiredService<GossipNode>().StopAsync(cancellationToken));
+        services.AddSingleton<ClientNode>().AddSingleton<ClientMembership>();
+        services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(static provider => provider.GetRequiredService<ClientNode>());
+        services.AddOptions<GossipClusteringOptions>().PostConfigure<IEnumerable<GossipApplicationPart>, TableChoice>(ChooseRole);
+        services.AddSingleton<IConfigurationValidator, ClusteringOptionsValidator>();
+        return builder;
+    }
+
+    /// <inheritdoc cref="AddGossip(IClientBuilder)"/>
+    /// <param name="builder">The client builder.</param>
+    /// <param name="configure">Sets options in code, which override all configuration.</param>
+    public static IClientBuilder AddGossip(this IClientBuilder builder, Action<GossipClusteringOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        builder.AddGossip().Services.Configure(configure);
+        return builder;
+    }
+
+    /// <inheritdoc cref="AddGossip(IClientBuilder)"/>
+    /// <param name="builder">The client builder.</param>
+    /// <param name="configure">Configures the options, for example from injected services.</param>
+    public static IClientBuilder AddGossip(this IClientBuilder builder, Action<OptionsBuilder<GossipClusteringOptions>> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        configure(builder.AddGossip().Services.AddOptions<GossipClusteringOptions>());
+        return builder;
+    }
+
+    /// <summary>
     /// Configures the client to find the silos' gateways through the gossip cluster. The client is not a member (see
     /// <see cref="GossipOptions.Client"/>): it only makes outbound connections, so silos need not be able to reach it. Its gossip node starts when
     /// Orleans first looks for gateways. <see cref="GossipNode"/>, <see cref="GossipMessaging"/> and <see cref="GossipSilos"/> can be injected.
@@ -20,24 +66,11 @@ public static class GossipClientBuilderExtensions
     /// <returns>The client builder.</returns>
     public static IClientBuilder UseGossipClustering(this IClientBuilder builder)
     {
-        ArgumentNullException.ThrowIfNull(builder);
-        var services = builder.Services;
-        services.AddGossipClustering(builder.Configuration);
-        if (services.Any(static service => service.ServiceType == typeof(GossipGatewayListProvider)))
-        {
-            return builder;
-        }
+        var services = builder.AddGossip().Services;
+        TableChoice.Of(services).AddOurs<IGatewayListProvider, GossipGatewayListProvider>(isRequested: true);
 
         // First, so that the user's own value wins.
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<GatewayOptions>>(new ConfigureOptions<GatewayOptions>(ShortenGatewayRefreshPeriod)));
-        services.AddGossipNode(
-            static (provider, cancellationToken) => provider.GetRequiredService<GossipGatewayListProvider>().StartNodeAsync(cancellationToken),
-            static (provider, cancellationToken) => provider.GetRequiredService<GossipNode>().StopAsync(cancellationToken));
-        services.AddSingleton<GossipGatewayListProvider>();
-        services.AddSingleton<IGatewayListProvider>(static provider => provider.GetRequiredService<GossipGatewayListProvider>());
-        services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(static provider => provider.GetRequiredService<GossipGatewayListProvider>());
-        services.AddOptions<GossipClusteringOptions>().PostConfigure<IEnumerable<GossipApplicationPart>>(ChooseRole);
-        services.AddSingleton<IConfigurationValidator, ClusteringOptionsValidator>();
         return builder;
     }
 
@@ -61,16 +94,20 @@ public static class GossipClientBuilderExtensions
         return builder;
     }
 
-    private static void ChooseRole(GossipClusteringOptions options, IEnumerable<GossipApplicationPart> parts)
+    private static void ChooseRole(GossipClusteringOptions options, IEnumerable<GossipApplicationPart> parts, TableChoice choice)
     {
         (options.ClientSeedsMustResolve, options.SeedsMustResolve) = (options.SeedsMustResolve, false);
-        var table = options.Table ??= new TableOptions();
+        options.Table ??= choice.IsBeside ? null : new TableOptions();
         options.Client |= !parts.Any(static part => part.NeedsMember);
         if (!options.Client)
         {
+            options.Metadata[IMessageHost.PausedKey] = "starting"; // until HandlerLifecycle deletes it
+        }
+
+        if (options is { Client: false, Table: { } table })
+        {
             // Clients often share the configuration of the silos, and must take neither their seats nor their directories.
             (table.Votes, table.DataDirectory, table.Founding, table.Expect, table.ExpectOf) = (false, null, TableFounding.Never, 0, 0);
-            options.Metadata[IMessageHost.PausedKey] = "starting"; // until HandlerLifecycle deletes it
         }
     }
 

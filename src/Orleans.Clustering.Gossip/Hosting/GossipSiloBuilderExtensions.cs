@@ -10,17 +10,20 @@ using Orleans.Runtime.MembershipService.SiloMetadata;
 
 namespace Orleans.Hosting;
 
-/// <summary>Makes silos members of a gossip cluster, which stores Orleans' membership table without a database.</summary>
+/// <summary>Makes silos members of a gossip cluster, beside their clustering provider or in its place.</summary>
 public static class GossipSiloBuilderExtensions
 {
     /// <summary>
-    /// Configures the silo to find other silos by gossip, and to keep the membership table in the silos themselves. With the default options, only silos on the
-    /// same machine find each other, which suits development. The gossip node starts and stops with the silo. <see cref="GossipNode"/>,
-    /// <see cref="GossipMessaging"/> and <see cref="GossipSilos"/> can be injected.
+    /// Adds tags, metadata, messages and the quick detection of dead silos to a silo with any clustering provider. It registers no membership table, and can be
+    /// rolled out one silo at a time. Options are read from the configuration section <c>Gossip</c>.
     /// </summary>
+    /// <remarks>
+    /// The gossip node finds the other silos through Orleans. It listens at the silo's address, 400 ports above the silo port, with TCP and UDP. Unless that
+    /// address is loopback, it needs <see cref="GossipOptions.EncryptionKeys"/>. The store and locks also need <see cref="TableOptions.InitialNodes"/>.
+    /// </remarks>
     /// <param name="builder">The silo builder.</param>
     /// <returns>The silo builder.</returns>
-    public static ISiloBuilder UseGossipClustering(this ISiloBuilder builder)
+    public static ISiloBuilder AddGossip(this ISiloBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
@@ -37,9 +40,7 @@ public static class GossipSiloBuilderExtensions
                 await provider.GetRequiredService<Silo>().StopAsync(cancellationToken).ConfigureAwait(false);
                 await provider.GetRequiredService<GossipNode>().StopAsync(cancellationToken).ConfigureAwait(false); // the web server waits for its links
             });
-        services.AddSingleton<SiloNode>();
-        services.AddSingleton<GossipMembershipTable>();
-        services.AddSingleton<IMembershipTable>(static provider => provider.GetRequiredService<GossipMembershipTable>());
+        services.AddSingleton<SiloNode>().AddSingleton<SiloSeeds>().AddSingleton<SplitGuard>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<SiloNode>());
         services.AddSingleton<IHealthCheckParticipant>(static provider => provider.GetRequiredService<SiloNode>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MembershipFeed>();
@@ -53,7 +54,7 @@ public static class GossipSiloBuilderExtensions
         services.AddSingleton<IConfigurationValidator, SiloClusteringValidator>();
         services.Insert(
             0, ServiceDescriptor.Singleton<IConfigureOptions<ClusterMembershipOptions>>(
-                new ConfigureOptions<ClusterMembershipOptions>(ShortenHeartbeatInterval))); // first, so that the user's own value wins
+                new ConfigureOptions<ClusterMembershipOptions>(options => ShortenHeartbeatInterval(options, services)))); // first: the user's value wins
 
         // Both are inserted first, so that they run before Orleans picks one of the machine's addresses, and before the user's own PostConfigure.
         services.Insert(0, ServiceDescriptor.Singleton<IPostConfigureOptions<EndpointOptions>, LoopbackEndpoints>());
@@ -64,6 +65,40 @@ public static class GossipSiloBuilderExtensions
         services.PostConfigure<GossipClusteringOptions>(options => KeepVersionsRising(options, services));
         services.AddPlacementFilter<RequireTagStrategy, RequireTagDirector>(ServiceLifetime.Transient); // each grain class has its own tags
         return GossipProviderBuilder.UsesLeases(builder.Configuration) ? builder.UseGossipLeases() : builder;
+    }
+
+    /// <inheritdoc cref="AddGossip(ISiloBuilder)"/>
+    /// <param name="builder">The silo builder.</param>
+    /// <param name="configure">Sets options in code, which override all configuration.</param>
+    public static ISiloBuilder AddGossip(this ISiloBuilder builder, Action<GossipClusteringOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        builder.AddGossip().Services.Configure(configure);
+        return builder;
+    }
+
+    /// <inheritdoc cref="AddGossip(ISiloBuilder)"/>
+    /// <param name="builder">The silo builder.</param>
+    /// <param name="configure">Configures the options, for example from injected services.</param>
+    public static ISiloBuilder AddGossip(this ISiloBuilder builder, Action<OptionsBuilder<GossipClusteringOptions>> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        configure(builder.AddGossip().Services.AddOptions<GossipClusteringOptions>());
+        return builder;
+    }
+
+    /// <summary>
+    /// Configures the silo to find other silos by gossip, and to keep the membership table in the silos themselves. With the default options, only silos on the
+    /// same machine find each other, which suits development. The gossip node starts and stops with the silo. <see cref="GossipNode"/>,
+    /// <see cref="GossipMessaging"/> and <see cref="GossipSilos"/> can be injected.
+    /// </summary>
+    /// <remarks>This is <see cref="AddGossip(ISiloBuilder)"/> plus the table. The silo does not start while a replaced provider lists living silos.</remarks>
+    /// <param name="builder">The silo builder.</param>
+    /// <returns>The silo builder.</returns>
+    public static ISiloBuilder UseGossipClustering(this ISiloBuilder builder)
+    {
+        TableChoice.Of(builder.AddGossip().Services).AddOurs<IMembershipTable, GossipMembershipTable>(isRequested: true);
+        return builder;
     }
 
     /// <inheritdoc cref="UseGossipClustering(ISiloBuilder)"/>
@@ -89,7 +124,7 @@ public static class GossipSiloBuilderExtensions
     /// <summary>
     /// Adds tags to this silo, and copies them to Orleans' silo metadata. Each tag becomes a key <c>tag:name</c> with the value <c>true</c>. The
     /// entries of the configuration section <c>Orleans:Metadata</c> are included as well. Do not also call <c>UseSiloMetadata</c>: this method calls it, and it
-    /// can be called only once.
+    /// can be called only once. It calls <see cref="AddGossip(ISiloBuilder)"/>, and replaces no clustering provider.
     /// </summary>
     /// <remarks>Later changes to the tags show up only in <see cref="GossipSilos"/>, because Orleans' silo metadata is fixed at startup.</remarks>
     /// <param name="builder">The silo builder.</param>
@@ -108,7 +143,13 @@ public static class GossipSiloBuilderExtensions
         }
 
         builder.UseSiloMetadata(metadata);
-        return builder.UseGossipClustering(options =>
+        if (!builder.Services.Any(static service => service.ServiceType == typeof(IMembershipTable) || service.ServiceType == typeof(SiloNode)))
+        {
+            // Programs for version 0.4 may have no other call that chooses a provider.
+            TableChoice.Of(builder.AddGossip().Services).AddOurs<IMembershipTable, GossipMembershipTable>(isRequested: false);
+        }
+
+        return builder.AddGossip(options =>
         {
             foreach (var tag in tags)
             {
@@ -135,5 +176,11 @@ public static class GossipSiloBuilderExtensions
     /// table still lists the old silos as active. A new silo cannot join until those silos are declared dead, which takes three missed heartbeats. With
     /// Orleans' default interval of 30 s, that is about 100 s. Heartbeats are cheap with this provider.
     /// </summary>
-    private static void ShortenHeartbeatInterval(ClusterMembershipOptions options) => options.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(10);
+    private static void ShortenHeartbeatInterval(ClusterMembershipOptions options, IServiceCollection services)
+    {
+        if (TableChoice.Of(services).IsOurs)
+        {
+            options.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(10);
+        }
+    }
 }

@@ -11,7 +11,7 @@ namespace Orleans.Hosting;
 
 /// <summary>
 /// Stores reminders, stream subscriptions and leases in the silos themselves, without a database. All three share the cluster's
-/// <see cref="GossipStore"/>. The silo must also call <c>UseGossipClustering</c>.
+/// <see cref="GossipStore"/>. The silo must also call <c>AddGossip</c> or <c>UseGossipClustering</c>.
 /// </summary>
 public static class GossipStoreSiloBuilderExtensions
 {

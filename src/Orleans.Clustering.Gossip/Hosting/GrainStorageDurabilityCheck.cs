@@ -17,6 +17,6 @@ internal sealed partial class GrainStorageDurabilityCheck(IOptions<GossipCluster
 
     [LoggerMessage(EventId = 10, Level = LogLevel.Warning,
         Message = "This silo may be chosen to store grain state and stream subscriptions, but has no data directory. That state is lost in a full restart, "
-            + "when all silos stop. To keep it, set Table.DataDirectory in UseGossipClustering or in section Orleans:Clustering.")]
+            + "when all silos stop. To keep it, set Table.DataDirectory in the gossip options or in section Gossip.")]
     private partial void LogNoDirectory();
 }

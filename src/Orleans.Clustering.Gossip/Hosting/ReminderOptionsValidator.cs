@@ -13,7 +13,7 @@ internal sealed class ReminderOptionsValidator(IOptions<GossipReminderOptions> r
         {
             throw new OrleansConfigurationException(
                 "This silo may be chosen to store reminders, but has no data directory, so all reminders would be lost when all silos stop: "
-                + $"set {nameof(GossipOptions.Table)}.{nameof(TableOptions.DataDirectory)} in UseGossipClustering or in section Orleans:Clustering. "
+                + $"set {nameof(GossipOptions.Table)}.{nameof(TableOptions.DataDirectory)} in the gossip options or in section Gossip. "
                 + $"For development, accept the loss with UseGossipReminders(options => options.{nameof(GossipReminderOptions.AcceptLoss)} = true), "
                 + $"or set Orleans:Reminders:{nameof(GossipReminderOptions.AcceptLoss)} to true.");
         }

@@ -1,4 +1,3 @@
-using Gossip;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -17,7 +16,7 @@ internal sealed partial class DeathReporter(
     {
         try
         {
-            await new Watch(this, silo, membership, suspect, address).RunAsync(Stopping).ConfigureAwait(false);
+            await new Watch(this, silo, votes, membership, suspect, address).RunAsync(Stopping).ConfigureAwait(false);
         }
         catch (Exception e) when (!Stopping.IsCancellationRequested)
         {
@@ -50,7 +49,7 @@ internal sealed partial class DeathReporter(
             LogReport(address);
             await (isVote ? votes.AddAsync(membership, address, Stopping) : membership.TryKill(address)).ConfigureAwait(false);
         }
-        catch (GossipException e) when (!Stopping.IsCancellationRequested)
+        catch (Exception e) when (!Stopping.IsCancellationRequested)
         {
             LogFailed(e, address); // the next check tries again
         }
@@ -65,7 +64,8 @@ internal sealed partial class DeathReporter(
         Message = "Could not report to Orleans that silo {Silo} is dead. If no later report succeeds, Orleans' own probes will detect the death.")]
     private partial void LogFailed(Exception error, SiloAddress silo);
 
-    private sealed class Watch(DeathReporter reporter, SiloNode silo, IClusterMembershipService membership, Member suspect, SiloAddress address)
+    private sealed class Watch(
+        DeathReporter reporter, SiloNode silo, DeathVotes votes, IClusterMembershipService membership, Member suspect, SiloAddress address)
         : SuspectWatch(silo.Node, suspect, reporter.Patience, TimeProvider.System)
     {
         protected override bool IsPending => membership.CurrentSnapshot.Members.TryGetValue(address, out var member) && member.Status != SiloStatus.Dead;
@@ -80,7 +80,8 @@ internal sealed partial class DeathReporter(
         protected override Task<PortAnswer> CheckPortsAsync(CancellationToken cancellationToken) =>
             DeathProof.CheckAsync(DeathProof.EndpointsOf(address, Suspect), cancellationToken);
 
-        protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) => silo.HasMajorityAsync(DeathRule.Step, cancellationToken);
+        protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) =>
+            votes.HasMajorityAsync(membership.CurrentSnapshot, cancellationToken);
 
         protected override Task ReportAsync(DeathReport report, CancellationToken cancellationToken) =>
             reporter.TellOrleansAsync(membership, address, isVote: report == DeathReport.Vote);

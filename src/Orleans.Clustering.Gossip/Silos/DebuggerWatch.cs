@@ -18,7 +18,7 @@ internal sealed partial class DebuggerWatch(SiloNode silo, ILogger<DebuggerWatch
     public static bool IsDebugged(global::Gossip.ClusterMember member) => member.Metadata.ContainsKey(Key);
 
     /// <summary>Starts right after the node, because a breakpoint can be in a startup task.</summary>
-    public override void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(DebuggerWatch), ServiceLifecycleStage.RuntimeInitialize, this);
+    public override void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(DebuggerWatch), silo.RunningStage, this);
 
     internal async Task AnnounceAsync(bool isAttached)
     {

@@ -10,14 +10,14 @@ namespace Orleans.Clustering.Gossip;
 /// Gives a silo the address of its pod, instead of the loopback defaults, if the silo calls <c>UseKubernetesHosting</c>. That call is recognised by the
 /// services that it adds, because this package does not reference Microsoft.Orleans.Hosting.Kubernetes.
 /// </summary>
-internal sealed class KubernetesPod(IEnumerable<IConfigureOptions<SiloOptions>> setups)
+internal sealed class KubernetesPod(IEnumerable<IConfigureOptions<SiloOptions>> setups, TableChoice table)
     : IPostConfigureOptions<EndpointOptions>, IPostConfigureOptions<GossipClusteringOptions>
 {
     /// <summary>The environment variable in which Orleans' Kubernetes hosting expects the pod's address.</summary>
     private const string AddressVariable = "POD_IP";
 
-    /// <summary>Whether the silo uses Orleans' Kubernetes hosting.</summary>
-    public bool IsHost { get; } = setups.Any(static setup => setup.GetType().Namespace == "Orleans.Hosting.Kubernetes");
+    /// <summary>Whether the silo uses Orleans' Kubernetes hosting. Beside another provider, the silo keeps the endpoints that it has without gossip.</summary>
+    public bool IsHost { get; } = !table.IsBeside && setups.Any(static setup => setup.GetType().Namespace == "Orleans.Hosting.Kubernetes");
 
     private static IPAddress? Address => IPAddress.TryParse(Environment.GetEnvironmentVariable(AddressVariable), out var address) ? address : null;
 

@@ -10,7 +10,8 @@ namespace Orleans.Clustering.Gossip;
 /// Chooses the endpoints of a silo for development, if gossip is bound to loopback and no endpoint is configured. The silo then listens on loopback, at
 /// Orleans' default ports or the next free ones, so that several silos can run on one machine.
 /// </summary>
-internal sealed class LoopbackEndpoints(IEnumerable<IConfigureOptions<EndpointOptions>> configuration, KubernetesPod pod, IServiceProvider services)
+internal sealed class LoopbackEndpoints(
+    IEnumerable<IConfigureOptions<EndpointOptions>> configuration, KubernetesPod pod, TableChoice table, IServiceProvider services)
     : IPostConfigureOptions<EndpointOptions>, IDisposable
 {
     private static readonly EndpointOptions Defaults = new();
@@ -22,7 +23,7 @@ internal sealed class LoopbackEndpoints(IEnumerable<IConfigureOptions<EndpointOp
     {
         // The gossip options are resolved here instead of being injected, because they may themselves depend on EndpointOptions. For
         // example, a program may derive all its ports from the silo port.
-        if (pod.IsHost || _isResolvingOptions || IsConfigured())
+        if (table.IsBeside || pod.IsHost || _isResolvingOptions || IsConfigured())
         {
             return;
         }

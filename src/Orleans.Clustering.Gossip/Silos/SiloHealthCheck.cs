@@ -6,7 +6,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>
 /// Reports whether the silo is active. Without this check, a web server in the same process could report readiness before the silo is active.
 /// </summary>
-internal sealed class SiloHealthCheck(GossipNode node, ISiloStatusOracle silo) : IHealthCheck
+internal sealed class SiloHealthCheck(GossipNode node, ISiloStatusOracle silo, TableChoice table) : IHealthCheck
 {
     /// <summary>The name of the check.</summary>
     public const string Name = "gossip-silo";
@@ -25,15 +25,15 @@ internal sealed class SiloHealthCheck(GossipNode node, ISiloStatusOracle silo) :
             return HealthCheckResult.Healthy("The silo is active.");
         }
 
-        var isRunning = node.State == GossipNodeState.Running;
-        if (isRunning && (await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false)).HasQuorum)
+        var mayAwaitTable = !table.IsBeside && node.State == GossipNodeState.Running;
+        if (mayAwaitTable && (await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false)).HasQuorum)
         {
             _hadQuorum = true;
         }
 
         // While the silo waits for the table, report only Degraded. Whether that wait is unhealthy is left to the node's own health check, which knows which
         // nodes are missing. That check tolerates the loss of a majority, so only the first wait counts.
-        return isRunning && !_hadQuorum
+        return mayAwaitTable && !_hadQuorum
             ? HealthCheckResult.Degraded("The silo is waiting for the membership table.")
             : new HealthCheckResult(context.Registration.FailureStatus, $"The silo is not active: its status is {status}.");
     }

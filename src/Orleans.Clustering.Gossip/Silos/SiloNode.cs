@@ -20,6 +20,9 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
     /// </summary>
     private const int Stage = ServiceLifecycleStage.RuntimeInitialize - 1;
 
+    /// <summary>The stage at which the node starts beside another provider. Orleans has then read its table, and listed this silo as joining.</summary>
+    private const int BesideStage = ServiceLifecycleStage.AfterRuntimeGrainServices + 1;
+
     /// <summary>
     /// How long this silo waits for gossip to detect that a killed silo at the same address is dead, as a fraction of <c>InitializationTimeout</c>. By default
     /// that is 45 s, which is longer than the detection takes.
@@ -30,11 +33,13 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
     private readonly GossipClusteringOptions _options;
     private readonly NodeStart _start;
     private readonly NodeStop _stop;
+    private readonly TableChoice _table;
     private volatile bool _isStopping;
 
     public SiloNode(GossipNode node, NodeStop stop, IOptions<GossipClusteringOptions> options, IServiceProvider services, ILogger<SiloNode> logger)
     {
         (Node, _stop, _options, _services) = (node, stop, options.Value, services);
+        _table = services.GetRequiredService<TableChoice>();
         _start = new NodeStart(node, StartNodeAsync);
         var host = services.GetService<IHostApplicationLifetime>();
         Stopping = host?.ApplicationStopping ?? CancellationToken.None;
@@ -48,6 +53,9 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
 
     /// <summary>The silo of this process, or null in a tool that only uses the table.</summary>
     public SiloAddress? Silo { get; private set; }
+
+    /// <summary>The first lifecycle stage at which the node is running.</summary>
+    public int RunningStage => (_table.IsBeside ? BesideStage : Stage) + 1;
 
     /// <summary>Fires when the host begins to stop.</summary>
     public CancellationToken Stopping { get; }
@@ -111,13 +119,14 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
 
     public void Participate(ISiloLifecycle lifecycle)
     {
-        lifecycle.Subscribe(nameof(SiloNode), Stage, new Observer(StartAsync, StopAsync));
+        lifecycle.Subscribe(nameof(SiloNode), Stage, new Observer(static _ => Task.CompletedTask, StopAsync));
+        lifecycle.Subscribe(nameof(SiloNode), RunningStage - 1, _table.IsBeside ? StartBesideAsync : StartAsync);
         lifecycle.Subscribe(nameof(SiloNode), ServiceLifecycleStage.Last, new Observer(static _ => Task.CompletedTask, BeginStop));
     }
 
     public bool CheckHealth(DateTime lastCheckTime, [NotNullWhen(false)] out string? reason)
     {
-        reason = Node.State == GossipNodeState.Running || IsStopping ? null : $"The gossip node of this silo is {Node.State}.";
+        reason = Node.State == GossipNodeState.Running || IsStopping || _table.IsBeside ? null : $"The gossip node of this silo is {Node.State}.";
         return reason is null;
     }
 
@@ -127,6 +136,12 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
             : Node.View.Present.FirstOrDefault(member =>
                 !member.IsLocal && SiloAddressMetadata.SiloOf(member) is { } other && other.Endpoint.Equals(Silo.Endpoint));
 
+    private async Task StartBesideAsync(CancellationToken cancellationToken)
+    {
+        await StartAsync(cancellationToken).ConfigureAwait(false);
+        await _services.GetRequiredService<SplitGuard>().CheckMembersAsync(Node, cancellationToken).ConfigureAwait(false);
+    }
+
     private async Task StartNodeAsync()
     {
         Silo = _services.GetService<ILocalSiloDetails>()?.SiloAddress;
@@ -134,6 +149,11 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
         {
             _options.Metadata[SiloAddressMetadata.SiloKey] = SiloRow.KeyOf(Silo);
             _options.Metadata[IMessageHost.PausedKey] = "starting"; // until HandlerLifecycle deletes it
+        }
+
+        if (Silo is not null && _table.ReplacesAnother)
+        {
+            await _services.GetRequiredService<SplitGuard>().CheckReplacedAsync(Silo, Stopping).ConfigureAwait(false);
         }
 
         await Node.StartAsync(Stopping).ConfigureAwait(false);

@@ -10,7 +10,8 @@ namespace Orleans.Clustering.Gossip;
 /// Stores grain state in the cluster's key-value store. Intended for small, rarely written state, such as stream subscriptions. An entry's version
 /// serves as the etag.
 /// </summary>
-internal sealed class GossipGrainStorage(
+/// <remarks>The methods with a cancellation token are virtual for the same reason as those of <see cref="GossipMembershipTable"/>.</remarks>
+internal class GossipGrainStorage(
     string name,
     SiloStore store,
     IOptionsMonitor<GossipGrainStorageOptions> options,
@@ -25,23 +26,29 @@ internal sealed class GossipGrainStorage(
     private readonly StateFormat _format = new(name, options.Get(name).GrainStorageSerializer, services);
     private readonly StorageFailures _failures = new(name, TimeProvider.System, logger);
 
-    public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        ReadStateAsync(stateName, grainId, grainState, CancellationToken.None);
+
+    public virtual async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(grainState);
         try
         {
-            var entry = await store.Entries.GetAsync(KeyOf(stateName, grainId)).ConfigureAwait(false);
+            var entry = await store.Entries.GetAsync(KeyOf(stateName, grainId), cancellationToken).ConfigureAwait(false);
             grainState.State = (entry is null ? default : _format.Read<T>(grainId, entry.Value.ReadBytes())) ?? CreateDefaultState<T>();
             (grainState.ETag, grainState.RecordExists) = (entry is null ? null : SiloStore.EtagOf(entry.Version), entry is not null);
         }
-        catch (Exception e)
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
             _failures.Report("read", stateName, grainId, e);
             throw;
         }
     }
 
-    public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        WriteStateAsync(stateName, grainId, grainState, CancellationToken.None);
+
+    public virtual async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(grainState);
         try
@@ -49,29 +56,32 @@ internal sealed class GossipGrainStorage(
             var mayCompact = _format.CanCompact<T>() && await store.IsLargeAsync().ConfigureAwait(false);
             var value = MessagePayload.FromBytes(_format.Write(grainId, grainState.State, mayCompact));
             var condition = new SetOptions { IfAbsent = IsNew(grainState), IfVersion = VersionOf(grainState) };
-            var entry = await store.Entries.SetAsync(KeyOf(stateName, grainId), value, condition).ConfigureAwait(false)
+            var entry = await store.Entries.SetAsync(KeyOf(stateName, grainId), value, condition, cancellationToken).ConfigureAwait(false)
                 ?? throw EtagMismatchError(stateName, grainId, grainState);
             (grainState.ETag, grainState.RecordExists) = (SiloStore.EtagOf(entry.Version), true);
         }
-        catch (Exception e) when (e is not InconsistentStateException)
+        catch (Exception e) when (e is not InconsistentStateException && !cancellationToken.IsCancellationRequested)
         {
             _failures.Report("write", stateName, grainId, e);
             if (grainState.GetType().Namespace?.StartsWith("Orleans.EventSourcing", StringComparison.Ordinal) is true)
             {
-                await Task.Delay(JournalPause, TimeProvider.System).ConfigureAwait(false);
+                await Task.Delay(JournalPause, TimeProvider.System, cancellationToken).ConfigureAwait(false);
             }
 
             throw;
         }
     }
 
-    public async Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        ClearStateAsync(stateName, grainId, grainState, CancellationToken.None);
+
+    public virtual async Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(grainState);
         var key = KeyOf(stateName, grainId);
         if (!(IsNew(grainState)
-            ? await store.Entries.GetAsync(key).ConfigureAwait(false) is null
-            : await store.Entries.DeleteAsync(key, VersionOf(grainState)).ConfigureAwait(false)))
+            ? await store.Entries.GetAsync(key, cancellationToken).ConfigureAwait(false) is null
+            : await store.Entries.DeleteAsync(key, VersionOf(grainState), cancellationToken).ConfigureAwait(false)))
         {
             throw EtagMismatchError(stateName, grainId, grainState);
         }

@@ -3,54 +3,68 @@ using Gossip;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Stores Orleans' reminders in the cluster's key-value store, one entry per reminder. An entry's version serves as the etag.</summary>
-internal sealed class GossipReminderTable(SiloStore store) : IReminderTable
+/// <remarks>The methods with a cancellation token are virtual for the same reason as those of <see cref="GossipMembershipTable"/>.</remarks>
+internal class GossipReminderTable(SiloStore store) : IReminderTable
 {
     public Task StartAsync(CancellationToken cancellationToken = default) => store.WaitUntilReadableAsync(cancellationToken);
 
-    public async Task<ReminderTableData> ReadRows(GrainId grainId) =>
-        new((await ListAsync(ReminderRow.PrefixOf(grainId)).ConfigureAwait(false)).Where(reminder => reminder.GrainId == grainId));
+    public Task<ReminderTableData> ReadRows(GrainId grainId) => ReadRows(grainId, CancellationToken.None);
+
+    public Task<ReminderTableData> ReadRows(uint begin, uint end) => ReadRows(begin, end, CancellationToken.None);
+
+    public Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName) => ReadRow(grainId, reminderName, CancellationToken.None);
+
+    public Task<string?> UpsertRow(ReminderEntry entry) => UpsertRow(entry, CancellationToken.None);
+
+    public Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag) => RemoveRow(grainId, reminderName, eTag, CancellationToken.None);
+
+    public Task TestOnlyClearTable() => TestOnlyClearTable(CancellationToken.None);
+
+    public virtual async Task<ReminderTableData> ReadRows(GrainId grainId, CancellationToken cancellationToken) =>
+        new((await ListAsync(ReminderRow.PrefixOf(grainId), cancellationToken).ConfigureAwait(false)).Where(reminder => reminder.GrainId == grainId));
 
     /// <summary>Lists one prefix after the other, because Orleans already asks for all of a silo's ranges at once.</summary>
-    public async Task<ReminderTableData> ReadRows(uint begin, uint end)
+    public virtual async Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken)
     {
         List<ReminderEntry> reminders = [];
         foreach (var prefix in ReminderRow.PrefixesOf(begin, end))
         {
-            reminders.AddRange(
-                (await ListAsync(prefix).ConfigureAwait(false)).Where(reminder => ReminderRow.IsBetween(reminder.GrainId.GetUniformHashCode(), begin, end)));
+            reminders.AddRange((await ListAsync(prefix, cancellationToken).ConfigureAwait(false))
+                .Where(reminder => ReminderRow.IsBetween(reminder.GrainId.GetUniformHashCode(), begin, end)));
         }
 
         return new(reminders);
     }
 
-    public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName) =>
-        await TranslateErrorsAsync(store.Entries.GetAsync(ReminderRow.KeyOf(grainId, reminderName))).ConfigureAwait(false) is { } entry
+    public virtual async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName, CancellationToken cancellationToken) =>
+        await TranslateErrorsAsync(store.Entries.GetAsync(ReminderRow.KeyOf(grainId, reminderName), cancellationToken)).ConfigureAwait(false) is { } entry
             && ReminderRow.TryRead(entry, out var reminder) ? reminder : null;
 
     /// <summary>Writes a reminder regardless of its etag, as Orleans' own reminder tables do.</summary>
-    public async Task<string?> UpsertRow(ReminderEntry entry)
+    public virtual async Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(entry);
         var written = await TranslateErrorsAsync(
             store.Entries.SetAsync(
-                ReminderRow.KeyOf(entry.GrainId, entry.ReminderName), MessagePayload.FromText(ReminderRow.ValueOf(entry)))).ConfigureAwait(false);
+                ReminderRow.KeyOf(entry.GrainId, entry.ReminderName), MessagePayload.FromText(ReminderRow.ValueOf(entry)), options: null, cancellationToken))
+            .ConfigureAwait(false);
         return SiloStore.EtagOf(written!.Version);
     }
 
-    public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag) =>
+    public virtual async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag, CancellationToken cancellationToken) =>
         SiloStore.VersionOf(eTag) is { } version
-            && await TranslateErrorsAsync(store.Entries.DeleteAsync(ReminderRow.KeyOf(grainId, reminderName), version)).ConfigureAwait(false);
+            && await TranslateErrorsAsync(store.Entries.DeleteAsync(ReminderRow.KeyOf(grainId, reminderName), version, cancellationToken)).ConfigureAwait(false);
 
-    public async Task TestOnlyClearTable()
+    public virtual async Task TestOnlyClearTable(CancellationToken cancellationToken)
     {
-        foreach (var batch in (await store.Entries.ListAsync(ReminderRow.KeyPrefix).ConfigureAwait(false)).Chunk(StoreTransaction.MaxCount))
+        foreach (var batch in (await store.Entries.ListAsync(ReminderRow.KeyPrefix, cancellationToken).ConfigureAwait(false)).Chunk(StoreTransaction.MaxCount))
         {
-            await store.Entries.CommitAsync(changes => Array.ForEach(batch, entry => changes.Delete(entry.Key))).ConfigureAwait(false);
+            await store.Entries.CommitAsync(changes => Array.ForEach(batch, entry => changes.Delete(entry.Key)), cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private async Task<IEnumerable<ReminderEntry>> ListAsync(string prefix) =>
-        (await TranslateErrorsAsync(store.Entries.ListAsync(prefix)).ConfigureAwait(false))
+    private async Task<IEnumerable<ReminderEntry>> ListAsync(string prefix, CancellationToken cancellationToken) =>
+        (await TranslateErrorsAsync(store.Entries.ListAsync(prefix, cancellationToken)).ConfigureAwait(false))
             .Select(static entry => ReminderRow.TryRead(entry, out var reminder) ? reminder : null)
             .OfType<ReminderEntry>();
 

@@ -16,7 +16,7 @@ internal sealed class SiloStore(IServiceProvider services)
     private readonly SiloNode _silo = services.GetService<SiloNode>()
         ?? throw new OrleansConfigurationException(
             "Gossip reminders, grain storage and leases are kept by the silos of a gossip cluster: "
-            + "call UseGossipClustering() on the silo, or set Orleans:Clustering:ProviderType to Gossip.");
+            + "call AddGossip() on the silo, which keeps its clustering provider.");
 
     private volatile bool _isLarge;
 

@@ -145,7 +145,7 @@ public sealed class StoreOptionsTests
     {
         using var host = Host(static silo => silo.UseLocalhostClustering().UseGossipReminders());
         var error = Assert.Throws<OrleansConfigurationException>(() => host.Services.GetRequiredService<IReminderTable>());
-        Assert.Contains("UseGossipClustering", error.Message, StringComparison.Ordinal);
+        Assert.Contains("AddGossip()", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

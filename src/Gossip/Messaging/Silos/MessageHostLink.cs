@@ -20,6 +20,9 @@ public sealed class MessageHostLink
         ? known
         : _silos = new(view, [.. view.Present.Where(static member => member.Role is not (SiloRole.None or SiloRole.Dead))])).Item2;
 
+    /// <inheritdoc cref="SiloRoster.Unreached"/>
+    internal IReadOnlyList<string> Unreached => _node.Silos.Unreached;
+
     /// <summary>Starts the subscriptions that must exist when the silo begins to serve.</summary>
     internal Func<CancellationToken, Task>? BeforeServing { get; set; }
 

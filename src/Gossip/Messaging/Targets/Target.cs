@@ -213,7 +213,8 @@ public abstract class Target
             null when IsClient => null,
             null => new Answer(SendOutcome.Unreachable, "the node is not known"),
             { Role: SiloRole.Unknown } silo => new Answer(
-                SendOutcome.Unreachable, $"Orleans lists the silo {silo.Name} as active, but gossip has not brought its tags: check its gossip port"),
+                SendOutcome.Unreachable,
+                $"Orleans lists the silo {silo.Name} as active, but gossip has not brought its tags: check its gossip port, and that it runs gossip"),
             { IsPresent: false } member => new Answer(SendOutcome.Left, $"the member's state is {member.State}"),
             _ => null,
         };

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json.Serialization;
 using Gossip.Discovery;
@@ -302,10 +303,26 @@ public class GossipOptions
     /// </summary>
     internal bool HasSeedProviders => SeedsFile is not null || SeedProviders.Any(static provider => provider is not ConfigurationSeeds { IsAddedByHost: true });
 
+    /// <summary>Whether the seeds are the other silos of Orleans' membership. An empty list is then no fault.</summary>
+    internal bool HasSilosAsSeeds { get; private set; }
+
     /// <summary>Whether the seeds list all nodes, and this node may vote. Other nodes often share the configuration, and need not be listed.</summary>
     internal bool ObeysNodeList => !Client && Table is { Votes: true }
         && (SeedsListAllNodes || SeedProviders.Any(static provider => provider is ICompleteSeedProvider or ServiceSeeds { IsComplete: true }));
 
     /// <summary>The registered message types. Each .NET type that is sent or handled needs the same number on all nodes.</summary>
     public MessageTypeRegistry MessageTypes { get; } = new();
+
+    /// <summary>Takes the seeds from Orleans' membership, unless the application has given seeds. For the Orleans provider, and not for applications.</summary>
+    /// <param name="silos">Provides the gossip addresses of the other silos.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public void UseSilosAsSeeds(ISeedProvider silos)
+    {
+        ArgumentNullException.ThrowIfNull(silos);
+        if (Seeds.Count == 0 && !HasSeedProviders && !SeedsListAllNodes)
+        {
+            SeedProviders.Add(silos);
+            HasSilosAsSeeds = true;
+        }
+    }
 }

@@ -20,6 +20,15 @@ internal sealed class SiloRoster(INodeContext node)
 
     public bool HasSilos => Latest is var views && views.Judged != views.OfGossip;
 
+    /// <summary>The addresses of the silos that senders wait for, although gossip has not found them or calls them dead.</summary>
+    public IReadOnlyList<string> Unreached => Latest is var views && views.Judged == views.OfGossip ? [] :
+    [
+        .. views.Judged.Members
+            .Where(silo => silo.Role == SiloRole.Unknown
+                || (silo is { Role: SiloRole.Serving, IsPresent: true } && views.OfGossip.Find(silo.Id) is not { IsPresent: true }))
+            .Select(static silo => SiloRules.AddressOf(silo) ?? silo.Name),
+    ];
+
     private Views Latest => _latest is var views && views.OfGossip == node.View ? views : Update(change: null);
 
     public SiloRole RoleOf(NodeInstance silo) => View.Find(silo.Id) is { } member && member.Instance == silo ? member.Role : SiloRole.None;

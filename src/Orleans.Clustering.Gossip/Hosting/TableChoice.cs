@@ -1,0 +1,37 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Says whose membership table a silo or client uses. Builder calls come in any order, so ask it only after the container is built.</summary>
+internal sealed class TableChoice(IServiceCollection services)
+{
+    private ServiceDescriptor? _ours;
+    private bool _isRequested;
+
+    /// <summary>Whether Orleans uses the table of this package. It uses the provider that was registered last.</summary>
+    public bool IsOurs => _ours is not null && Providers.LastOrDefault() == _ours;
+
+    /// <summary>Whether gossip only runs beside another provider. Its addresses and seeds then come from Orleans, and it needs no voters.</summary>
+    public bool IsBeside => !_isRequested && !IsOurs;
+
+    /// <summary>Whether the table of this package takes the place of a provider that was registered before it.</summary>
+    public bool ReplacesAnother => IsOurs && Providers.Skip(1).Any();
+
+    private IEnumerable<ServiceDescriptor> Providers => services.Where(service => !service.IsKeyedService && service.ServiceType == _ours?.ServiceType);
+
+    public static TableChoice Of(IServiceCollection services) =>
+        (TableChoice)services.First(static service => service.ServiceType == typeof(TableChoice)).ImplementationInstance!;
+
+    /// <summary>Registers the provider of this package, once.</summary>
+    /// <param name="isRequested">Whether the application asked for it. Otherwise it is a default, of which a later provider leaves nothing.</param>
+    public void AddOurs<TService, TOurs>(bool isRequested)
+        where TService : class
+        where TOurs : class, TService
+    {
+        _isRequested |= isRequested;
+        if (_ours is null)
+        {
+            services.AddSingleton<TOurs>().Add(_ours = ServiceDescriptor.Singleton<TService>(static provider => provider.GetRequiredService<TOurs>()));
+        }
+    }
+}

@@ -1,0 +1,89 @@
+using Gossip;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Keeps a silo from starting while silos of its cluster run on another membership table. Each side would activate the same grains.</summary>
+internal sealed partial class SplitGuard(IServiceProvider services, IOptions<ClusterMembershipOptions> options, ILogger<SplitGuard> logger)
+{
+    /// <summary>The longest wait for a replaced provider, whose database may be gone for good.</summary>
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>The age of a heartbeat at which Orleans takes a row for stale. The other silos may have Orleans' default, which this package shortens.</summary>
+    private TimeSpan StaleAfter =>
+        new[] { options.Value, new() }.Max(static times => times.IAmAliveTablePublishTimeout * times.NumMissedTableIAmAliveLimit);
+
+    /// <summary>Checks the providers that the table of this package replaces. Call it before the node starts, which would create that table.</summary>
+    public async Task CheckReplacedAsync(SiloAddress self, CancellationToken cancellationToken)
+    {
+        List<string> living = [];
+        try
+        {
+            foreach (var table in services.GetServices<IMembershipTable>().Where(static table => table is not GossipMembershipTable))
+            {
+                living.AddRange(await FindLivingAsync(table, self).WaitAsync(ReadTimeout, TimeProvider.System, cancellationToken).ConfigureAwait(false));
+            }
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        {
+            if (living.Count == 0)
+            {
+                LogReplaced($"could not be read ({e.Message}). If silos still run on it, they are a second cluster");
+                return;
+            }
+        }
+
+        if (living.Count > 0)
+        {
+            throw new OrleansConfigurationException(
+                $"UseGossipClustering() replaces another clustering provider, whose table lists living silos of this cluster: {string.Join(", ", living)}. "
+                + "This silo would form a second cluster, and grains would be active twice. To keep that provider, call AddGossip() instead of "
+                + "UseGossipClustering(). To replace it, stop all silos, remove that provider from the code and the configuration, and start them again.");
+        }
+
+        LogReplaced("lists no living silo of this cluster");
+    }
+
+    /// <summary>Checks that Orleans' table has a row for each serving silo that gossip has found. Silos that still use the table of this package lack one.</summary>
+    public async Task CheckMembersAsync(GossipNode node, CancellationToken cancellationToken)
+    {
+        var membership = services.GetRequiredService<IClusterMembershipService>();
+        var strangers = node.View.InState(MemberState.Alive).Where(static member => !member.Metadata.ContainsKey(IMessageHost.PausedKey))
+            .Select(SiloAddressMetadata.SiloOf).OfType<SiloAddress>().ToList();
+        if (!strangers.TrueForAll(membership.CurrentSnapshot.Members.ContainsKey))
+        {
+            await membership.Refresh(default, cancellationToken).ConfigureAwait(false);
+        }
+
+        strangers.RemoveAll(membership.CurrentSnapshot.Members.ContainsKey);
+        if (strangers.Count > 0)
+        {
+            throw new OrleansConfigurationException(
+                $"Silos of this cluster run on another membership table than this silo: {string.Join(", ", strangers)}. "
+                + "This silo would form a second cluster, and grains would be active twice. Give it the clustering provider of those silos. "
+                + "To change the provider, stop all silos first.");
+        }
+    }
+
+    private async Task<IEnumerable<string>> FindLivingAsync(IMembershipTable table, SiloAddress self)
+    {
+        if (table.GetType().Assembly == typeof(Silo).Assembly)
+        {
+            throw new NotSupportedException("only a running silo can read the table of development clustering");
+        }
+
+        await table.InitializeMembershipTable(tryInitTableVersion: false).ConfigureAwait(false);
+        var oldest = TimeProvider.System.GetUtcNow().UtcDateTime - StaleAfter;
+        return (await table.ReadAll().ConfigureAwait(false)).Members.Select(static row => row.Item1)
+            .Where(silo => silo.Status != SiloStatus.Dead && silo.IAmAliveTime > oldest && !silo.SiloAddress.Endpoint.Equals(self.Endpoint))
+            .Select(silo => $"{silo.SiloAddress.Endpoint} in {table.GetType().Name}");
+    }
+
+    [LoggerMessage(EventId = 41, Level = LogLevel.Warning,
+        Message = "UseGossipClustering() replaces another clustering provider, whose table {Finding}. "
+            + "Remove that provider, or keep it and call AddGossip() instead of UseGossipClustering().")]
+    private partial void LogReplaced(string finding);
+}
