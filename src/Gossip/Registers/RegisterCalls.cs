@@ -3,7 +3,7 @@ using Gossip.Agreement;
 namespace Gossip.Registers;
 
 /// <summary>Passes reads, changes and turns to a register's engine, and completes each one when the engine's output has its ticket.</summary>
-internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, AgreementPump pump)
+internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, AgreementSetup setup, AgreementPump pump)
 {
     private readonly Dictionary<long, PendingCall> _calls = [];
     private readonly Dictionary<long, Action<ClientResult>> _changeCallbacks = [];
@@ -103,5 +103,5 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
     private string Diagnose(ClientResult result) => result.WasBusy
         ? "The voters are overloaded. More changes are waiting than they can commit in time, on this node or on all nodes together, "
             + "or too many results are stored for clients that may retry. The results of inactive clients are removed after a few minutes. Try again later."
-        : engine.DescribeUnavailability(pump.Now);
+        : TableStatusReport.DescribeUnavailability(engine, setup, pump.Now);
 }

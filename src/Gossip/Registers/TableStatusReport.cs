@@ -18,10 +18,23 @@ internal static class TableStatusReport
             IsVoter = engine.IsVoter,
             IsCoordinator = engine.IsLeading,
             KnownVersion = keys.HeightStep == 1 ? KnownVersion(engine, keys, view) : null, // otherwise gossip tells it only roughly
-            Diagnosis = hasProblem ? engine.DescribeUnavailability(now) : engine.DescribeOwnTrouble(),
+            Diagnosis = hasProblem ? DescribeUnavailability(engine, setup, now) : engine.DescribeOwnTrouble(),
             IsWaitingForNodes = hasProblem && WaitsForNodes(engine, setup, now),
             IsPreparing = engine.AwaitsCopy,
         };
+    }
+
+    /// <summary>Says why calls fail. A client knows of voters only through a member, so without one it must not advise a recovery.</summary>
+    public static string DescribeUnavailability(AgreementEngine engine, AgreementSetup setup, long now)
+    {
+        const string addresses = "A client must reach the addresses that the members advertise. "
+            + "Behind published ports or NAT, set AdvertiseAddress on each member to its published address and port.";
+        return !setup.IsClient ? engine.DescribeUnavailability(now)
+            : !engine.Peers.Values.Any(static peer => peer.IsPresent)
+                ? $"This client reaches no member, so it cannot tell whether the {setup.Name} works. Check its Seeds, and that the members run. {addresses}"
+            : engine.Configuration?.Acceptors.All(voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving) == true
+                ? $"{engine.DescribeUnavailability(now)} {addresses}"
+            : engine.DescribeUnavailability(now);
     }
 
     /// <summary>Describes a voter on another node. A restarted node may have a new store, and its notice then says nothing about the listed voter.</summary>

@@ -13,6 +13,24 @@ public sealed class GossipGatewayListProviderTests
     private const int NoSuchName = 3;
 
     [Fact]
+    public async Task Client_behind_published_ports_is_not_told_to_recover()
+    {
+        var (published, inner, name) = (FreePorts.FindConsecutive(1), FreePorts.FindConsecutive(1), $"{Guid.NewGuid():N}");
+        await using var silo = ProviderHandle.Silo(name, options => (options.BindAddress, options.AdvertiseAddress) = ($"127.0.0.1:{published}", $"127.0.0.1:{inner}"));
+        await silo.Table.InitializeMembershipTable(true);
+        await using var client = ProviderHandle.Client(name, options => options.Seeds.Add($"127.0.0.1:{published}"));
+        await client.Gateways.InitializeGatewayListProvider();
+        client.ExpectTimeouts();
+
+        await Awaiting.UntilAsync(async () =>
+        {
+            var error = await Assert.ThrowsAsync<TableUnavailableException>(() => client.Node.Table.ReadAllAsync(TestContext.Current.CancellationToken));
+            Assert.DoesNotContain("recover", error.Message, StringComparison.Ordinal);
+            return error.Message.Contains("reaches no member", StringComparison.Ordinal) && error.Message.Contains("AdvertiseAddress", StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
     public async Task Client_does_not_vote_and_sees_gateways_come_and_go()
     {
         await using var cluster = await Providers.StartAsync(1);

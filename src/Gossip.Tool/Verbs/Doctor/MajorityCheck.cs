@@ -3,8 +3,6 @@ namespace Gossip.Tool;
 /// <summary>Checks that the table and the lock store each have a majority of their voters. Only a read proves that.</summary>
 internal static class MajorityCheck
 {
-    private const string RecoverCommand = "gossip table recover";
-
     /// <param name="call">The call.</param>
     /// <param name="node">The tool's node.</param>
     /// <param name="expectsTable">Whether the application's options have a table. Otherwise a cluster without one is fine.</param>
@@ -17,7 +15,7 @@ internal static class MajorityCheck
 
         if (!expectsTable && !(await node.GetTableStatusAsync(call.Token)).IsFounded)
         {
-            return [new(TableVerb.Table, Verdict.Note, "No member has a table. That is fine unless the cluster needs locks, the store or Orleans.")];
+            return [new(TableVerb.Table, Verdict.Note, "No member has a table. That is fine unless gossip must keep locks, the store or Orleans' table.")];
         }
 
         var errors = await TableVerb.ProbeAsync(call, node, isLocksOnly: false);
@@ -54,10 +52,10 @@ internal static class MajorityCheck
                 + "and compare Seeds, Table.InitialNodes and Table.Founding on all nodes.");
         }
 
-        var advice = status.Diagnosis.Contains(RecoverCommand, StringComparison.Ordinal)
-            ? ""
-            : $" If a majority of the voters is lost for good, run `{RecoverCommand}`.";
-        var summary = status.HasQuorum ? "A majority seems alive, but did not answer. See the voters' logs." : "There is no majority.";
-        return new(subject, Verdict.Problem, $"{summary} {status.Diagnosis}".TrimEnd() + advice);
+        // The diagnosis advises a recovery if members report that the voters are missing. Silence towards this tool proves nothing.
+        var summary = status.HasQuorum
+            ? "A majority seems alive, but did not answer. See the voters' logs, and check that this machine reaches their AdvertiseAddress."
+            : "There is no majority.";
+        return new(subject, Verdict.Problem, $"{summary} {status.Diagnosis}".TrimEnd());
     }
 }
