@@ -33,7 +33,11 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         await project.AddPackageAsync("Orleans.Gossip.Clustering", workshop.Version);
         Assert.Contains($"Orleans {Build.OldestOrleansVersion} says: hello, client; visits: 1, reminders: 1", await project.RunAsync(FreePorts.Find(3)), StringComparison.Ordinal);
 
-        await project.AddPackageAsync("Microsoft.Orleans.Server", Build.OrleansVersion);
+        await project.AddPackageAsync("Microsoft.Orleans.Sdk", Build.OrleansVersion); // as a library of contracts brings it
+        var mixed = await Assert.ThrowsAsync<Xunit.Sdk.TrueException>(project.BuildAsync);
+        Assert.Contains($"""<PackageReference Include="Microsoft.Orleans.Runtime" Version="{Build.OrleansVersion}" />""", mixed.Message, StringComparison.Ordinal);
+
+        await project.AddPackageAsync("Microsoft.Orleans.Runtime", Build.OrleansVersion);
         Assert.Contains($"Orleans {Build.OrleansVersion} says: hello, client; visits: 2, reminders: 2", await project.RunAsync(FreePorts.Find(3)), StringComparison.Ordinal);
     }
 
