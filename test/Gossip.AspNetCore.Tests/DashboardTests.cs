@@ -3,6 +3,7 @@ using System.Security.Claims;
 using System.Text.Json;
 using Gossip.Testing;
 using Gossip.Tests;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Builder;
@@ -96,6 +97,21 @@ public sealed class DashboardTests
             var members = state.RootElement.GetProperty("members").EnumerateArray().ToList();
             return members.Count == 200 && members.TrueForAll(static member => member.TryGetProperty("activity", out _));
         });
+    }
+
+    [Fact]
+    public async Task Client_is_not_among_the_members_of_its_page()
+    {
+        await using var nodes = await LocalCluster.StartAsync(1);
+        var viewer = await nodes.AddAsync(static options => options.Client = true);
+        await Awaiting.UntilAsync(() => viewer.View.Members.Length == 2);
+        await using var application = await StartAsync(viewer);
+        using var client = new HttpClient();
+        using var events = new StreamReader(await client.GetStreamAsync(application.Urls.First() + "/cluster/events", Cancel));
+
+        using var state = JsonDocument.Parse((await events.ReadLineAsync(Cancel).AsTask().InTime())!["data: ".Length..]);
+
+        Assert.DoesNotContain(state.RootElement.GetProperty("members").EnumerateArray(), static member => member.GetProperty("isLocal").GetBoolean());
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Gossip.Packages.Tests;
 using Gossip.Tests.Node;
+using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Gossip.Tool.Tests;
@@ -42,5 +43,30 @@ public sealed class DefaultsTests
 
         Assert.True(found.ExitCode == ExitCode.Success, found.ToString());
         Assert.True(other.ExitCode == ExitCode.Unavailable, other.ToString());
+    }
+
+    [Fact]
+    public async Task Search_for_the_service_id_makes_no_silo_warn()
+    {
+        await using var nodes = new LocalCluster();
+        var silo = await nodes.AddAsync(static options => options.ServiceId = "default");
+
+        var found = await new ToolRun(["members", "-s", LocalCluster.Address(silo), "-c", nodes.Name]).EndAsync();
+
+        Assert.True(found.ExitCode == ExitCode.Success, found.ToString());
+        Assert.DoesNotContain("was refused", TestLog.Read(), StringComparison.Ordinal);
+        await nodes.AddAsync();
+        await Awaiting.UntilAsync(static () => TestLog.Read().Contains("was refused as a member", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Silos_of_another_provider_are_referred_to_members()
+    {
+        await using var nodes = new LocalCluster();
+        var silo = await nodes.AddAsync(static options => options.Metadata["orleans.silo"] = "127.0.0.1:11111@1");
+
+        var result = await new ToolRun(["silos", "-s", LocalCluster.Address(silo), "-c", nodes.Name]).EndAsync();
+
+        Assert.Contains("`gossip members`", result.Error, StringComparison.Ordinal);
     }
 }

@@ -71,8 +71,11 @@ public sealed class OperatorTests(ToolCluster cluster) : IClassFixture<ToolClust
             Assert.True(await cluster.First.Table.InsertRowAsync(key, value, (await cluster.First.Table.ReadAllAsync(Token)).Version, cancellationToken: Token));
         }
 
+        await cluster.First.SetMetadataAsync("orleans.silo", SiloKey, Token);
         var silo = Assert.Single((await cluster.ReadAsync("silos")).EnumerateArray());
+        await cluster.First.DeleteMetadataAsync("orleans.silo", Token);
 
+        Assert.Contains($"\n{silo.GetProperty("node")} ", (await cluster.RunAsync("members")).Output, StringComparison.Ordinal);
         Assert.Equal($"silo 7 Active {SiloKey} 30000", $"{silo.GetProperty("name")} {silo.GetProperty("status")} {silo.GetProperty("address")} {silo.GetProperty("gatewayPort")}");
         Assert.Matches($@"^NAME +STATUS +ADDRESS.*\nsilo 7 +Active +{SiloKey} ", (await cluster.RunAsync("silos")).Output);
     }

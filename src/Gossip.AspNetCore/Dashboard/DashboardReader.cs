@@ -43,7 +43,8 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
         var table = await ReadStatusAsync(node, cancellationToken).ConfigureAwait(false);
         var explained = view.Members.Where(static member => member.State is MemberState.Suspect or MemberState.Dead).Take(MaxExplained)
             .Select(static member => member.Id).ToHashSet();
-        var members = Task.WhenAll(view.Members.Select(member => ReadMemberAsync(node, member, explained.Contains(member.Id), cancellationToken)));
+        var listed = view.Members.Where(static member => member is not { IsLocal: true, Address.Port: 0, WebAddress: null }); // a client is in its own view
+        var members = Task.WhenAll(listed.Select(member => ReadMemberAsync(node, member, explained.Contains(member.Id), cancellationToken)));
         var locks = ListLocksAsync(node, table, cancellationToken);
         var silos = RefreshSilosAsync(node, table, cancellationToken);
         await Task.WhenAll(members, locks, silos).ConfigureAwait(false);

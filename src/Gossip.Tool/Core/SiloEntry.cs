@@ -19,6 +19,9 @@ internal sealed partial record SiloEntry(string? Name, string Status, string Add
 
     private static readonly string[] Statuses = ["None", "Created", "Joining", "Active", "ShuttingDown", "Stopping", "Dead"];
 
+    /// <summary>The name of the silo's node, which all other commands show and accept. Null if gossip does not know the silo.</summary>
+    public string? Node { get; init; }
+
     [GeneratedRegex("^[^@]+:[0-9]+@-?[0-9]+$", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex AddressPattern { get; }
 

@@ -120,8 +120,9 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         {
             ReportIdentityConflict(statement);
         }
-        else if (reason is not null)
+        else if (reason is not null && !(statement.IsClient && header.ClusterHash != context.Options.ClusterHash))
         {
+            // A client of another cluster reports the refusal itself. The tool is such a client while it looks for the service id.
             ReportRefusal(statement.Subject, statement.Endpoint, reason);
         }
         else if (status == JoinStatus.Accepted && statement.IsClient)
