@@ -16,7 +16,7 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
     /// <summary>The time before a failure. It lets the cluster settle, and Orleans adapt the timeout of its probes.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(30);
 
-    public static string[] Names { get; } = ["kill", "host", "tuned", "start", "tag"];
+    public static string[] Names { get; } = ["kill", "host", "tuned", "beside-kill", "beside-host", "start", "tag"];
 
     public async Task<int> MeasureAsync(IEnumerable<string> names)
     {
@@ -28,6 +28,8 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
                 "kill" => CompareAsync("silo killed, until all grains answer, s", isRate: false, (isPeer, run) => FailAsync(isPeer, run, losesHost: false)),
                 "host" => CompareAsync("host lost, until all grains answer, s", isRate: false, (isPeer, run) => FailAsync(isPeer, run, losesHost: true)),
                 "tuned" => CompareAsync("the same, Redis without EnableConnectionLivenessCheck, s", isRate: false, (isPeer, run) => FailAsync(isPeer, run, losesHost: true, isTuned: isPeer)),
+                "beside-kill" => CompareAsync("silo killed, Redis with and without AddGossip, s", isRate: false, (isPeer, run) => FailAsync(usesRedis: true, run, losesHost: false, addsGossip: !isPeer)),
+                "beside-host" => CompareAsync("host lost, Redis with and without AddGossip, s", isRate: false, (isPeer, run) => FailAsync(usesRedis: true, run, losesHost: true, addsGossip: !isPeer)),
                 "start" => CompareAsync("ten silos start, until each sees all as active, s", isRate: false, (isPeer, _) => StartAsync(isPeer)),
                 _ => CompareMessagesAsync(),
             });
@@ -36,11 +38,11 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
         return 0;
     }
 
-    private async Task<double> FailAsync(bool usesRedis, int run, bool losesHost, bool isTuned = false)
+    private async Task<double> FailAsync(bool usesRedis, int run, bool losesHost, bool isTuned = false, bool addsGossip = false)
     {
         var victim = run % (FailingSilos - 1); // each voter in turn
         await using var site = await Site.CreateAsync();
-        site.IgnoresConnections = isTuned;
+        (site.IgnoresConnections, site.AddsGossip) = (isTuned, addsGossip);
         await site.StartAsync(FailingSilos, usesRedis, victim, cancellationToken);
         var caller = site.Silos[^1];
         if (await caller.AskAsync<int>(Verb.CallAll, cancellationToken, Grains) != FailingSilos)

@@ -19,6 +19,9 @@ internal sealed class Site(SeverableNetwork network) : IAsyncDisposable
     /// <inheritdoc cref="SiloSettings.IgnoresConnections"/>
     public bool IgnoresConnections { get; set; }
 
+    /// <inheritdoc cref="SiloSettings.AddsGossip"/>
+    public bool AddsGossip { get; set; }
+
     public static async Task<Site> CreateAsync() =>
         new(await SeverableNetwork.TryCreateAsync() ?? throw new InvalidOperationException("Network namespaces are needed: Linux, root and the package iproute2."));
 
@@ -35,6 +38,7 @@ internal sealed class Site(SeverableNetwork network) : IAsyncDisposable
             Seeds = [.. settings.Seeds.Select(Move)],
             Key = key,
             IgnoresConnections = IgnoresConnections,
+            AddsGossip = AddsGossip,
             Redis = usesRedis ? network.Left.Address : null,
         })));
         foreach (var silo in Silos)

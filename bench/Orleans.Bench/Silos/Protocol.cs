@@ -31,6 +31,9 @@ internal sealed record SiloSettings(
 
     /// <summary>The address of the Redis server that keeps the table in place of gossip, or null.</summary>
     public string? Redis { get; init; }
+
+    /// <summary>Whether a silo on Redis also calls <c>AddGossip</c>, with its key and no other option.</summary>
+    public bool AddsGossip { get; init; }
 }
 
 /// <summary>A command to a silo.</summary>

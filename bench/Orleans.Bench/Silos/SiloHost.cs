@@ -45,6 +45,10 @@ internal static class SiloHost
             silo.Configure<ClusterMembershipOptions>(options => options.EnableConnectionLivenessCheck = !settings.IgnoresConnections);
             silo.AddGrainService<PriceService>();
             _ = settings.Redis is { } redis ? UseRedis(silo, redis) : UseGossip(silo, settings);
+            if (settings.AddsGossip)
+            {
+                silo.AddGossip(options => options.EncryptionKeys.Add(settings.Key!));
+            }
         });
 
         // Added after Orleans, so that it starts when the silo is running.
