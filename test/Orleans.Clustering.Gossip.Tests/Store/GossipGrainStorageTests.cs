@@ -19,6 +19,26 @@ public sealed class GossipGrainStorageTests(StoreSilos silos) : IClassFixture<St
     private IGrainStorage Second => silos.Service<IGrainStorage>(1, StoreSilos.Storage);
 
     [Fact]
+    public async Task Cancelled_calls_change_nothing()
+    {
+        var (state, cancelled) = (await ReadAsync(First), new CancellationToken(canceled: true));
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => First.ReadStateAsync(State, _grain, state, cancelled));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => First.ClearStateAsync(State, _grain, state, cancelled));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => First.WriteStateAsync(State, _grain, state, cancelled));
+
+        Assert.False((await ReadAsync(Second)).RecordExists);
+    }
+
+    /// <summary>The package is compiled against an Orleans without these methods, so only the runtime binds them.</summary>
+    [Theory]
+    [InlineData(typeof(GossipGrainStorage), typeof(IGrainStorage))]
+    [InlineData(typeof(GossipReminderTable), typeof(IReminderTable))]
+    [InlineData(typeof(GossipLeaseProvider), typeof(LeaseProviders.ILeaseProvider))]
+    public void No_token_ends_in_a_default_method_of_Orleans(Type provider, Type contract) => Assert.DoesNotContain(
+        provider.GetInterfaceMap(contract).TargetMethods, method => method.DeclaringType != provider && method.Name is not ("Init" or "StopAsync"));
+
+    [Fact]
     public async Task State_is_read_as_it_was_written_and_is_new_after_it_was_cleared()
     {
         var state = await ReadAsync(First);
