@@ -12,7 +12,7 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
     /// <summary>The longest wait for a replaced provider, whose database may be gone for good.</summary>
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>The age of a heartbeat at which Orleans takes a row for stale. The other silos may have Orleans' default, which this package shortens.</summary>
+    /// <summary>The age of a heartbeat at which Orleans takes a row for stale. Other silos may have Orleans' default, which this package shortens.</summary>
     private TimeSpan StaleAfter =>
         new[] { options.Value, new() }.Max(static times => times.IAmAliveTablePublishTimeout * times.NumMissedTableIAmAliveLimit);
 
@@ -47,7 +47,7 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
         LogReplaced("lists no living silo of this cluster");
     }
 
-    /// <summary>Checks that Orleans' table has a row for each serving silo that gossip has found. Silos that still use the table of this package lack one.</summary>
+    /// <summary>Checks that Orleans' table has a row for each serving silo that gossip has found. Silos on the table of this package lack one.</summary>
     public async Task CheckMembersAsync(GossipNode node, CancellationToken cancellationToken)
     {
         var membership = services.GetRequiredService<IClusterMembershipService>();

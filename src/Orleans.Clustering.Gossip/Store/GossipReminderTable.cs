@@ -53,7 +53,8 @@ internal class GossipReminderTable(SiloStore store) : IReminderTable
 
     public virtual async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag, CancellationToken cancellationToken) =>
         SiloStore.VersionOf(eTag) is { } version
-            && await TranslateErrorsAsync(store.Entries.DeleteAsync(ReminderRow.KeyOf(grainId, reminderName), version, cancellationToken)).ConfigureAwait(false);
+            && await TranslateErrorsAsync(store.Entries.DeleteAsync(ReminderRow.KeyOf(grainId, reminderName), version, cancellationToken))
+                .ConfigureAwait(false);
 
     public virtual async Task TestOnlyClearTable(CancellationToken cancellationToken)
     {

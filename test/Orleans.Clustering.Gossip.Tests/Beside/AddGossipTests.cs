@@ -1,5 +1,4 @@
 using Gossip;
-using Gossip.Tests;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
