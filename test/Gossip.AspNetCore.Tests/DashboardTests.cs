@@ -111,7 +111,7 @@ public sealed class DashboardTests
 
         using var state = JsonDocument.Parse((await events.ReadLineAsync(Cancel).AsTask().InTime())!["data: ".Length..]);
 
-        Assert.DoesNotContain(state.RootElement.GetProperty("members").EnumerateArray(), static member => member.GetProperty("isLocal").GetBoolean());
+        Assert.False(Assert.Single(state.RootElement.GetProperty("members").EnumerateArray()).GetProperty("isLocal").GetBoolean());
     }
 
     [Fact]

@@ -38,7 +38,8 @@ internal sealed class DefaultProviderBuilder : IProviderBuilder<ISiloBuilder>, I
         services.AddOptions<ClusterOptions>().Validate<IEnumerable<ProviderSection>>(
             (_, used) => used.Any(one => string.Equals(one.Path, section.Path, StringComparison.OrdinalIgnoreCase)),
             $"The configuration has the section {section.Path}, but no provider reads it. "
-            + $"Set {section.Path}:{ProviderSection.ProviderType} to the name of a provider, such as Gossip, or call {call}, or remove the section.");
+            + $"Set {section.Path}:{ProviderSection.ProviderType} to the name of your provider, or remove the section. "
+            + $"If you have no other provider, set it to Gossip, or call {call}.");
     }
 
     /// <summary>Finds a default provider of the application or of another package. Orleans keeps only one for each kind, and may have kept this one.</summary>
