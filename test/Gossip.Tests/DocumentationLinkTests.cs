@@ -46,7 +46,7 @@ public sealed partial class DocumentationLinkTests
 
     /// <summary>Users search the documentation for log messages, so the quotes must match the code.</summary>
     [Theory]
-    [InlineData("docs/orleans/clustering.md")]
+    [InlineData("docs/orleans/outage.md")]
     [InlineData("docs/operations/discovery.md")]
     public void Messages_that_a_page_quotes_are_in_the_code(string page)
     {

@@ -57,6 +57,8 @@ public sealed partial class ExamplesTests
     [Theory]
     [InlineData("docs/operations/operations.md")]
     [InlineData("docs/reference/tool.md")]
+    [InlineData("docs/orleans/outage.md")]
+    [InlineData("docs/orleans/production.md")]
     [InlineData("docs/orleans/tutorial.md")]
     [InlineData("src/Gossip.Tool/README.md")]
     public void Command_lines_of_a_page_are_valid(string page)
