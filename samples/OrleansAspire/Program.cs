@@ -1,4 +1,4 @@
-// Three silos and a client, started and configured by .NET Aspire. All four run the program in samples/OrleansConfiguration, and need no
+// Three silos and a client, started and configured by .NET Aspire. All four run the program in the folder Hello, and need no
 // database. The sample ends when the client has called a grain.
 //
 //   dotnet run --project samples/OrleansAspire
@@ -13,9 +13,10 @@ var address = $"127.0.0.1:{FreePorts.Find(1)[0]}";
 var seeds = builder.AddConnectionString("seeds", ReferenceExpression.Create($"{address}")).WithOrleansProviderType("Gossip");
 var orleans = builder.AddOrleans("cluster").WithClustering(seeds);
 
-builder.AddProject<Projects.OrleansConfiguration>("seed").WithArgs("--silo").WithReference(orleans).WithEnvironment("Orleans__Clustering__BindAddress", address);
-builder.AddProject<Projects.OrleansConfiguration>("silo").WithArgs("--silo").WithReference(orleans).WithReplicas(2);
-var client = builder.AddProject<Projects.OrleansConfiguration>("client").WithArgs("--client").WithReference(orleans.AsClient());
+builder.AddProject<Projects.Hello>("seed").WithReference(orleans).WithEnvironment("Orleans__Clustering__BindAddress", address);
+builder.AddProject<Projects.Hello>("silo").WithReference(orleans).WithReplicas(2);
+var client = builder.AddProject<Projects.Hello>("client").WithArgs("--client").WithReference(orleans.AsClient())
+    .WithEnvironment("Orleans__Clustering__BindAddress", "127.0.0.1:0");
 
 await using var application = builder.Build();
 await application.StartAsync();

@@ -1,4 +1,4 @@
-namespace OrleansConfiguration;
+namespace Hello;
 
 /// <summary>A grain that says hello, and names the silo on which it runs.</summary>
 public interface IHelloGrain : IGrainWithStringKey

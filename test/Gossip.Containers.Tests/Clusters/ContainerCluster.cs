@@ -81,11 +81,6 @@ internal sealed class ContainerCluster : IAsyncDisposable
             ["Gossip__Tags__0"] = int.IsEvenInteger(index) ? EvenTag : OddTag,
             ["Gossip__Table__Founding"] = index < _founders ? "Expect" : "Never",
             ["Logging__LogLevel__Microsoft.AspNetCore"] = "Warning", // ten lines for each request would bury a failure
-            ["DOTNET_gcServer"] = "0", // many share few cores
-            ["DOTNET_TieredPGO"] = "0",
-            ["DOTNET_EnableWriteXorExecute"] = "0",
-            ["DOTNET_TC_CallCountThreshold"] = "1000", // as in .ci/stages
-            ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
         };
         if (index < _founders)
         {

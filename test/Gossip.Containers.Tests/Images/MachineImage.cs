@@ -4,10 +4,11 @@ using Gossip.Containers.Tests.Engine;
 
 namespace Gossip.Containers.Tests.Images;
 
-/// <summary>An image with this machine's own .NET runtime and the libraries that it needs, for where no image can be fetched.</summary>
+/// <summary>An image with this machine's own .NET runtime, its Redis and the libraries that they need, for where no image can be fetched.</summary>
 internal static class MachineImage
 {
     private const string DotnetFolder = "dotnet";
+    private const string Redis = "/usr/bin/redis-server";
     private static readonly string[] Frameworks = ["Microsoft.NETCore.App", "Microsoft.AspNetCore.App"];
 
     /// <summary>The libraries that the runtime links to or loads, by the start of their names.</summary>
@@ -19,13 +20,25 @@ internal static class MachineImage
     /// <summary>The paths of the dynamic linker. Programs contain this path.</summary>
     private static readonly string[] Linkers = ["/lib64/ld-linux-x86-64.so.2", "/lib/ld-linux-aarch64.so.1", "/lib/ld-linux-armhf.so.3"];
 
+    public static bool HasRedis => File.Exists(Redis);
+
     /// <summary>Where the runtime of this process is installed.</summary>
     private static DirectoryInfo DotnetRoot => new DirectoryInfo(RuntimeEnvironment.GetRuntimeDirectory()).Parent!.Parent!.Parent!;
 
     public static async Task BuildAsync(ContainerEngine engine, string name, CancellationToken cancellationToken)
     {
-        var libraries = await FindLibrariesAsync(cancellationToken);
-        var environment = new Dictionary<string, string>(StringComparer.Ordinal) { ["PATH"] = $"/{DotnetFolder}", ["DOTNET_ROOT"] = $"/{DotnetFolder}", ["HOME"] = "/tmp" };
+        var libraries = (await FindLibrariesAsync(cancellationToken)).Union(await FindRedisAsync(cancellationToken)).ToList();
+        var environment = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["PATH"] = $"/{DotnetFolder}:/usr/bin",
+            ["DOTNET_ROOT"] = $"/{DotnetFolder}",
+            ["HOME"] = "/tmp",
+            ["DOTNET_gcServer"] = "0", // many share few cores
+            ["DOTNET_TieredPGO"] = "0",
+            ["DOTNET_EnableWriteXorExecute"] = "0",
+            ["DOTNET_TC_CallCountThreshold"] = "1000", // as in .ci/stages
+            ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
+        };
         await engine.ImportAsync(name, environment, (stream, token) => WriteAsync(stream, libraries, token), cancellationToken);
     }
 
@@ -65,6 +78,9 @@ internal static class MachineImage
         using var content = new MemoryStream(System.Text.Encoding.ASCII.GetBytes(text));
         await archive.WriteEntryAsync(new PaxTarEntry(TarEntryType.RegularFile, name) { Mode = UnixFileMode.UserRead | UnixFileMode.GroupRead | UnixFileMode.OtherRead, DataStream = content }, cancellationToken);
     }
+
+    private static async Task<IReadOnlyList<string>> FindRedisAsync(CancellationToken cancellationToken) =>
+        HasRedis ? [Redis, .. (await CommandLine.RunAsync("ldd", [Redis], cancellationToken)).Split().Where(Path.IsPathRooted)] : [];
 
     /// <summary>Asks the dynamic linker's cache; of several libraries of one name the first is meant, as the linker does.</summary>
     private static async Task<IReadOnlyList<string>> FindLibrariesAsync(CancellationToken cancellationToken)

@@ -19,6 +19,9 @@ public sealed class NodeImage : IAsyncLifetime
 
     private static readonly string Run = $"{Guid.NewGuid():N}"[..8];
 
+    /// <summary>The name of this run's <see cref="MachineImage"/>.</summary>
+    internal static string Machine => $"{MachineName}:{Run}";
+
     /// <summary>Why nothing can be tried here; null when it can.</summary>
     public string? Obstacle { get; private set; }
 
@@ -72,7 +75,7 @@ public sealed class NodeImage : IAsyncLifetime
 
         await Engine.Image(Name)
             .WithDockerfileDirectory(Sample).WithDockerfile("Dockerfile").WithTarget("compiled").WithContextDirectory(Program)
-            .WithBuildArgument("ASPNET_RUNTIME", $"{MachineName}:{Run}")
+            .WithBuildArgument("ASPNET_RUNTIME", Machine)
             .Build().CreateAsync(CancellationToken.None);
     }
 

@@ -13,8 +13,6 @@ namespace Orleans.Clustering.Gossip.Tests;
 public sealed partial class SampleTests
 {
     private const string Quickstart = "Quickstart";
-    private const string Complete = "OrleansComplete";
-    private const string Configuration = "OrleansConfiguration";
     private const int UsageError = 2;
 
     [Fact]
@@ -24,14 +22,6 @@ public sealed partial class SampleTests
         Assert.True(exitCode == 0, output);
         Assert.Matches("(?s)✓ discover.*✓ metadata.*✓ route.*✓ kill", output);
         Assert.Equal(["ana", "ben"], Regex.Matches(output, @"\w+(?= received: tea costs 3)").Select(static silo => silo.Value).Order());
-    }
-
-    [Fact]
-    public async Task Reminder_stream_and_leader_continue_after_a_silo_is_killed()
-    {
-        var (exitCode, output) = await SampleProcess.RunAsync(Complete);
-        Assert.True(exitCode == 0, output);
-        Assert.Contains("✓ start   ✓ kill", output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -48,27 +38,17 @@ public sealed partial class SampleTests
     }
 
     [Fact]
-    public async Task Configuration_sample_runs_a_silo_and_a_client()
-    {
-        var (exitCode, output) = await SampleProcess.RunAsync(Configuration);
-        Assert.True(exitCode == 0, output);
-        Assert.Contains("The client called a grain of the silo", output, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Aspire_sample_runs_silos_and_a_client()
+    public async Task Aspire_sample_runs_silos_and_a_client_by_configuration_alone()
     {
         var (exitCode, output) = await SampleProcess.RunAsync("OrleansAspire");
         Assert.True(exitCode == 0, output);
         Assert.Contains("from silo", output, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(Quickstart)]
-    [InlineData(Configuration)]
-    public async Task Unknown_argument_prints_the_usage(string sample)
+    [Fact]
+    public async Task Unknown_argument_prints_the_usage()
     {
-        var (exitCode, output) = await SampleProcess.RunAsync(sample, "--nonsense");
+        var (exitCode, output) = await SampleProcess.RunAsync(Quickstart, "--nonsense");
         Assert.True(exitCode == UsageError, output);
         Assert.Contains("Usage:", output, StringComparison.Ordinal);
     }

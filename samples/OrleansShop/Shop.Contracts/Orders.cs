@@ -1,0 +1,8 @@
+namespace Shop.Contracts;
+
+/// <summary>Asks a silo to pack some items.</summary>
+[GenerateSerializer, Alias("order")]
+public sealed record Order(string Product, int Count);
+
+[GenerateSerializer, Alias("receipt")]
+public sealed record Receipt(string Silo, decimal Total);

@@ -1,0 +1,35 @@
+using Shop.Contracts;
+using Shop.Silo;
+using StackExchange.Redis;
+
+var builder = WebApplication.CreateBuilder(args);
+builder.UseOrleans(silo =>
+{
+    switch (builder.Configuration["Shop:Table"])
+    {
+        case "Gossip":
+            silo.UseGossipClustering().AddGossipGrainStorage(CatalogGrain.Storage);
+            break;
+        case "Redis":
+            var redis = builder.Configuration.GetConnectionString("Redis")!;
+            silo.UseRedisClustering(redis).AddGossip();
+            silo.AddRedisGrainStorage(CatalogGrain.Storage, options => options.ConfigurationOptions = ConfigurationOptions.Parse(redis));
+            break;
+        case var other:
+            throw new InvalidOperationException($"Shop:Table is '{other}'. Set it to Gossip or Redis.");
+    }
+
+    silo.AddGossipHandler<PriceList, LocalPrices>()
+        .AddGossipRequestHandler<PriceQuery, Quote, LocalPrices>()
+        .AddGossipRequestHandler<Order, Receipt?, Packer>()
+        .AddStartupTask<PriceLoader>();
+});
+
+// These handlers have state, so all messages must get the same instance.
+builder.Services.AddSingleton<LocalPrices>().AddSingleton<Packer>();
+builder.Services.AddHostedService(services => services.GetRequiredService<Packer>());
+
+var app = builder.Build();
+app.MapHealthChecks("/ready", new() { Predicate = check => check.Tags.Contains("ready") });
+app.MapHealthChecks("/live", new() { Predicate = check => check.Tags.Contains("live") });
+await app.RunAsync();

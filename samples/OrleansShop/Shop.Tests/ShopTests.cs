@@ -1,0 +1,88 @@
+using System.Net;
+using System.Net.Http.Json;
+using Shop.Contracts;
+using Xunit;
+
+namespace Shop.Tests;
+
+/// <summary>Uses the shop through its web client. A cluster takes seconds to start, so the steps of the test share one.</summary>
+public sealed class ShopTests(ShopImages images) : IClassFixture<ShopImages>, IDisposable
+{
+    /// <summary>Only keeps a failing test from hanging.</summary>
+    private readonly CancellationTokenSource _deadline = new(TimeSpan.FromMinutes(4));
+
+    private CancellationToken Token => _deadline.Token;
+
+    [Theory]
+    [InlineData("gossip", Traits = ["Table", "gossip"])]
+    [InlineData("redis", Traits = ["Table", "redis"])]
+    public async Task Shop_refreshes_prices_steers_orders_and_survives_a_crash(string table)
+    {
+        await using var shop = new ShopCluster(images, table);
+        await shop.StartAsync(Token);
+        await WaitForSilosAsync(shop, silos => silos.Count(silo => silo.Backlog == 0) == 3);
+
+        await NewPriceReachesEachSiloAsync(shop);
+        await OrdersAvoidTheBusySiloAsync(shop);
+        await CrashedSiloReturnsWithThePricesAsync(shop);
+    }
+
+    public void Dispose() => _deadline.Dispose();
+
+    private async Task NewPriceReachesEachSiloAsync(ShopCluster shop)
+    {
+        Assert.Equal(HttpStatusCode.NoContent, await SetPriceAsync(shop, "tea", 3));
+
+        // No wait: the call has returned after the handlers of all silos.
+        Assert.Equal([new("ana", 3), new("ben", 3), new("cy", 3)], await GetAsync<Quote>(shop, "/prices/tea"));
+    }
+
+    private async Task OrdersAvoidTheBusySiloAsync(ShopCluster shop)
+    {
+        var busy = (await OrderAsync(shop, "tea", 1000)).Silo;
+        await WaitForSilosAsync(shop, silos => silos.Any(silo => silo.Name == busy && silo.Backlog > 0));
+
+        var otherPacker = Assert.Single(["ben", "cy"], silo => silo != busy);
+        for (var order = 0; order < 10; order++)
+        {
+            Assert.Equal(new Receipt(otherPacker, 6), await OrderAsync(shop, "tea", 2));
+        }
+    }
+
+    private async Task CrashedSiloReturnsWithThePricesAsync(ShopCluster shop)
+    {
+        await shop.KillAsync("ben", Token);
+        await WaitForSilosAsync(shop, silos => silos.Select(silo => silo.Name).SequenceEqual(["ana", "cy"]));
+        Assert.Equal(new Receipt("cy", 3), await OrderAsync(shop, "tea", 1));
+
+        await shop.RestartAsync("ben", Token);
+        await WaitForSilosAsync(shop, silos => silos.Count(silo => silo.Backlog is not null) == 3);
+        Assert.Equal([new("ana", 3), new("ben", 3), new("cy", 3)], await GetAsync<Quote>(shop, "/prices/tea"));
+
+        Assert.Equal(HttpStatusCode.NoContent, await SetPriceAsync(shop, "tea", 4));
+        Assert.Equal([new("ana", 4), new("ben", 4), new("cy", 4)], await GetAsync<Quote>(shop, "/prices/tea"));
+    }
+
+    private async Task<HttpStatusCode> SetPriceAsync(ShopCluster shop, string product, int price)
+    {
+        using var response = await shop.Web.PutAsync($"/prices/{product}/{price}", null, Token);
+        return response.StatusCode;
+    }
+
+    private async Task<Receipt> OrderAsync(ShopCluster shop, string product, int count)
+    {
+        using var response = await shop.Web.PostAsync($"/orders/{product}/{count}", null, Token);
+        return (await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<Receipt>(Token))!;
+    }
+
+    /// <summary>Tags and metadata spread in the background, so a test must wait for them.</summary>
+    private async Task WaitForSilosAsync(ShopCluster shop, Func<List<SiloInfo>, bool> condition)
+    {
+        while (!condition(await GetAsync<SiloInfo>(shop, "/silos")))
+        {
+            await Task.Delay(200, Token);
+        }
+    }
+
+    private async Task<List<T>> GetAsync<T>(ShopCluster shop, string path) => (await shop.Web.GetFromJsonAsync<List<T>>(path, Token))!;
+}

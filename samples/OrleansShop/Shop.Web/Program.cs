@@ -1,0 +1,58 @@
+using Gossip;
+using Shop.Contracts;
+using Shop.Web;
+
+var builder = WebApplication.CreateBuilder(args);
+builder.UseOrleansClient(client =>
+{
+    switch (builder.Configuration["Shop:Table"])
+    {
+        case "Gossip":
+            client.UseGossipClustering();
+            break;
+        case "Redis":
+            client.UseRedisClustering(builder.Configuration.GetConnectionString("Redis")!).AddGossip();
+            break;
+        case var other:
+            throw new InvalidOperationException($"Shop:Table is '{other}'. Set it to Gossip or Redis.");
+    }
+});
+builder.Services.AddSingleton<Dispatcher>().AddProblemDetails();
+
+var app = builder.Build();
+app.UseExceptionHandler(new ExceptionHandlerOptions
+{
+    StatusCodeSelector = error => error is GossipException or OrleansException or TimeoutException
+        ? StatusCodes.Status503ServiceUnavailable
+        : StatusCodes.Status500InternalServerError,
+});
+app.MapHealthChecks("/ready", new() { Predicate = check => check.Tags.Contains("ready") });
+app.MapHealthChecks("/live", new() { Predicate = check => check.Tags.Contains("live") });
+
+app.MapGet("/silos", (Dispatcher dispatcher) => dispatcher.Silos);
+
+app.MapPut("/prices/{product}/{price:decimal}", async (string product, decimal price, IGrainFactory grains) =>
+    await grains.GetGrain<ICatalogGrain>(0).SetPriceAsync(product, price)
+        ? Results.NoContent()
+        : Unavailable("The price is saved, but a silo may lack it. Send it again."));
+
+app.MapGet("/prices/{product}", (string product, IGossipMessaging messaging, CancellationToken cancellationToken) => messaging
+    .RequestEachAsync<PriceQuery, Quote>(Target.All, new PriceQuery(product), cancellationToken)
+    .Where(answer => answer.Succeeded)
+    .Select(answer => answer.Reply)
+    .OrderBy(quote => quote.Silo));
+
+app.MapPost("/orders/{product}/{count:int:min(1)}", async (string product, int count, Dispatcher dispatcher, IGossipMessaging messaging) =>
+{
+    if (dispatcher.ChoosePackers() is not { } packers)
+    {
+        return Unavailable($"No silo with the tag '{SiloTags.Packing}' is ready. Start one.");
+    }
+
+    var receipt = await messaging.RequestAsync<Order, Receipt?>(packers, new Order(product, count));
+    return receipt is null ? Results.NotFound("This product has no price. Set one first.") : Results.Ok(receipt);
+});
+
+await app.RunAsync();
+
+static IResult Unavailable(string reason) => Results.Problem(reason, statusCode: StatusCodes.Status503ServiceUnavailable);
