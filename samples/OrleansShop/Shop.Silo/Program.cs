@@ -1,6 +1,6 @@
 using Shop.Contracts;
 using Shop.Silo;
-using StackExchange.Redis;
+using ConfigurationOptions = StackExchange.Redis.ConfigurationOptions;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.UseOrleans(silo =>

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using DotNet.Testcontainers.Builders;
+using DotNet.Testcontainers.Configurations;
 using DotNet.Testcontainers.Containers;
 using DotNet.Testcontainers.Networks;
 using Xunit;
@@ -10,10 +11,14 @@ namespace Shop.Tests;
 internal sealed class ShopCluster(ShopImages images, string table) : IAsyncDisposable
 {
     private const ushort HttpPort = 8080;
+    private const string Loopback = "127.0.0.1";
 
     private readonly INetwork _network = new NetworkBuilder().Build();
     private readonly string _key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
     private readonly Dictionary<string, IContainer> _containers = [];
+
+    // The shop has no authentication, so its ports are published only on loopback.
+    static ShopCluster() => TestcontainersSettings.DockerHostOverride = Loopback;
 
     public HttpClient Web { get; } = new();
 
@@ -67,7 +72,7 @@ internal sealed class ShopCluster(ShopImages images, string table) : IAsyncDispo
         .WithEnvironment(ReadSettings())
         .WithEnvironment("Gossip__EncryptionKeys__0", _key)
         .WithPortBinding(HttpPort, assignRandomHostPort: true)
-        .WithCreateParameterModifier(container => container.HostConfig!.PortBindings!.Values.Single()[0].HostIP = "127.0.0.1")
+        .WithCreateParameterModifier(container => container.HostConfig!.PortBindings!.Values.Single()[0].HostIP = Loopback)
         .WithWaitStrategy(Wait.ForUnixContainer().UntilHttpRequestIsSucceeded(request => request.ForPort(HttpPort).ForPath("/ready")
             .ForResponseMessageMatching(async response => await response.Content.ReadAsStringAsync() == "Healthy"))));
 
