@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using System.Xml.Linq;
 using Gossip.Tests;
 using Gossip.Tests.Wire;
 using Microsoft.CodeAnalysis;
@@ -43,6 +44,14 @@ public partial class DocumentationTests
         }
 
         Assert.True(errors.Count == 0, string.Join(Environment.NewLine, errors));
+    }
+
+    [Fact]
+    public void Readme_adds_the_package_that_its_silo_needs()
+    {
+        var project = XDocument.Parse(RepositoryFile.Read("src", "Orleans.Clustering.Gossip", "Orleans.Clustering.Gossip.csproj"));
+
+        Assert.Contains($"dotnet add ../MyApp package {project.Descendants("PackageId").Single().Value}", RepositoryFile.Read("README.md"), StringComparison.Ordinal);
     }
 
     /// <summary>The host of .NET Aspire is a project of its own, whose packages only its sample has.</summary>
