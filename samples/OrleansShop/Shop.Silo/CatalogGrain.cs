@@ -29,7 +29,9 @@ internal sealed class CatalogGrain([PersistentState("prices", CatalogGrain.Stora
             throw;
         }
 
-        return (await messaging.SendAsync(Target.All.IncludingSelf(), Current)).Succeeded;
+        // A silo that has died meanwhile loads the prices when it starts again.
+        var result = await messaging.SendAsync(Target.All.IncludingSelf(), Current);
+        return result.Targets.All(silo => silo.Outcome is SendOutcome.Handled or SendOutcome.Left);
     }
 }
 
