@@ -55,7 +55,7 @@ internal readonly record struct Sighting(MemberVerdict Verdict, bool IsDead, boo
 
 /// <summary>
 /// Decides when one suspected silo is reported to Orleans: at once on evidence of its end, and otherwise after the time that Orleans gives it. Pure. Times
-/// count from the suspicion. In each step, check the ports if the rule needs that, and then the majority. See "Dead silos" in docs/orleans/clustering.md.
+/// count from the suspicion. In each step, check the ports if the rule needs that, and then the majority. See "Dead silos" in docs/internals/silos.md.
 /// </summary>
 /// <param name="patience">The times.</param>
 /// <param name="turn">The place of this silo among the reporters, from 0. Later ones check less often.</param>
