@@ -10,9 +10,11 @@ namespace Gossip.Containers.Tests;
 [Long]
 public sealed class ShopSampleTests(NodeImage image)
 {
+    /// <summary>Gets the sample's settings to test. Each costs five process starts, so both run only with <c>GOSSIP_SHOP_TABLES=gossip,redis</c>.</summary>
+    public static TheoryData<string> Tables => [.. (Environment.GetEnvironmentVariable("GOSSIP_SHOP_TABLES") ?? "gossip").Split(',')];
+
     [Theory]
-    [InlineData("gossip")]
-    [InlineData("redis")]
+    [MemberData(nameof(Tables))]
     public async Task Tests_of_the_sample_pass(string table)
     {
         Skipping.Unless(image.Obstacle is null, $"Containers cannot be run here: {image.Obstacle}");
