@@ -17,7 +17,8 @@ internal sealed class Deployment
     {
         (World, Layout, _addServices, Faults) = (world, layout, addServices, new Faults(world));
         _key = Convert.ToBase64String([.. world.Random.NextGuid().ToByteArray(), .. world.Random.NextGuid().ToByteArray()]);
-        Registers = new RegisterLedger(world, Faults);
+        List = new PlatformList(this);
+        Registers = new RegisterLedger(world, Faults, List);
         (Store, Messages) = (new StoreUsers(world, Registers), new MessageUsers(world, Faults, Registers));
     }
 
@@ -29,7 +30,7 @@ internal sealed class Deployment
 
     public RegisterLedger Registers { get; }
 
-    public PlatformList List => field ??= new(this);
+    public PlatformList List { get; }
 
     public StoreUsers Store { get; }
 

@@ -4,6 +4,7 @@ namespace Gossip.World;
 internal sealed class PlatformList(Deployment cluster)
 {
     private readonly List<(TimeSpan Since, int[] Machines)> _history = [];
+    private readonly Dictionary<int, int[]> _lastStates = [];
 
     /// <summary>Gets how many seconds late a machine's next answer is.</summary>
     public Func<int, double> Lag { get; set; } = static _ => 0;
@@ -19,12 +20,16 @@ internal sealed class PlatformList(Deployment cluster)
 
     public ISeedProvider For(int machine) => new Provider(() => LookUp(machine));
 
+    /// <summary>Whether a reader's last answer came from a time at which a machine was not listed.</summary>
+    public bool HasOmitted(int machine, int reader) => _lastStates.GetValueOrDefault(reader)?.Contains(machine) == false;
+
     private string[] LookUp(int machine)
     {
         var now = cluster.World.Time.Now;
         _history.Add((now, [.. cluster.Instances.Where(static one => one.IsWanted || !one.Process.Ended.IsCompleted).Select(static one => one.Machine), .. Stuck]));
         var asOf = now - TimeSpan.FromSeconds(Lag(machine));
-        return [.. Distort(machine, _history.Find(entry => entry.Since >= asOf).Machines).Select(listed => $"{cluster.World.Network.AddressOf(listed)}")];
+        _lastStates[machine] = _history.Find(entry => entry.Since >= asOf).Machines;
+        return [.. Distort(machine, _lastStates[machine]).Select(listed => $"{cluster.World.Network.AddressOf(listed)}")];
     }
 
     private sealed class Provider(Func<string[]> lookUp) : ICompleteSeedProvider

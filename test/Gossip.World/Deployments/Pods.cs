@@ -243,7 +243,7 @@ internal static class Pods
     }
 
     public static async Task WatchAsync(Deployment cluster, double seconds) =>
-        Demand(!await cluster.World.UntilAsync(seconds, () => CountTables(cluster) > 1), "two tables have a majority");
+        Demand(!await cluster.World.UntilAsync(seconds, () => CountTables(cluster) > 1 && !cluster.Registers.HasBlindFounder), "two tables have a majority");
 
     /// <summary>Counts the tables of which a majority of the voters runs and would vote, whatever the nodes know of each other.</summary>
     private static int CountTables(Deployment cluster) => cluster.World.Processes.Where(process => process.IsRunning && !cluster.Stranded.Contains(process))

@@ -49,6 +49,7 @@ internal static class RandomDeployment
         }
 
         cluster.List.Distort = static (_, listed) => listed;
-        await (directories == Directories.None ? Recovery.DemandWorkingAsync(cluster) : Recovery.DemandWorkingOrAdviceAsync(cluster));
+        var mustHeal = directories == Directories.None && !cluster.Registers.HasBlindFounder;
+        await (mustHeal ? Recovery.DemandWorkingAsync(cluster) : Recovery.DemandWorkingOrAdviceAsync(cluster));
     }
 }

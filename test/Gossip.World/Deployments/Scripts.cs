@@ -13,6 +13,7 @@ internal static class Scripts
         ["seed-back-before-suspicion"] = On(new(2, Seeds: 1, Directories.All), ReplaceSeedAtOnceAsync),
         ["succession-beside-slow-store"] = On(new(3, Seeds: 3, Directories.All), SucceedBesideSlowStoreAsync),
         ["restarts-with-unset-clock"] = On(new(3, Seeds: 3), RestartWithUnsetClockAsync),
+        ["client-outlives-accuser"] = On(new(4, Seeds: 3), LoseAccuserBesideClientAsync),
         ["client-outlives-clock"] = On(new(1, Seeds: 1, Directories.All), SetClockBackBesideClientAsync),
         ["cut-link"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30)),
         ["cut-link-one-way"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30, isOneWay: true)),
@@ -121,6 +122,18 @@ internal static class Scripts
             await cluster.StartAsync(cluster[0]);
             await Recovery.DemandWorkingAsync(cluster);
         }
+    }
+
+    /// <summary>Clients hear of deaths from members behind a cut, which end before the accused learn of that.</summary>
+    private static async Task LoseAccuserBesideClientAsync(Deployment cluster)
+    {
+        Enumerable.Range(0, 6).ToList().ForEach(_ => cluster.StartClient());
+        await cluster.World.PassAsync(3);
+        var accuser = cluster[0];
+        cluster.DeleteByForce(accuser);
+        var cut = cluster.CutOffAsync([accuser], 21);
+        await cluster.World.PassAsync(20);
+        await Task.WhenAll(cluster.CrashAsync(accuser), cut);
     }
 
     private static async Task SucceedBesideSlowStoreAsync(Deployment cluster)

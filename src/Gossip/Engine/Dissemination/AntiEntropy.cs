@@ -206,6 +206,14 @@ internal sealed class AntiEntropy(EngineContext context)
             {
                 UnknownToContact.Add(member.Id);
             }
+            else if (member.State is MemberState.Dead or MemberState.Suspect && theirs[member] is { State: MemberState.Alive } known
+                && known.Subject == member.Instance)
+            {
+                // The accusers may have ended behind a partition. The member can then refute only if this client shows it the accusation.
+                var writer = context.Packets.BeginFrame();
+                member.ToStatement(context.Now.Ticks, history: false).Write(ref writer);
+                context.Packets.SendFrame(ref writer, member);
+            }
         }
     }
 

@@ -86,7 +86,7 @@ internal sealed class MessageUsers(NodeWorld world, Faults faults, RegisterLedge
         foreach (var (client, since) in _subscribedAt)
         {
             // The publisher has run since before the subscription, so the client has always had a member to turn to.
-            var isOneCluster = !registers.MayBeSplit;
+            var isOneCluster = registers is { MayBeSplit: false, HasBegunAnew: false };
             if (isOneCluster && since < sentAt && publisher.RunningSince < since && publisher.IsRunning && client.IsRunning && faults.CountSince(since, FaultKinds.All) == 0)
             {
                 world.Counts.Count(_begun.Contains((number, client))

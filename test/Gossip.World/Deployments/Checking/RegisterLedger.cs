@@ -16,14 +16,15 @@ internal sealed class RegisterLedger
 
     private readonly NodeWorld _world;
     private readonly Faults _faults;
+    private readonly PlatformList _list;
     private readonly List<Replica> _replicas = [];
     private readonly Dictionary<Guid, RegisterRecord> _registers = [];
     private readonly Dictionary<(object Medium, Guid Register), RegisterValue> _copies = [];
     private readonly List<(TimeSpan At, RegisterValue Copy)> _copiesAtStops = [];
 
-    public RegisterLedger(NodeWorld world, Faults faults)
+    public RegisterLedger(NodeWorld world, Faults faults, PlatformList list)
     {
-        (_world, _faults) = (world, faults);
+        (_world, _faults, _list) = (world, faults, list);
         world.Happened += Observe;
     }
 
@@ -37,6 +38,12 @@ internal sealed class RegisterLedger
 
     /// <summary>The processes that run on after the platform has deleted them. No seed leads a new node to them.</summary>
     public HashSet<NodeProcess> Deleted { get; } = [];
+
+    /// <summary>Whether all nodes have ended once. Their replacements are no cluster until they have met.</summary>
+    public bool HasBegunAnew => _registers.Values.Any(static register => register.IsExtinct);
+
+    /// <summary>Whether a node created a table behind a cut, with a list so late that it lacked all nodes that had one. The manual names this limit.</summary>
+    public bool HasBlindFounder { get; private set; }
 
     public bool HasDamagedTable { get; private set; }
 
@@ -116,8 +123,12 @@ internal sealed class RegisterLedger
         }
         else if (creator.IsTable)
         {
-            var mayReturn = _replicas.Exists(other => other.KnownSince < now)
-                || _world.Processes.Exists(static process => process is { Disk: not null, IsEnding: true });
+            var knowing = _replicas.FindAll(other => other.KnownSince < now);
+            var isBlind = isSeparated && knowing.Exists(other => !Deleted.Contains(other.Process))
+                && knowing.TrueForAll(other => _list.HasOmitted(other.Process.Machine, creator.Process.Machine));
+            HasBlindFounder |= isBlind;
+            Excuse(isBlind, "a late list hid the other side of a cut");
+            var mayReturn = knowing.Count > 0 || _world.Processes.Exists(static process => process is { Disk: not null, IsEnding: true });
             Excuse(mayReturn && _registers.Count > 0, "a new table arose where no member with the old one was in reach");
             _registers.Values.ToList().ForEach(old => old.IsExtinct |= !mayReturn);
         }
