@@ -200,6 +200,12 @@ internal sealed class AntiEntropy(EngineContext context)
             return;
         }
 
+        CheckClientsKnowledge(theirs);
+    }
+
+    /// <summary>Doubts what a client knows beyond its contact, because no member will ever correct that.</summary>
+    private void CheckClientsKnowledge(SyncEntries theirs)
+    {
         foreach (var member in _toSend)
         {
             if (member.IsPresent && member.Slot != MemberTable.LocalSlot && theirs[member].Subject.Id.IsNone)
