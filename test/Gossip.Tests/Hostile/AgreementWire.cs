@@ -2,7 +2,6 @@ using Gossip.Agreement;
 using Gossip.Registers;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
-using Gossip.Tests.Agreement;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 
