@@ -5,9 +5,9 @@ using Orleans.Services;
 
 namespace Orleans.Bench.Comparison;
 
-/// <summary>The message that all silos get.</summary>
+/// <summary>The message that all silos get, as in the README.</summary>
 [GenerateSerializer]
-public sealed record PriceChanged(string Product, decimal Price, long Version);
+public record PriceChanged(string Product, decimal Price);
 
 /// <summary>Orleans' own way to reach a given silo.</summary>
 public interface IPriceService : IGrainService
