@@ -98,8 +98,10 @@ internal sealed class AgreementLinks(INodeContext node, NodeInstance self, IRegi
             return false; // the member is unknown, or the transport would throw for a frame of this size
         }
 
-        return node.Transport.TrySendFrameWithoutFlush(member.Endpoint, AgreementPacket.Write(Header, role.ToWire(kind), generation, body));
+        return Queue(member, AgreementPacket.Write(Header, role.ToWire(kind), generation, body));
     }
+
+    private bool Queue(ClusterMember to, ReadOnlySpan<byte> packet) => node.Transport.TryQueueFrame(to.Endpoint, new(packet) { AwaitsFlush = true });
 
     /// <summary>Sends messages in few packets if the receiver reads such packets, which saves encrypting and handling each of them.</summary>
     private bool SendTogether<T>(NodeInstance to, MessageKind kind, ReadOnlySpan<T> messages, Func<T, byte[]> encode)
@@ -125,8 +127,7 @@ internal sealed class AgreementLinks(INodeContext node, NodeInstance self, IRegi
         void SendBodies()
         {
             isSent &= bodies.Count > 1
-                ? node.Transport.TrySendFrameWithoutFlush(
-                    member!.Endpoint, AgreementPacket.Write(Header, role.ToWire(kind), to.Generation, CollectionsMarshal.AsSpan(bodies)))
+                ? Queue(member!, AgreementPacket.Write(Header, role.ToWire(kind), to.Generation, CollectionsMarshal.AsSpan(bodies)))
                 : kind == MessageKind.Proposal ? Send(to.Id, kind, to.Generation, bodies[0]) : Send(to, kind, bodies[0]);
             bodies.Clear();
             bytes = 0;

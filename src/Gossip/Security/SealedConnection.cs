@@ -28,12 +28,9 @@ internal sealed class SealedConnection(SealedTransport owner, ITransportConnecti
 
     public NodeId RemoteNode => inner.RemoteNode;
 
-    public bool TrySend(ReadOnlySpan<byte> packet) => owner.TrySendOn(inner, packet, static (connection, packet) => connection.TrySend(packet));
+    public bool TrySend(ReadOnlySpan<byte> packet) => TryQueue(new(packet));
 
-    public bool TrySendBulk(ReadOnlySpan<byte> packet) => owner.TrySendOn(inner, packet, static (connection, packet) => connection.TrySendBulk(packet));
-
-    public bool TrySendWithoutFlush(ReadOnlySpan<byte> packet) =>
-        owner.TrySendOn(inner, packet, static (connection, packet) => connection.TrySendWithoutFlush(packet));
+    public bool TryQueue(in OutgoingFrame frame) => inner.TryQueue(frame with { Seal = owner.FrameSeal });
 
     public void Flush() => inner.Flush();
 

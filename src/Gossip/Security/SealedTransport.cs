@@ -10,7 +10,7 @@ namespace Gossip.Security;
 /// Wraps a transport. It seals (encrypts and authenticates) all outgoing packets, and opens (verifies and decrypts) all incoming ones. The layers above see
 /// plaintext, and receive packets only from nodes that have a key. If this node has no keys, plaintext packets pass unchanged and sealed packets are refused.
 /// </summary>
-internal sealed class SealedTransport : ITransport, ITransportSink
+internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
 {
     /// <summary>Limits the replies to frames that could not be decrypted. Any host can send such frames, and must not trigger unlimited replies.</summary>
     private const int MaxRefusalsPerSecond = 32;
@@ -50,6 +50,11 @@ internal sealed class SealedTransport : ITransport, ITransportSink
     public NodeEndpoint LocalEndpoint => _inner.LocalEndpoint;
 
     public bool StreamOnly => _inner.StreamOnly;
+
+    /// <summary>Null if the node has no keys. A node that has some always keeps a primary one.</summary>
+    public IFrameSeal? FrameSeal => _keys.Ring.Primary is null ? null : this;
+
+    int IFrameSeal.Overhead => SealFormat.Overhead;
 
     private ITransportSink Sink => _sink ?? throw new InvalidOperationException("Call Start first.");
 
@@ -104,9 +109,9 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         }
     }
 
-    public bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TrySendFrame(to, packet, deferFlush: false);
+    public bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TryQueueFrame(to, new(packet));
 
-    public bool TrySendFrameWithoutFlush(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TrySendFrame(to, packet, deferFlush: true);
+    public bool TryQueueFrame(in NodeEndpoint to, in OutgoingFrame frame) => _inner.TryQueueFrame(to, frame with { Seal = FrameSeal });
 
     public void Flush(in NodeEndpoint to) => _inner.Flush(to);
 
@@ -129,24 +134,11 @@ internal sealed class SealedTransport : ITransport, ITransportSink
         }
     }
 
-    /// <summary>Seals a packet for one connection, and sends it with <paramref name="send"/>.</summary>
-    public bool TrySendOn(ITransportConnection connection, ReadOnlySpan<byte> packet, Func<ITransportConnection, ReadOnlySpan<byte>, bool> send)
+    void IFrameSeal.Seal(ReadOnlySpan<byte> packet, Span<byte> destination)
     {
-        if (_keys.Ring.Primary is not { } key)
-        {
-            return send(connection, packet);
-        }
-
-        var buffer = RentSealed(packet);
-        try
-        {
-            var sealer = PacketHeader.HasKind(packet, PacketKind.Bypass) ? _datagramSealer : _streamSealer;
-            return send(connection, Seal(sealer, key, packet, buffer).Span);
-        }
-        finally
-        {
-            Return(buffer);
-        }
+        Counters.Sealed.Add();
+        var sealer = PacketHeader.HasKind(packet, PacketKind.Bypass) ? _datagramSealer : _streamSealer;
+        sealer.Seal(_keys.Ring.Primary!, packet, destination);
     }
 
     /// <summary>
@@ -417,25 +409,4 @@ internal sealed class SealedTransport : ITransport, ITransportSink
 
     private SealedConnection Wrap(ITransportConnection connection) =>
         _connections.TryGetValue(connection.Id, out var known) ? known : _connections.GetOrAdd(connection.Id, new SealedConnection(this, connection));
-
-    private bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet, bool deferFlush)
-    {
-        if (_keys.Ring.Primary is not { } key)
-        {
-            return TrySendInner(to, packet, deferFlush);
-        }
-
-        var buffer = RentSealed(packet);
-        try
-        {
-            return TrySendInner(to, Seal(_streamSealer, key, packet, buffer).Span, deferFlush);
-        }
-        finally
-        {
-            Return(buffer);
-        }
-    }
-
-    private bool TrySendInner(in NodeEndpoint to, ReadOnlySpan<byte> packet, bool deferFlush) =>
-        deferFlush ? _inner.TrySendFrameWithoutFlush(to, packet) : _inner.TrySendFrame(to, packet);
 }

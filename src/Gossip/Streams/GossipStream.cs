@@ -252,7 +252,7 @@ public sealed class GossipStream : IGossipStream
         var hasRead = !_isOutputStopped && _outputPipe.Reader.TryRead(out read);
         var frame = _state.Next(read.Buffer.Length, _isOutputStopped || read.IsCompleted);
         hasFrame = frame.Kind != StreamFrameKind.None;
-        var sent = hasFrame && _link.Connection.TrySendBulk(packet.AsSpan(0, Write(packet, header, frame, read.Buffer)));
+        var sent = hasFrame && _link.Connection.TryQueue(new(packet.AsSpan(0, Write(packet, header, frame, read.Buffer))) { IsBulk = true });
         if (hasRead)
         {
             // Do not mark unsent bytes as examined, or the pipe would not return them again until more bytes are written.

@@ -13,10 +13,10 @@ internal static class FrameFormat
     /// <summary>The largest payload of a frame. The rest is room for headers and encryption.</summary>
     public const int MaxPayloadSize = MaxSize - (8 << 10);
 
-    public static void Write(Span<byte> destination, ReadOnlySpan<byte> packet)
+    public static void Write(Span<byte> destination, in OutgoingFrame frame)
     {
-        BinaryPrimitives.WriteUInt32LittleEndian(destination, (uint)packet.Length);
-        packet.CopyTo(destination[LengthSize..]);
+        BinaryPrimitives.WriteUInt32LittleEndian(destination, (uint)frame.Size);
+        frame.WriteTo(destination[LengthSize..]);
     }
 
     public static uint ReadLength(ReadOnlySpan<byte> frame) => BinaryPrimitives.ReadUInt32LittleEndian(frame);

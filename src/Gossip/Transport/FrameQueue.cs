@@ -44,45 +44,25 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
     /// <summary>The strand on which the writer runs.</summary>
     public Strand Writer { get; init; } = new(Scheduler.OwnThreads);
 
-    /// <summary>Copies a frame into the queue if there is room and no other sender waits.</summary>
-    /// <param name="packet">The packet.</param>
-    /// <param name="deferFlush">True to queue the frame without waking the writer. <see cref="Flush"/>, or the next frame without this flag, wakes it.</param>
-    public EnqueueResult TryEnqueue(ReadOnlySpan<byte> packet, bool deferFlush = false)
+    /// <summary>Seals or copies a frame into the queue if there is room and no other sender waits.</summary>
+    public EnqueueResult TryEnqueue(in OutgoingFrame frame)
     {
         lock (_gate)
         {
-            return TryEnqueueLocked(packet, deferFlush);
-        }
-    }
+            if (_closed)
+            {
+                return EnqueueResult.Closed;
+            }
 
-    /// <summary>
-    /// Copies a bulk frame into the queue as <see cref="TryEnqueue"/> does, unless bulk frames have used up their share. If the frame is refused,
-    /// <see cref="TryTakeBulkNotification"/> indicates when to try again.
-    /// </summary>
-    public EnqueueResult TryEnqueueBulk(ReadOnlySpan<byte> packet)
-    {
-        lock (_gate)
-        {
-            var size = FrameFormat.LengthSize + packet.Length;
-            var fits = _bulkPendingBytes + _bulkInFlightBytes is var queued && (queued == 0 || queued + size <= bulkShare);
-            var result = _closed || fits ? TryEnqueueLocked(packet, deferFlush: false) : EnqueueResult.Full;
-            _isBulkSenderWaiting = result == EnqueueResult.Full;
-            _bulkPendingBytes += result == EnqueueResult.Queued ? size : 0;
-            return result;
-        }
-    }
+            var isFull = _waiters.Count > 0 || !HasRoom(frame);
+            _isBulkSenderWaiting = frame.IsBulk ? isFull : _isBulkSenderWaiting;
+            if (isFull)
+            {
+                return EnqueueResult.Full;
+            }
 
-    /// <summary>
-    /// Whether the latest bulk frame was refused, so that its sender must be notified to try again. Returns true at most once per refusal. The writer calls
-    /// this after each write, because a write frees space.
-    /// </summary>
-    public bool TryTakeBulkNotification()
-    {
-        lock (_gate)
-        {
-            var wasWaiting = _isBulkSenderWaiting;
-            _isBulkSenderWaiting = false;
-            return wasWaiting && !_closed;
+            Append(frame);
+            return EnqueueResult.Queued;
         }
     }
 
@@ -106,20 +86,6 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
         Writer.Run(this); // outside the lock, because the writer runs inside this call
     }
 
-    /// <summary>
-    /// Whether the writer is running inline on a thread that called <see cref="Flush"/>, and more frames are waiting. If so, the writer must move to another
-    /// thread, because the flushing thread's own frames have been written. Returns true at most once per flush.
-    /// </summary>
-    public bool ShouldWriterYield()
-    {
-        lock (_gate)
-        {
-            var wasInline = _isWriterInline;
-            _isWriterInline = false;
-            return wasInline && (_pendingLength > 0 || _isBulkSenderWaiting);
-        }
-    }
-
     /// <summary>Copies a frame into the queue, and waits while there is no room. The packet must not change until the task completes.</summary>
     /// <exception cref="IOException">The connection ended while the frame waited.</exception>
     public ValueTask<EnqueueResult> EnqueueAsync(ReadOnlyMemory<byte> packet, CancellationToken cancellationToken)
@@ -127,7 +93,7 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
         LinkedListNode<Waiter> waiter;
         lock (_gate)
         {
-            var result = TryEnqueueLocked(packet.Span, deferFlush: false);
+            var result = TryEnqueue(new(packet.Span));
             if (result != EnqueueResult.Full)
             {
                 return new ValueTask<EnqueueResult>(result);
@@ -175,13 +141,20 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
     }
 
     /// <summary>Frees the memory of the written frames, and admits waiting senders.</summary>
-    public void Release()
+    /// <returns>
+    /// Whether the writer must move to another thread, because it has more to do inside a <see cref="Flush"/> whose own frames are written. And whether the
+    /// latest bulk frame was refused, so that its sender must be told to try again.
+    /// </returns>
+    public (bool MustYield, bool HasRoomForBulk) Release()
     {
         lock (_gate)
         {
             Free(ref _inFlight, ref _inFlightLength);
             _bulkInFlightBytes = 0;
             AdmitWaiters();
+            var next = (_isWriterInline && (_pendingLength > 0 || _isBulkSenderWaiting), _isBulkSenderWaiting && !_closed);
+            _isWriterInline = _isBulkSenderWaiting = false;
+            return next;
         }
     }
 
@@ -257,39 +230,20 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
         length = 0;
     }
 
-    private EnqueueResult TryEnqueueLocked(ReadOnlySpan<byte> packet, bool deferFlush)
-    {
-        if (_closed)
-        {
-            return EnqueueResult.Closed;
-        }
-
-        if (_waiters.Count > 0 || !HasRoom(packet.Length))
-        {
-            return EnqueueResult.Full;
-        }
-
-        Append(packet);
-        if (!deferFlush)
-        {
-            Wake();
-        }
-
-        return EnqueueResult.Queued;
-    }
-
     /// <summary>
     /// Whether a frame fits. An empty queue accepts a frame of any size, because a frame larger than the capacity could otherwise never be sent.
     /// </summary>
-    private bool HasRoom(int packetLength)
+    private bool HasRoom(in OutgoingFrame frame)
     {
-        var queued = (long)_pendingLength + _inFlightLength;
-        return queued == 0 || queued + FrameFormat.LengthSize + packetLength <= capacity;
+        var size = FrameFormat.LengthSize + frame.Size;
+        return Fits((long)_pendingLength + _inFlightLength, capacity) && (!frame.IsBulk || Fits(_bulkPendingBytes + _bulkInFlightBytes, bulkShare));
+
+        bool Fits(long queued, int limit) => queued == 0 || queued + size <= limit;
     }
 
-    private void Append(ReadOnlySpan<byte> packet)
+    private void Append(in OutgoingFrame frame)
     {
-        var needed = _pendingLength + FrameFormat.LengthSize + packet.Length;
+        var needed = _pendingLength + FrameFormat.LengthSize + frame.Size;
         if (needed > _pending.Length)
         {
             // A new buffer starts at the size of the batch that is being written, because the next batch is probably similar.
@@ -301,8 +255,13 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
             _pendingLength = length;
         }
 
-        FrameFormat.Write(_pending.AsSpan(_pendingLength), packet);
+        FrameFormat.Write(_pending.AsSpan(_pendingLength), frame);
+        _bulkPendingBytes += frame.IsBulk ? needed - _pendingLength : 0;
         _pendingLength = needed;
+        if (!frame.AwaitsFlush)
+        {
+            Wake();
+        }
     }
 
     private ReadOnlyMemory<byte> TakeLocked()
@@ -314,10 +273,9 @@ internal sealed class FrameQueue(int capacity, int bulkShare = int.MaxValue) : I
 
     private void AdmitWaiters()
     {
-        while (!_closed && _waiters.First is { } first && HasRoom(first.Value.Packet.Length))
+        while (!_closed && _waiters.First is { } first && HasRoom(new(first.Value.Packet.Span)))
         {
-            Append(first.Value.Packet.Span);
-            Wake();
+            Append(new(first.Value.Packet.Span));
             _waiters.RemoveFirst();
             first.Value.Completion.TrySetResult(EnqueueResult.Queued);
         }

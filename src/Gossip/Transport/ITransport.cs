@@ -33,8 +33,7 @@ internal interface ITransportSink
     void OnFrameUndeliverable(in NodeEndpoint to, ReadOnlySpan<byte> packet, Exception error);
 
     /// <summary>
-    /// Called when a connection has room again after <see cref="ITransportConnection.TrySendBulk"/> returned false. Runs on the thread that writes to the
-    /// connection.
+    /// Called when a connection has room again after it refused a bulk frame. Runs on the thread that writes to the connection.
     /// </summary>
     void OnSendSpaceAvailable(ITransportConnection connection)
     {
@@ -83,23 +82,14 @@ internal interface ITransportConnection
     /// <summary>Queues a frame on this connection. Returns false when the connection is closed or its queue is full.</summary>
     bool TrySend(ReadOnlySpan<byte> packet);
 
-    /// <summary>
-    /// Queues a frame as <see cref="TrySend"/> does, but does not start a write. Call <see cref="Flush"/> afterwards, so that several frames share one write.
-    /// </summary>
-    bool TrySendWithoutFlush(ReadOnlySpan<byte> packet) => TrySend(packet);
+    /// <inheritdoc cref="TrySend"/>
+    bool TryQueue(in OutgoingFrame frame) => TrySend(frame.ToBytes());
 
     /// <summary>Writes the queued frames, on this thread if no other thread is writing.</summary>
     void Flush()
     {
-        // TrySendWithoutFlush sends at once by default.
+        // TryQueue sends at once by default.
     }
-
-    /// <summary>
-    /// Queues a frame as <see cref="TrySend"/> does, but within the limited share of the queue that bulk data may use. Urgent frames therefore never wait
-    /// behind more bulk data than that share. If this returns false, <see cref="ITransportSink.OnSendSpaceAvailable"/> is called later, unless the connection
-    /// has ended.
-    /// </summary>
-    bool TrySendBulk(ReadOnlySpan<byte> packet) => TrySend(packet);
 
     /// <summary>Closes the connection. When <paramref name="error"/> is null, queued frames are written first.</summary>
     void Close(Exception? error);
@@ -141,11 +131,8 @@ internal interface ITransport : IAsyncDisposable
     /// <summary>Queues a frame for a peer, and dials when there is no connection. Returns false when the queue is full.</summary>
     bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet);
 
-    /// <summary>
-    /// Queues a frame as <see cref="TrySendFrame"/> does, but does not start a write. Call <see cref="Flush"/> afterwards, so that several frames share one
-    /// write.
-    /// </summary>
-    bool TrySendFrameWithoutFlush(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TrySendFrame(to, packet);
+    /// <inheritdoc cref="TrySendFrame"/>
+    bool TryQueueFrame(in NodeEndpoint to, in OutgoingFrame frame) => TrySendFrame(to, frame.ToBytes());
 
     /// <summary>
     /// Writes the frames that are queued for a peer, on this thread if no other thread is writing. Waking another thread would take longer than a small
@@ -153,7 +140,7 @@ internal interface ITransport : IAsyncDisposable
     /// </summary>
     void Flush(in NodeEndpoint to)
     {
-        // TrySendFrameWithoutFlush sends at once by default.
+        // TryQueueFrame sends at once by default.
     }
 
     /// <summary>Queues a frame as <see cref="TrySendFrame"/> does, and waits while the queue is full.</summary>

@@ -116,9 +116,20 @@ internal sealed class SocketTransport : ITransport
         (size < packets.Length && size <= _options.MaxDatagramSize && to.HasSocket && _datagramLink?.TrySendBatch(to, packets, size) == true)
         || ITransport.TrySendEach(this, to, packets, size);
 
-    public bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TryEnqueue(to, packet, deferFlush: false);
+    public bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TryQueueFrame(to, new(packet));
 
-    public bool TrySendFrameWithoutFlush(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TryEnqueue(to, packet, deferFlush: true);
+    public bool TryQueueFrame(in NodeEndpoint to, in OutgoingFrame frame)
+    {
+        CheckFrameSize(frame.Size, _options);
+        EnqueueResult result;
+        do
+        {
+            // The connection table never returns a closed connection again, so the next iteration finds or dials another one.
+            result = Table.GetOrDial(to)?.TryEnqueue(frame) ?? EnqueueResult.Full;
+        }
+        while (result == EnqueueResult.Closed);
+        return result == EnqueueResult.Queued;
+    }
 
     public void Flush(in NodeEndpoint to) => Table.Find(to)?.Flush();
 
@@ -149,19 +160,6 @@ internal sealed class SocketTransport : ITransport
         {
             return new ValueTask(_disposal ??= CloseAsync());
         }
-    }
-
-    private bool TryEnqueue(in NodeEndpoint to, ReadOnlySpan<byte> packet, bool deferFlush)
-    {
-        CheckFrameSize(packet.Length, _options);
-        EnqueueResult result;
-        do
-        {
-            // The connection table never returns a closed connection again, so the next iteration finds or dials another one.
-            result = Table.GetOrDial(to)?.TryEnqueue(packet, deferFlush) ?? EnqueueResult.Full;
-        }
-        while (result == EnqueueResult.Closed);
-        return result == EnqueueResult.Queued;
     }
 
     /// <summary>

@@ -102,25 +102,15 @@ internal sealed class StreamConnection : ITransportConnection
     /// <summary>Whether the connection accepts frames. Guarded by the lock of the table.</summary>
     public bool IsOpen { get; set; } = true;
 
-    public bool TrySend(ReadOnlySpan<byte> packet)
+    public bool TrySend(ReadOnlySpan<byte> packet) => TryQueue(new(packet));
+
+    public bool TryQueue(in OutgoingFrame frame)
     {
-        SocketTransport.CheckFrameSize(packet.Length, _options);
-        return TryEnqueue(packet) == EnqueueResult.Queued;
+        SocketTransport.CheckFrameSize(frame.Size, _options);
+        return TryEnqueue(frame) == EnqueueResult.Queued;
     }
 
-    public bool TrySendBulk(ReadOnlySpan<byte> packet)
-    {
-        SocketTransport.CheckFrameSize(packet.Length, _options);
-        return _queue.TryEnqueueBulk(packet) == EnqueueResult.Queued;
-    }
-
-    public EnqueueResult TryEnqueue(ReadOnlySpan<byte> packet, bool deferFlush = false) => _queue.TryEnqueue(packet, deferFlush);
-
-    public bool TrySendWithoutFlush(ReadOnlySpan<byte> packet)
-    {
-        SocketTransport.CheckFrameSize(packet.Length, _options);
-        return TryEnqueue(packet, deferFlush: true) == EnqueueResult.Queued;
-    }
+    public EnqueueResult TryEnqueue(in OutgoingFrame frame) => _queue.TryEnqueue(frame);
 
     public void Flush() => _queue.Flush();
 
@@ -314,15 +304,15 @@ internal sealed class StreamConnection : ITransportConnection
                 Volatile.Write(ref _writingSince, _options.TimeProvider.GetTicks());
                 await link.SendAsync(batch, _stop.Token).ConfigureAwait(false);
                 CountSentFrames(batch.Span);
-                _queue.Release();
                 Volatile.Write(ref _lastActivityAt, _options.TimeProvider.GetTicks());
                 Volatile.Write(ref _writingSince, Never);
-                if (_queue.ShouldWriterYield())
+                var (mustYield, hasRoomForBulk) = _queue.Release();
+                if (mustYield)
                 {
                     await _queue.YieldAsync().ConfigureAwait(false); // lets the thread that called Flush return, instead of writing other senders' frames
                 }
 
-                if (_queue.TryTakeBulkNotification())
+                if (hasRoomForBulk)
                 {
                     _sink.OnSendSpaceAvailable(this);
                 }

@@ -26,7 +26,7 @@ internal abstract class Plant
             var packet = FrameFormat.TakeFirst(ref rest);
             var changed = PacketHeader.TryRead(packet, out var header) ? Rewrite(header, packet) : null;
             var frame = new byte[FrameFormat.LengthSize + (changed?.Length ?? packet.Length)];
-            FrameFormat.Write(frame, changed is null ? packet : changed);
+            FrameFormat.Write(frame, new(changed is null ? packet : changed));
             written.Write(frame);
         }
 

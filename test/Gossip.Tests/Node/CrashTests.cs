@@ -116,7 +116,7 @@ public class CrashTests
         var header = new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Data, 0, sender.RuntimeOrNull!.Identity.ClusterHash, sender.Instance);
         var length = DataPacket.WriteEnvelope(packet, header, new DeliveryAddress(target, sequence), body);
         var frame = new byte[FrameFormat.LengthSize + length];
-        FrameFormat.Write(frame, packet.AsSpan(0, length));
+        FrameFormat.Write(frame, new(packet.AsSpan(0, length)));
         return frame;
     }
 }

@@ -62,7 +62,7 @@ public sealed class ClusterInquiryTests
         using var client = new TcpClient();
         await client.ConnectAsync(host.View.Local.Address, Token);
         var (frame, length) = (new byte[FrameFormat.LengthSize + packet.Length], new byte[FrameFormat.LengthSize]);
-        FrameFormat.Write(frame, packet);
+        FrameFormat.Write(frame, new(packet));
         await client.GetStream().WriteAsync(frame, Token);
         await client.GetStream().ReadExactlyAsync(length, Token).AsTask().InTime();
         var reply = new byte[FrameFormat.ReadLength(length)];

@@ -259,7 +259,7 @@ public sealed class SealedTransportTests
     private static byte[] Frame(byte[] packet)
     {
         var frame = new byte[FrameFormat.LengthSize + packet.Length];
-        FrameFormat.Write(frame, packet);
+        FrameFormat.Write(frame, new(packet));
         return frame;
     }
 

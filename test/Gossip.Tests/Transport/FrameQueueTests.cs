@@ -15,8 +15,8 @@ public sealed class FrameQueueTests
         var wake = queue.WaitAsync();
         Assert.False(wake.IsCompleted);
 
-        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue([1]));
-        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue([2, 3]));
+        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new([1])));
+        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new([2, 3])));
 
         await wake.AsTask().InTime();
         Assert.Equal([1, 0, 0, 0, 1, 2, 0, 0, 0, 2, 3], queue.Take().ToArray());
@@ -26,27 +26,26 @@ public sealed class FrameQueueTests
     public void Bulk_frames_fill_only_their_share_of_the_queue()
     {
         var queue = new FrameQueue(Capacity, bulkShare: Capacity / 2);
-        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueueBulk(Half));
-        Assert.False(queue.TryTakeBulkNotification()); // only a refusal asks for room
-        Assert.Equal(EnqueueResult.Full, queue.TryEnqueueBulk([1]));
-        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue([2]));
+        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new(Half) { IsBulk = true }));
+        Assert.False(queue.Release().HasRoomForBulk); // only a refusal asks for room
+        Assert.Equal(EnqueueResult.Full, queue.TryEnqueue(new([1]) { IsBulk = true }));
+        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new([2])));
 
         _ = queue.Take();
-        Assert.Equal(EnqueueResult.Full, queue.TryEnqueueBulk([1])); // what is being written counts
-        queue.Release();
-        Assert.True(queue.TryTakeBulkNotification());
-        Assert.False(queue.TryTakeBulkNotification()); // it is reported once
-        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueueBulk([1]));
+        Assert.Equal(EnqueueResult.Full, queue.TryEnqueue(new([1]) { IsBulk = true })); // what is being written counts
+        Assert.True(queue.Release().HasRoomForBulk);
+        Assert.False(queue.Release().HasRoomForBulk); // it is reported once
+        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new([1]) { IsBulk = true }));
         queue.Close();
-        Assert.Equal(EnqueueResult.Closed, queue.TryEnqueueBulk([1]));
+        Assert.Equal(EnqueueResult.Closed, queue.TryEnqueue(new([1]) { IsBulk = true }));
     }
 
     [Fact]
     public void Bulk_frame_larger_than_its_share_is_queued_alone()
     {
         var queue = new FrameQueue(Capacity, bulkShare: 1);
-        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueueBulk(Half));
-        Assert.Equal(EnqueueResult.Full, queue.TryEnqueueBulk(Half));
+        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new(Half) { IsBulk = true }));
+        Assert.Equal(EnqueueResult.Full, queue.TryEnqueue(new(Half) { IsBulk = true }));
     }
 
     [Fact]
@@ -56,8 +55,8 @@ public sealed class FrameQueueTests
         List<(int Thread, byte[] Bytes)> written = [];
         _ = WriteAsync();
 
-        queue.TryEnqueue([1], deferFlush: true);
-        queue.TryEnqueue([2], deferFlush: true);
+        queue.TryEnqueue(new([1]) { AwaitsFlush = true });
+        queue.TryEnqueue(new([2]) { AwaitsFlush = true });
         Assert.Empty(written);
 
         queue.Flush();
@@ -90,17 +89,16 @@ public sealed class FrameQueueTests
     {
         var queue = new FrameQueue(Capacity);
         var wake = queue.WaitAsync();
-        queue.TryEnqueue([1], deferFlush: true);
+        queue.TryEnqueue(new([1]) { AwaitsFlush = true });
         queue.Flush();
         await wake;
         queue.Take();
 
-        queue.TryEnqueue([2], deferFlush: true);
+        queue.TryEnqueue(new([2]) { AwaitsFlush = true });
         queue.Flush();
-        queue.Release();
 
-        Assert.True(queue.ShouldWriterYield());
-        Assert.False(queue.ShouldWriterYield()); // by now it runs on another
+        Assert.True(queue.Release().MustYield);
+        Assert.False(queue.Release().MustYield); // by now it runs on another
         Assert.True(queue.WaitAsync().AsTask().IsCompletedSuccessfully);
         Assert.Equal([1, 0, 0, 0, 2], queue.Take().ToArray());
     }
@@ -111,10 +109,10 @@ public sealed class FrameQueueTests
         var queue = new FrameQueue(Capacity);
         Fill(queue);
         queue.Take();
-        Assert.Equal(EnqueueResult.Full, queue.TryEnqueue([1]));
+        Assert.Equal(EnqueueResult.Full, queue.TryEnqueue(new([1])));
 
         queue.Release();
-        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue([1]));
+        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new([1])));
     }
 
     [Fact]
@@ -122,8 +120,8 @@ public sealed class FrameQueueTests
     {
         var queue = new FrameQueue(Capacity);
 
-        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new byte[2 * Capacity]));
-        Assert.Equal(EnqueueResult.Full, queue.TryEnqueue([1]));
+        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new(new byte[2 * Capacity])));
+        Assert.Equal(EnqueueResult.Full, queue.TryEnqueue(new([1])));
     }
 
     [Fact]
@@ -138,7 +136,7 @@ public sealed class FrameQueueTests
         queue.Release();
         Assert.Equal(EnqueueResult.Queued, await large.InTime());
         Assert.False(small.IsCompleted);
-        Assert.Equal(EnqueueResult.Full, queue.TryEnqueue([1]));
+        Assert.Equal(EnqueueResult.Full, queue.TryEnqueue(new([1])));
 
         queue.Take();
         queue.Release();
@@ -150,7 +148,7 @@ public sealed class FrameQueueTests
     public async Task Cancelled_sender_queues_nothing_and_lets_the_next_one_in()
     {
         var queue = new FrameQueue(Capacity);
-        queue.TryEnqueue(Half);
+        queue.TryEnqueue(new(Half));
         using var stop = new CancellationTokenSource();
         var tooLarge = queue.EnqueueAsync(new byte[Capacity], stop.Token).AsTask();
         var fits = queue.EnqueueAsync(new byte[] { 7 }, CancellationToken.None).AsTask();
@@ -171,7 +169,7 @@ public sealed class FrameQueueTests
         queue.Close();
 
         Assert.Equal(EnqueueResult.Closed, await waiting.InTime());
-        Assert.Equal(EnqueueResult.Closed, queue.TryEnqueue([1]));
+        Assert.Equal(EnqueueResult.Closed, queue.TryEnqueue(new([1])));
         Assert.Equal(Capacity, queue.Take().Length);
         queue.Release();
         await queue.WaitAsync().AsTask().InTime();
@@ -182,9 +180,9 @@ public sealed class FrameQueueTests
     public async Task Abort_fails_waiting_senders_and_returns_unsent_frames()
     {
         var queue = new FrameQueue(Capacity);
-        queue.TryEnqueue(Half);
+        queue.TryEnqueue(new(Half));
         queue.Take();
-        queue.TryEnqueue(Half.AsSpan()[1..]);
+        queue.TryEnqueue(new(Half.AsSpan()[1..]));
         var waiting = queue.EnqueueAsync(Half, CancellationToken.None).AsTask();
         var cause = new InvalidOperationException("broken");
 
@@ -200,7 +198,7 @@ public sealed class FrameQueueTests
 
     private static void Fill(FrameQueue queue)
     {
-        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(Half));
-        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(Half));
+        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new(Half)));
+        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new(Half)));
     }
 }

@@ -45,13 +45,13 @@ public sealed class SocketTransportTests
         await using var one = LoopbackNode.Start();
         await using var other = LoopbackNode.Start();
 
-        Assert.True(one.Transport.TrySendFrameWithoutFlush(other.Endpoint, [1]));
+        Assert.True(one.Transport.TryQueueFrame(other.Endpoint, new([1]) { AwaitsFlush = true }));
         one.Transport.Flush(other.Endpoint);
         Assert.Equal([1], (await other.Sink.Frames.NextAsync()).Packet);
 
         await Awaiting.UntilAsync(() => one.Counters.FramesOut.Value == 1); // now the writer sleeps
-        Assert.True(one.Transport.TrySendFrameWithoutFlush(other.Endpoint, [2]));
-        Assert.True(one.Transport.TrySendFrameWithoutFlush(other.Endpoint, [3]));
+        Assert.True(one.Transport.TryQueueFrame(other.Endpoint, new([2]) { AwaitsFlush = true }));
+        Assert.True(one.Transport.TryQueueFrame(other.Endpoint, new([3]) { AwaitsFlush = true }));
         one.Transport.Flush(other.Endpoint);
         Assert.Equal([2], (await other.Sink.Frames.NextAsync()).Packet);
         Assert.Equal([3], (await other.Sink.Frames.NextAsync()).Packet);

@@ -61,7 +61,7 @@ internal sealed class ProcessTransport : ITransport, IVirtualNetwork, ILoopback
 
     public bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => _connections.TrySendFrame(to, packet);
 
-    public bool TrySendFrameWithoutFlush(in NodeEndpoint to, ReadOnlySpan<byte> packet) => _connections.TrySendFrameWithoutFlush(to, packet);
+    public bool TryQueueFrame(in NodeEndpoint to, in OutgoingFrame frame) => _connections.TryQueueFrame(to, frame);
 
     public void Flush(in NodeEndpoint to) => _connections.Flush(to);
 

@@ -84,7 +84,9 @@ public sealed class StreamTurnTests
             return true;
         }
 
-        public bool TrySendBulk(ReadOnlySpan<byte> packet)
+        public bool TryQueue(in OutgoingFrame frame) => frame.IsBulk ? TrySendBulk(frame.ToBytes()) : TrySend(frame.ToBytes());
+
+        private bool TrySendBulk(ReadOnlySpan<byte> packet)
         {
             if (Room == 0)
             {

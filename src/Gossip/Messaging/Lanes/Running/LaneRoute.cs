@@ -73,7 +73,7 @@ internal sealed class LaneRoute(INodeContext host, NodeInstance target)
         }
 
         _endpointToFlush = member.Endpoint;
-        return member.Instance == target && host.Transport.TrySendFrameWithoutFlush(_endpointToFlush, packet);
+        return member.Instance == target && host.Transport.TryQueueFrame(_endpointToFlush, new(packet) { AwaitsFlush = true });
     }
 
     /// <summary>Writes the queued packets to the network.</summary>
@@ -101,6 +101,6 @@ internal sealed class LaneRoute(INodeContext host, NodeInstance target)
             _connectionToFlush = connection;
         }
 
-        return connection.TrySendWithoutFlush(packet);
+        return connection.TryQueue(new(packet) { AwaitsFlush = true });
     }
 }
