@@ -28,7 +28,7 @@ internal sealed class TopicDelivery
     public TopicDelivery(INodeContext host, MessagingService messages, LocalSubscriptions local, Func<NodeInstance, bool> isProxy)
     {
         (_host, _messages, _queue, _local) = (host, messages, messages.Queue, local);
-        Forwarded = new ProxyIntake(host, isProxy, DeliverOrAnswer, messages.Stopped);
+        Forwarded = new ProxyIntake(host, isProxy, (in message, in publication, given) => DeliverOrAnswer(message, publication, given), messages.Stopped);
 
         // The ordering makes publications in the format of version 0.1 wait for earlier ones, before they are routed.
         var entry = new HandlerEntry(static (_, _) => default, TopicConsumer.InOrder) { Router = OnMessage };
@@ -71,22 +71,23 @@ internal sealed class TopicDelivery
         return _queue.WaitAsync(ended, $"the subscription to '{pattern}'");
     }
 
-    private void OnMessage(in RoutedMessage message, in MessagePayload payload)
+    private void OnMessage(in RoutedMessage message, in MessagePayload payload, MessageBatch? batch)
     {
         var refusal = Read(payload, out var publication);
         if (refusal is null && !_host.SpreadsFacts)
         {
+            batch?.HandOver();
             Forwarded.OnPublication(message, publication);
         }
         else
         {
-            DeliverOrAnswer(message, publication, refusal);
+            DeliverOrAnswer(message, publication, refusal, batch);
         }
     }
 
-    private void DeliverOrAnswer(in RoutedMessage message, in Publication publication, Answer? given)
+    private void DeliverOrAnswer(in RoutedMessage message, in Publication publication, Answer? given, MessageBatch? batch = null)
     {
-        if ((given ?? Deliver(message, publication)) is { } answer)
+        if ((given ?? Deliver(message, publication, batch)) is { } answer)
         {
             _queue.Reject(message.Sender, message.Id, message.Arrival, answer);
         }
@@ -109,7 +110,7 @@ internal sealed class TopicDelivery
     }
 
     /// <summary>Queues a publication. If no subscription gets it, returns the reason, and leaves the answer to the caller.</summary>
-    private Answer? Deliver(in RoutedMessage message, in Publication publication)
+    private Answer? Deliver(in RoutedMessage message, in Publication publication, MessageBatch? batch = null)
     {
         var isForwarded = publication.Origin != default;
         var context = new MessageContext(_messages.Types)
@@ -126,18 +127,25 @@ internal sealed class TopicDelivery
             PublicationNumber = publication.Number,
         };
         var (ungrouped, groups) = (publication.GroupsOnly ? [] : Match(publication.Topic).Ungrouped, publication.GroupRecipients);
+        if (batch is not null && !isForwarded && (ungrouped, groups) is ([var consumer], []) && consumer.HasRoom(context.HeldBytes))
+        {
+            batch.Add(consumer, context, message.Arrival);
+            return null;
+        }
+
+        batch?.HandOver();
         return (ungrouped, groups) switch
         {
             ([], []) => new Answer(SendOutcome.NoHandler, $"this node has no subscription to '{publication.Topic}'"),
-            ([var only], []) => TryEnqueue(only, context, message.Arrival, isForwarded ? null : message.BoxedSender),
+            ([var only], []) => TryEnqueue(only, context, message.Arrival),
             ([], [var only]) => TryEnqueueInGroup(only.Group, context, message.Arrival),
             _ => TryEnqueueCopies(ungrouped, groups, context, message.Arrival),
         };
     }
 
-    private Answer? TryEnqueue(TopicConsumer consumer, MessageContext context, in Arrival arrival, object? boxedSender = null) =>
+    private Answer? TryEnqueue(TopicConsumer consumer, MessageContext context, in Arrival arrival) =>
         !consumer.HasRoom(context.HeldBytes) ? InboxFull
-        : _queue.TryEnqueue(new InboundMessage(consumer, context, arrival, boxedSender)) ? null
+        : _queue.TryEnqueue(new InboundMessage(consumer, context, arrival)) ? null
         : _queue.GetRefusal(consumer, context);
 
     private Answer? TryEnqueueInGroup(string group, MessageContext context, in Arrival arrival)

@@ -78,7 +78,7 @@ internal sealed class TopicPublisher(
             _ = SendAsync(route.Bystanders, publication, Audience.ForBystanders(call.Options), CancellationToken.None).AsTask();
         }
 
-        if (route.IsLocal || !route.Groups.IsEmpty || call.Payload.Bundle is not null)
+        if (route.IsLocal || !route.Groups.IsEmpty || sender.Readers.Differ(route.Others.AsSpan(), call.Payload))
         {
             var sending = route.Others.IsEmpty ? new(SendResult.Empty) : SendAsync(route.Others, publication, call.Options, cancellationToken);
             return PublishFurtherAsync(route, sending, publication, call.Options, cancellationToken);
@@ -89,11 +89,12 @@ internal sealed class TopicPublisher(
             return new(PublishResult.Empty);
         }
 
+        publication = publication with { Payload = sender.Readers.For(route.Others.ItemRef(0), call.Payload) };
         var buffer = ArrayPool<byte>.Shared.Rent(publication.SizeBound);
         try
         {
             var payload = MessagePayload.FromBytes(buffer.AsMemory(0, publication.Write(buffer, route.HeadOf(publication))));
-            return sender.SendAsync(route.Others, TopicMessage.Publication, payload, call.Options, route.ToResult, ref measurement, cancellationToken);
+            return sender.SendAsync(route.Others.AsSpan(), TopicMessage.Publication, payload, call.Options, route.ToResult, ref measurement, cancellationToken);
         }
         finally
         {
@@ -124,7 +125,7 @@ internal sealed class TopicPublisher(
     private ValueTask<SendResult> SendAsync(
         ImmutableArray<Target.Recipient> recipients, Publication publication, SendOptions options, CancellationToken cancellationToken)
     {
-        if (sender.Readers.Differ(recipients, publication.Payload))
+        if (sender.Readers.Differ(recipients.AsSpan(), publication.Payload))
         {
             return SendEachAsync(recipients, publication, options, cancellationToken);
         }
@@ -134,7 +135,7 @@ internal sealed class TopicPublisher(
         try
         {
             var payload = MessagePayload.FromBytes(buffer.AsMemory(0, publication.Write(buffer)));
-            return sender.SendAsync(recipients, TopicMessage.Publication, payload, options, cancellationToken);
+            return sender.SendAsync(recipients.AsSpan(), TopicMessage.Publication, payload, options, cancellationToken);
         }
         finally
         {

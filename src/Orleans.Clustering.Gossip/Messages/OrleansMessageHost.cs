@@ -68,7 +68,12 @@ internal sealed partial class OrleansMessageHost(OrleansCodec codec, IServicePro
                 return null;
             }
 
-            RequestContextExtensions.Import(context.Headers.TryGetValue(ContextHeader, out var sent) ? ReadContext(sent) : null);
+            RequestContext.Clear(); // unlike the import of nothing, it allocates no execution context
+            if (context.Headers.TryGetValue(ContextHeader, out var sent))
+            {
+                RequestContextExtensions.Import(ReadContext(sent));
+            }
+
             return await handler(context, cancellationToken).ConfigureAwait(false);
         }
         finally

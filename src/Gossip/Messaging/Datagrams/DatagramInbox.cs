@@ -53,7 +53,7 @@ internal sealed class DatagramInbox
     private void Unpack(in MessageOrigin origin, in DatagramHeader header, ReadOnlySpan<byte> messages, bool isQueued)
     {
         var number = header.FirstMessage;
-        object? orderingKey = null;
+        using var batch = _intake.BeginBatch(Box(origin.Sender));
         (int Start, int End, int Count, int Type) run = default; // the latest consecutive messages for inline handlers
         var reader = new WireReader(messages);
         for (var start = 0; reader.Next(); start = reader.Position) // a datagram's zero padding is not a valid field, so it ends the loop
@@ -79,6 +79,7 @@ internal sealed class DatagramInbox
 
             if (run.Count > 0)
             {
+                batch.HandOver();
                 _inline.Enqueue(origin, header with { FirstMessage = number - 1 - (ulong)run.Count }, messages[run.Start..run.End]);
                 run = default;
             }
@@ -87,14 +88,15 @@ internal sealed class DatagramInbox
             {
                 _intake.OnMalformed(MessageKind.Envelope, origin.Sender);
             }
-            else if (!isQueued || !_intake.TryRunInline(origin, envelope))
+            else
             {
-                _ = _intake.TryAccept(origin, envelope, orderingKey ??= Box(origin.Sender));
+                _intake.Accept(origin, envelope, batch, mayRunInline: isQueued);
             }
         }
 
         if (run.Count > 0)
         {
+            batch.HandOver();
             _inline.Enqueue(origin, header with { FirstMessage = number - (ulong)run.Count }, messages[run.Start..run.End]);
         }
     }

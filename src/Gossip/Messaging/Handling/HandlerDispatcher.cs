@@ -91,28 +91,20 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     }
 
     /// <summary>Accepts a message, unless there is no room for it or its handler is closed. Never blocks.</summary>
-    public bool TryEnqueue(in InboundMessage message)
+    public bool TryEnqueue(in InboundMessage message) => Enqueue(new(in message)) == 1;
+
+    /// <summary>Accepts messages up to the first that <see cref="TryEnqueue"/> would refuse, and returns their number.</summary>
+    public int Enqueue(ReadOnlySpan<InboundMessage> messages)
     {
-        var handler = message.Handler;
         lock (_gate)
         {
-            if (message.Shared is null && !TryTakePlace(handler, message.Context.HeldBytes))
+            var count = 0;
+            while (count < messages.Length && TryAccept(messages[count]))
             {
-                return false;
+                count++;
             }
 
-            _waiting++;
-            handler.Unfinished++;
-            if (handler.IsClosed || _closed)
-            {
-                DecrementWaiting(message);
-                ReleaseBytes(message);
-                return false;
-            }
-
-            EnterGates(message);
-            StartSlots();
-            return true;
+            return count;
         }
     }
 
@@ -282,6 +274,27 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
 
     private bool IsIdle => _running == _excluded.Count && _waiting == 0;
 
+    private bool TryAccept(in InboundMessage message)
+    {
+        var handler = message.Handler;
+        if (message.Shared is null && !TryTakePlace(handler, message.Context.HeldBytes))
+        {
+            return false;
+        }
+
+        _waiting++;
+        handler.Unfinished++;
+        if (handler.IsClosed || _closed)
+        {
+            DecrementWaiting(message);
+            ReleaseBytes(message);
+            return false;
+        }
+
+        EnterGates(message);
+        return true;
+    }
+
     private void SignalWhenIdle()
     {
         if (IsIdle)
@@ -369,6 +382,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         }
 
         MarkReady(message);
+        StartSlots();
     }
 
     private void MarkReady(in InboundMessage message)

@@ -17,6 +17,34 @@ internal sealed class HandlerQueue(
     /// <summary>Queues a message. Returns false, without answering, if there is no room or the handler is closed.</summary>
     public bool TryEnqueue(in InboundMessage message) => dispatcher.TryEnqueue(message);
 
+    /// <summary>Queues a message for one or more handlers. If there is no room, returns the reason without answering.</summary>
+    public Answer? TryEnqueue(HandlerEntry[] handlers, MessageContext context, in Arrival arrival) =>
+        handlers is not [var only] ? TryEnqueueCopies(handlers, context, arrival)
+        : TryEnqueue(new InboundMessage(only, context, arrival)) ? null
+        : GetRefusal(only, context);
+
+    /// <summary>Queues received messages, and answers those that find no room.</summary>
+    public void EnqueueOrReject(ReadOnlySpan<InboundMessage> messages)
+    {
+        while (!messages.IsEmpty)
+        {
+            var (accepted, uncounted) = (dispatcher.Enqueue(messages), 0);
+            foreach (ref readonly var message in messages[..accepted])
+            {
+                uncounted += message.Context.Topic is null ? 1 : 0; // a publication counts when it is routed
+            }
+
+            counters.CountReceived(uncounted);
+            if (messages[accepted..] is not [var refused, .. var rest])
+            {
+                return;
+            }
+
+            Reject(refused.Context.Sender, refused.Context.Id, refused.Arrival, GetRefusal(refused.Handler, refused.Context));
+            messages = rest;
+        }
+    }
+
     /// <summary>Queues a message for several handlers, whose outcomes become one answer. If there is no room, returns the reason without answering.</summary>
     public Answer? TryEnqueueCopies(HandlerEntry[] handlers, MessageContext context, Arrival arrival, bool hasGroups = false)
     {

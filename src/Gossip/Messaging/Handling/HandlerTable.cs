@@ -15,11 +15,10 @@ internal delegate MessagePayload InlineRequestHandler(NodeInstance sender, ReadO
 /// Passes a message that wraps another one, such as a publication, to <see cref="HandlerQueue"/>, which answers it. Runs on the thread that reads from the
 /// network, so it never blocks and never throws on bad input.
 /// </summary>
-internal delegate void MessageRouter(in RoutedMessage message, in MessagePayload payload);
+internal delegate void MessageRouter(in RoutedMessage message, in MessagePayload payload, MessageBatch? batch);
 
 /// <summary>What the content of a wrapping message inherits from it.</summary>
-internal readonly record struct RoutedMessage(
-    NodeInstance Sender, ulong Id, DateTimeOffset Created, IReadOnlyDictionary<string, string> Headers, Arrival Arrival, object? BoxedSender = null);
+internal readonly record struct RoutedMessage(NodeInstance Sender, ulong Id, DateTimeOffset Created, IReadOnlyDictionary<string, string> Headers, Arrival Arrival);
 
 /// <summary>The registered handlers. Each message type can have message handlers and one request handler. They can be added and removed at any time.</summary>
 internal sealed class HandlerTable(HandlerQueue queue, MessageTypeRegistry types)

@@ -54,7 +54,11 @@ public sealed class MessageContext
     public required IReadOnlyDictionary<string, string> Headers { get; init; }
 
     /// <summary>The content.</summary>
-    public required MessagePayload Payload { get; init; }
+    public required MessagePayload Payload
+    {
+        get;
+        init => (field, HeldBytes) = (value, value.Bundle is { } bundle ? Math.Max(bundle.Size, bundle.ReceivedBytes) : value.Size);
+    }
 
     /// <summary>What the node's <see cref="IMessageHost"/> keeps with the message for its own methods.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
@@ -65,7 +69,7 @@ public sealed class MessageContext
     internal ulong PublicationNumber { get; init; }
 
     /// <summary>The memory that the content holds in a queue, with all its forms.</summary>
-    internal int HeldBytes => Payload.Bundle is { } bundle ? Math.Max(bundle.Size, bundle.ReceivedBytes) : Size;
+    internal int HeldBytes { get; private init; }
 
     /// <summary>The size of the encoded content in bytes.</summary>
     public int Size => Payload.Size;

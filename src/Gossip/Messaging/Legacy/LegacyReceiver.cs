@@ -94,7 +94,7 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
         {
             if (DeliveryWindows.TryAdmit(inbox.Requests, sequence, counters)) // a duplicate gets no answer, because replies are not kept
             {
-                _ = intake.TryAccept(WithAnswerPath(origin, inbox: null, answers), envelope);
+                intake.Accept(WithAnswerPath(origin, inbox: null, answers), envelope);
             }
 
             return;
@@ -128,7 +128,7 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
         var sequence = envelope.Address.Sequence;
         if (intake.IsStopping || !intake.IsOrdered(envelope) || (!isLate && inbox.IsComplete(sequence)))
         {
-            _ = intake.TryAccept(origin, envelope);
+            intake.Accept(origin, envelope);
         }
         else if (isLate)
         {
@@ -154,7 +154,7 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
         while (inbox.Held.Count > 0 && inbox.Held.GetKeyAtIndex(0) is var first && first <= upTo && inbox.IsComplete(first))
         {
             var origin = TakeHeld(inbox, first, answers, out var envelope);
-            _ = intake.TryAccept(origin, envelope);
+            intake.Accept(origin, envelope);
         }
     }
 

@@ -54,7 +54,7 @@ internal sealed class MessagingCounters
 
     public void CountSent(int messages = 1) => Interlocked.Add(ref _sent, messages);
 
-    public void CountReceived() => Interlocked.Increment(ref _received);
+    public void CountReceived(int messages = 1) => Interlocked.Add(ref _received, messages);
 
     public void CountDropped(int messages = 1) => Interlocked.Add(ref _dropped, messages);
 

@@ -48,8 +48,8 @@ internal sealed class PayloadCompression
         ShouldCompress(payload) ? Compress(SelectCompressor(to), payload) : payload;
 
     /// <summary>Compresses a payload once for several nodes.</summary>
-    public MessagePayload CompressFor(ImmutableArray<Target.Recipient> to, in MessagePayload payload) =>
-        ShouldCompress(payload) ? Compress(SelectCompressor(to), payload) : payload;
+    public MessagePayload CompressFor(ReadOnlySpan<Target.Recipient> to, in MessagePayload payload) =>
+        ShouldCompress(payload) ? Compress(SelectCompressor([.. to]), payload) : payload;
 
     /// <summary>Compresses a payload so that any member can read it, including members that join later. Only Brotli qualifies.</summary>
     public MessagePayload CompressForAll(in MessagePayload payload) =>
@@ -155,5 +155,5 @@ internal sealed class PayloadCompression
     private IPayloadCompressor? SelectCompressor(ClusterMember? to) => _preferred.FirstOrDefault(compressor => IsSupportedBy(to, compressor.Id));
 
     private IPayloadCompressor? SelectCompressor(ImmutableArray<Target.Recipient> to) =>
-        _preferred.FirstOrDefault(compressor => to.All(recipient => IsSupportedBy(recipient.Member, compressor.Id)));
+        _preferred.FirstOrDefault(compressor => to.All(recipient => recipient.IsLocal || IsSupportedBy(recipient.Member, compressor.Id)));
 }

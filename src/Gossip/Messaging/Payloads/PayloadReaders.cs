@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Gossip.Engine;
 using Gossip.Runtime;
 
@@ -37,11 +36,11 @@ internal sealed class PayloadReaders(INodeContext host, LaneTable lanes, Messagi
         });
 
     /// <summary>Whether the recipients need different forms, as they can during an upgrade.</summary>
-    public bool Differ(ImmutableArray<Target.Recipient> recipients, in MessagePayload payload)
+    public bool Differ(ReadOnlySpan<Target.Recipient> recipients, in MessagePayload payload)
     {
         for (var i = payload.Bundle is null ? recipients.Length : 1; i < recipients.Length; i++)
         {
-            if (FormOf(recipients.ItemRef(i)) != FormOf(recipients.ItemRef(0)))
+            if (FormOf(recipients[i]) != FormOf(recipients[0]))
             {
                 return true;
             }

@@ -16,5 +16,8 @@ internal abstract class AnswerPath
     /// <param name="mayDefer">
     /// Whether the calling thread has more messages to handle. If true, sending may be deferred, so that several answers share a packet.
     /// </param>
-    public abstract void Send(bool mayDefer);
+    public virtual void Send(bool mayDefer)
+    {
+        // An answer to this node has arrived already.
+    }
 }

@@ -39,7 +39,7 @@ internal sealed class MessageIntake(
 
     /// <summary>
     /// Gets the inline handler of a message. An inline handler runs on the receiving thread, without being queued. Returns null when the message must be
-    /// queued with <see cref="TryAccept"/>, for example because earlier messages for its handler are still queued.
+    /// queued with <see cref="Accept"/>, for example because earlier messages for its handler are still queued.
     /// </summary>
     public HandlerEntry? FindInline(in Envelope envelope) =>
         envelope is { Compression: PayloadCompression.None, Parts.IsEmpty: true }
@@ -54,8 +54,9 @@ internal sealed class MessageIntake(
     /// Runs the inline handler of a message on this thread, even while the node stops. The caller must pass the messages of a sender one at a time. Returns
     /// false when <see cref="FindInline"/> finds none.
     /// </summary>
-    public bool TryRunInline(in MessageOrigin origin, in Envelope envelope)
+    private bool TryRunInline(in MessageOrigin origin, in Envelope envelope, MessageBatch? batch)
     {
+        batch?.HandOver(); // it may hold an earlier message for the same handler
         if (FindInline(envelope) is not { } handler)
         {
             return false;
@@ -105,20 +106,29 @@ internal sealed class MessageIntake(
     /// <summary>Refuses a message instead of queueing it.</summary>
     public void Refuse(in MessageOrigin origin, in Envelope envelope, string reason) => Reject(origin, envelope, Answer.Refused(reason));
 
-    /// <summary>Queues a message for its handler. Returns false when the message is refused or has no handler.</summary>
+    /// <inheritdoc cref="MessageBatch.Begin"/>
+    public MessageBatch BeginBatch(object boxedSender) => MessageBatch.Begin(queue, boxedSender);
+
+    /// <summary>Gives a message to its handler. One that is refused or has no handler gets its answer.</summary>
     /// <param name="origin">The sender, and the return path for the answer.</param>
     /// <param name="envelope">The message.</param>
-    /// <param name="boxedSender">An already boxed copy of the sender to use as an ordering key, or null.</param>
-    public bool TryAccept(in MessageOrigin origin, in Envelope envelope, object? boxedSender = null)
+    /// <param name="batch">The other messages of the same packet, or null.</param>
+    /// <param name="mayRunInline">Whether an inline handler may run on this thread.</param>
+    public void Accept(in MessageOrigin origin, in Envelope envelope, MessageBatch? batch = null, bool mayRunInline = false)
     {
         var verb = envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message;
         var found = handlers.Find(envelope.Type, verb);
+        if (mayRunInline && found is [{ Inline: not null } or { InlineRequest: not null }] && TryRunInline(origin, envelope, batch))
+        {
+            return;
+        }
+
         var handler = found is [var first, ..] ? first
             : envelope is { Codec: (int)BundleFormat.Kind, Type: >= MessageTypeNumber.FirstUser } ? _undecided : null;
         if (GetRejection(origin, envelope, handler) is { } answer)
         {
             Reject(origin, envelope, answer);
-            return false;
+            return;
         }
 
         // The library's own requests have a separate dispatcher, so that they never wait behind application handlers.
@@ -127,22 +137,21 @@ internal sealed class MessageIntake(
         if (!TryReadPayload(origin.Sender, envelope, targetDispatcher, handler!, out var payload, out var refusal))
         {
             Refuse(origin, envelope, refusal);
-            return false;
+            return;
         }
 
         if (found is [] && (found = handlers.FindRelated(payload, verb)) is [])
         {
             Reject(origin, envelope, Answer.NoHandler(envelope.Type));
-            return false;
+            return;
         }
 
-        return TryEnqueue(origin, envelope, payload, found, targetDispatcher, boxedSender);
+        Enqueue(origin, envelope, payload, found, isLibraryRequest, batch);
     }
 
-    private bool TryEnqueue(
-        in MessageOrigin origin, in Envelope envelope, in MessagePayload payload, HandlerEntry[] found, HandlerDispatcher targetDispatcher, object? boxedSender)
+    private void Enqueue(in MessageOrigin origin, in Envelope envelope, in MessagePayload payload, HandlerEntry[] found, bool isLibrary, MessageBatch? batch)
     {
-        var (handler, isLibraryRequest) = (found[0], targetDispatcher == libraryDispatcher);
+        var handler = found[0];
         var (id, needsAnswer) = (envelope.Address.Sequence, envelope.Mode != MessageMode.BestEffort);
         var cancellation = envelope.Mode == MessageMode.Request
             ? invocation.Requests.Open(new RequestKey(origin.Sender, id, origin.Answers is LanePeer), origin.Arrived, envelope.Timeout)
@@ -151,8 +160,8 @@ internal sealed class MessageIntake(
         if (handler.Router is { } route)
         {
             counters.CountReceived();
-            route(new RoutedMessage(origin.Sender, id, envelope.Created, envelope.ReadHeaders(), arrival, boxedSender), payload);
-            return true;
+            route(new RoutedMessage(origin.Sender, id, envelope.Created, envelope.ReadHeaders(), arrival), payload, batch);
+            return;
         }
 
         var context = new MessageContext(types)
@@ -166,24 +175,24 @@ internal sealed class MessageIntake(
             Headers = envelope.ReadHeaders(),
             Payload = payload,
         };
-        if (found.Length > 1 && queue.TryEnqueueCopies(found, context, arrival) is { } refusal)
+        if (batch is not null && found.Length == 1 && !isLibrary)
         {
-            queue.Reject(origin.Sender, id, arrival, refusal);
-            return false;
+            batch.Add(handler, context, arrival);
+            return;
         }
 
-        if (found.Length == 1 && !targetDispatcher.TryEnqueue(new InboundMessage(handler, context, arrival, boxedSender)))
+        batch?.HandOver();
+        var refusal = !isLibrary ? queue.TryEnqueue(found, context, arrival)
+            : libraryDispatcher.TryEnqueue(new InboundMessage(handler, context, arrival)) ? null
+            : Answer.Refused(Refusal.Overloaded);
+        if (refusal is not null)
         {
-            queue.Reject(origin.Sender, id, arrival, isLibraryRequest ? Answer.Refused(Refusal.Overloaded) : queue.GetRefusal(handler, context));
-            return false;
+            queue.Reject(origin.Sender, id, arrival, refusal.Value);
         }
-
-        if (!isLibraryRequest)
+        else if (!isLibrary)
         {
             counters.CountReceived(); // the metrics count only application messages
         }
-
-        return true;
     }
 
     private Answer? GetRejection(in MessageOrigin origin, in Envelope envelope, HandlerEntry? handler) =>

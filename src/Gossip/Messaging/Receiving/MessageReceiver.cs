@@ -100,7 +100,7 @@ internal sealed class MessageReceiver(
     {
         if (TryAdmit(origin, space, envelope.Address.Sequence))
         {
-            _ = intake.TryAccept(origin, envelope);
+            intake.Accept(origin, envelope);
         }
     }
 

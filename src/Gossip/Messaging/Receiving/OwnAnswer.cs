@@ -12,9 +12,4 @@ internal sealed class OwnAnswer : AnswerPath
     public override void AddHandled(ulong sequence) => _answer.TrySetResult(new Answer(SendOutcome.Handled));
 
     public override void Add(MessageMode mode, ulong sequence, in Answer answer) => _answer.TrySetResult(answer);
-
-    public override void Send(bool mayDefer)
-    {
-        // The answer has arrived already.
-    }
 }

@@ -1,13 +1,11 @@
 using System.Buffers;
-using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Wire;
 
 namespace Gossip.Messaging;
 
-/// <summary>Sends best-effort messages: once, without retries. A message to a single node is encoded in pooled memory, so that it creates no garbage.</summary>
+/// <summary>Sends best-effort messages: once, without retries. A message is encoded in pooled memory, so that it creates no garbage.</summary>
 internal sealed class BestEffortSender(
     INodeContext host,
     LaneTable lanes,
@@ -41,35 +39,6 @@ internal sealed class BestEffortSender(
         {
             ArrayPool<byte>.Shared.Return(buffer);
         }
-    }
-
-    public async ValueTask<SendResult> SendAsync(
-        ImmutableArray<Target.Recipient> recipients, ReadOnlyMemory<byte> body, SendOptions options, CancellationToken cancellationToken)
-    {
-        var results = new TargetResult[recipients.Length];
-        List<Task>? waits = null; // for peers with a full queue
-        for (var i = 0; i < results.Length; i++)
-        {
-            var answer = TrySend(recipients[i], body, out var address, out _);
-            if (answer is { Outcome: SendOutcome.TimedOut })
-            {
-                (waits ??= []).Add(WaitAsync(results, i, recipients[i], address));
-            }
-            else
-            {
-                results[i] = new TargetResult(recipients[i].Instance, answer?.Outcome ?? SendOutcome.Sent, answer?.Error);
-            }
-        }
-
-        if (waits is not null)
-        {
-            await Task.WhenAll(waits).ConfigureAwait(false);
-        }
-
-        return new SendResult(ImmutableCollectionsMarshal.AsImmutableArray(results));
-
-        async Task WaitAsync(TargetResult[] results, int index, Target.Recipient recipient, DeliveryAddress address) =>
-            results[index] = await SendFrameAsync(recipient, address, body, options, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -54,7 +54,7 @@ internal sealed class MessageSender(
             var view = host.ViewFor(type);
             return id == view.Local.Id
                 ? new(SendResult.WithoutSender)
-                : SendAsync(Target.Recipient.Of(view, id).ResolveClient(host.Clients), type, payload, options, cancellationToken);
+                : SendAsync([Target.Recipient.Of(view, id).ResolveClient(host.Clients)], type, payload, options, Unchanged, ref measurement, cancellationToken);
         }
 
         if (ReferenceEquals(target, Target.Clients))
@@ -74,34 +74,25 @@ internal sealed class MessageSender(
         }
 
         return recipients.IsEmpty ? new(SkipsSender(target, type) ? SendResult.WithoutSender : SendResult.Empty)
-            : target.MayIncludeSender && recipients.Any(static recipient => recipient.IsLocal)
-                ? SendAlsoHereAsync(target, recipients, type, payload, options, cancellationToken)
-                : target.IsAll ? BroadcastAsync(recipients, type, payload, options, cancellationToken)
-            : SendAsync(recipients, type, payload, options, JudgeOf(target, type), ref measurement, cancellationToken);
+            : target.IsAll && recipients is not [{ IsLocal: true }] ? BroadcastAsync(recipients, type, payload, options, cancellationToken)
+            : SendAsync(recipients.AsSpan(), type, payload, options, JudgeOf(target, type), ref measurement, cancellationToken);
     }
 
     private Func<SendResult, SendResult> JudgeOf(Target target, int type) => target.IsGroup && type >= MessageTypeNumber.Unregistered ? _excuse : Unchanged;
 
-    private ValueTask<SendResult> SendToOthersAsync(
-        Target target, ImmutableArray<Target.Recipient> others, int type, in MessagePayload payload, SendOptions options, CancellationToken token) =>
-        target.IsAll && !others.IsEmpty ? BroadcastAsync(others, type, payload, options, token) : SendAsync(others, type, payload, options, token);
-
     /// <summary>
-    /// Sends a checked message to recipients, and compresses it once for all. Unless the payload is too large for one frame, the message is queued when this
-    /// method returns, so calls keep their order, and the caller may reuse the payload's memory.
+    /// Sends a checked message to at least one recipient, and compresses it once for all. Unless the payload is too large for one frame, the message is
+    /// queued when this method returns, so calls keep their order, and the caller may reuse the payload's memory.
     /// </summary>
-    public ValueTask<SendResult> SendAsync(
-        ImmutableArray<Target.Recipient> recipients, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    public ValueTask<SendResult> SendAsync(ReadOnlySpan<Target.Recipient> to, int type, in MessagePayload payload, SendOptions options, CancellationToken token)
     {
         CallMeasurement none = default;
-        return recipients.IsEmpty ? new(SendResult.Empty)
-            : recipients.Length == 1 ? SendAsync(recipients.ItemRef(0), type, payload, options, cancellationToken)
-            : SendAsync(recipients, type, payload, options, Unchanged, ref none, cancellationToken);
+        return SendAsync(to, type, payload, options, Unchanged, ref none, token);
     }
 
-    /// <summary>The same for at least one recipient. It converts the result, and may take over the measurement.</summary>
+    /// <summary>The same, but it converts the result, and may take over the measurement.</summary>
     public ValueTask<TResult> SendAsync<TResult>(
-        ImmutableArray<Target.Recipient> recipients,
+        ReadOnlySpan<Target.Recipient> to,
         int type,
         in MessagePayload payload,
         SendOptions options,
@@ -109,62 +100,76 @@ internal sealed class MessageSender(
         ref CallMeasurement measurement,
         CancellationToken cancellationToken)
     {
-        if (readers.Differ(recipients, payload))
+        if (options.Delivery == Delivery.BestEffort && to is [{ IsLocal: false }]) // it mostly ends at once, and then allocates nothing
         {
-            return ConvertAsync(SendEachAsync(recipients, type, payload, options, cancellationToken), convert);
-        }
-
-        var content = readers.For(recipients.ItemRef(0), payload);
-        content = options.MayCompress ? compression.CompressFor(recipients, content) : content;
-        if (options.Delivery == Delivery.BestEffort || PartSender.IsLarge(content))
-        {
-            var sending = options.Delivery != Delivery.BestEffort ? SendLargeAsync(recipients, type, content, options, cancellationToken)
-                : recipients.Length == 1 ? bestEffort.SendAsync(recipients.ItemRef(0), type, content, options, cancellationToken)
-                : bestEffort.SendAsync(recipients, EncodeForAll(MessageMode.BestEffort, type, content, options, default), options, cancellationToken);
+            var sending = bestEffort.SendAsync(to[0], type, ContentFor(to, payload, options.MayCompress), options, cancellationToken);
             return sending.IsCompletedSuccessfully ? new(convert(sending.Result)) : ConvertAsync(sending, convert);
         }
 
-        var (call, now) = (new JointSend<TResult>(lanes.Callers, recipients.Length, convert), lanes.Now);
-        Begin(call, recipients, Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, default), options, now, cancellationToken);
+        var (call, now) = (new JointSend<TResult>(lanes.Callers, to.Length, convert), lanes.Now);
+        Begin(call, to, type, payload, options, now, cancellationToken);
         return new(call.WaitAsync(CallMeasurement.TakeOver(ref measurement, now), cancellationToken));
 
         static async ValueTask<TResult> ConvertAsync(ValueTask<SendResult> sending, Func<SendResult, TResult> convert) =>
             convert(await sending.ConfigureAwait(false));
     }
 
-    private ValueTask<SendResult> SendEachAsync(
-        ImmutableArray<Target.Recipient> recipients, int type, MessagePayload payload, SendOptions options, CancellationToken token) =>
-        SendResult.JoinAsync(recipients.Select(recipient => SendAsync(recipient, type, payload, options, token)));
-
-    private MessagePayload ContentFor(in Target.Recipient recipient, in MessagePayload payload, bool mayCompress) =>
-        mayCompress ? compression.CompressFor(recipient.Member, readers.For(recipient, payload)) : readers.For(recipient, payload);
-
-    private void Begin(JointSend call, ImmutableArray<Target.Recipient> to, in LaneMessage message, SendOptions options, long now, CancellationToken token)
+    /// <summary>Begins a part of a call for each recipient. They share the encoded message, unless they need different forms of it.</summary>
+    private void Begin(
+        JointSend call, ReadOnlySpan<Target.Recipient> to, int type, in MessagePayload payload, SendOptions options, long now, CancellationToken token)
     {
-        SendPart? part = null;
-        foreach (ref readonly var recipient in to.AsSpan())
+        var (isReliable, differ, isEncoded) = (options.Delivery == Delivery.Reliable, readers.Differ(to, payload), false);
+        (SendPart? part, MessagePayload content, PartList parts, LaneMessage message) = (null, default, default, default);
+        foreach (ref readonly var recipient in to)
         {
             part = call.PartAfter(part);
-            if (recipient.IsPresent && lanes.Find(recipient) is { } peer)
+            if (recipient.IsLocal)
             {
-                peer.Send(part, message, options, now);
+                own.Begin(part, type, payload, options, now);
+                continue;
+            }
+
+            if (differ || !isEncoded)
+            {
+                content = ContentFor(differ ? new(in recipient) : to, payload, options.MayCompress);
+                parts = PartSender.IsLarge(content) ? Parts.CreatePartList(content) : default;
+                message = isReliable ? Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, parts) : default;
+                isEncoded = true;
+            }
+
+            if (isReliable && parts.IsEmpty)
+            {
+                Begin(part, recipient, message, options, now, token);
             }
             else
             {
-                _ = call.FollowAsync(part, SendReliablyAsync(recipient, message, options, options.Timeout, token));
+                _ = part.FollowAsync(isReliable
+                    ? SendLargeAsync(recipient, parts, content, message, options, token)
+                    : bestEffort.SendAsync(recipient, type, content, options, token));
             }
         }
     }
 
-    private ValueTask<SendResult> SendAsync(
-        in Target.Recipient recipient, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    private void Begin(SendPart part, in Target.Recipient to, in LaneMessage message, SendOptions options, long now, CancellationToken token)
     {
-        var content = ContentFor(recipient, payload, options.MayCompress);
-        return options.Delivery == Delivery.BestEffort ? bestEffort.SendAsync(recipient, type, content, options, cancellationToken)
-            : PartSender.IsLarge(content) ? SendLargeAsync([recipient], type, content, options, cancellationToken)
-            : SendReliablyAsync(
-                recipient, Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, default), options, options.Timeout, cancellationToken);
+        if (to.IsPresent && lanes.Find(to) is { } peer)
+        {
+            part.Begin(peer, message, options, now);
+        }
+        else
+        {
+            _ = part.FollowAsync(SendWithoutLaneAsync(to, message, options, token));
+        }
     }
+
+    private ValueTask<SendResult> SendWithoutLaneAsync(in Target.Recipient to, in LaneMessage message, SendOptions options, CancellationToken token) =>
+        !to.IsPresent && to.Refusal is { } refusal
+            ? new(refusal.ToResult(to.Instance))
+            : fallback.SendAsync(to.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, options, options.Timeout, token);
+
+    /// <summary>Gets the payload for recipients that read the same form.</summary>
+    private MessagePayload ContentFor(ReadOnlySpan<Target.Recipient> to, in MessagePayload payload, bool mayCompress) =>
+        mayCompress ? compression.CompressFor(to, readers.For(to[0], payload)) : readers.For(to[0], payload);
 
     /// <summary>
     /// Sends a small message to one node without waiting for anything. Returns false when there is no room for it, and null when only
@@ -191,7 +196,7 @@ internal sealed class MessageSender(
 
         MessageLimits.CheckPayload(payload, maxMessage);
         return compression.ShouldCompress(payload) || payload.Bundle is not null
-            ? TryPost(peer, type, ContentFor(recipient, payload, mayCompress: true), timeout)
+            ? TryPost(peer, type, ContentFor([recipient], payload, mayCompress: true), timeout)
             : TryPost(peer, type, payload, timeout); // a separate call, so that the payload struct is not copied, which is slow
 
         static bool TryPost(LanePeer peer, int type, in MessagePayload payload, TimeSpan timeout) =>
@@ -213,8 +218,7 @@ internal sealed class MessageSender(
     {
         MessageLimits.Check(payload, options.Headers, options.Timeout, maxMessage);
         cancellationToken.ThrowIfCancellationRequested();
-        var answer = await own.EndAsync(own.Begin(MessageMode.Request, type, payload, options.Headers, options.Timeout), cancellationToken)
-            .ConfigureAwait(false);
+        var answer = await own.RequestAsync(type, payload, options, cancellationToken).ConfigureAwait(false);
         return answer.Outcome == SendOutcome.Handled ? answer.Reply : throw answer.ToException(host.Self, type, options.Timeout);
     }
 
@@ -236,7 +240,7 @@ internal sealed class MessageSender(
             return new((recipient.Instance, refusal));
         }
 
-        var content = ContentFor(recipient, payload, options.MayCompress);
+        var content = ContentFor([recipient], payload, options.MayCompress);
         return PartSender.IsLarge(content)
             ? RequestLargeAsync(recipient, type, content, options, cancellationToken)
             : RequestAsync(
@@ -266,10 +270,15 @@ internal sealed class MessageSender(
         in Target.Recipient recipient, int type, in LaneMessage message, TimeSpan timeout, bool failsFast, CancellationToken cancellationToken)
     {
         var isLibraryRequest = type is < MessageTypeNumber.FirstLibrary and not MessageTypeNumber.Publication;
-        return lanes.Find(recipient) is { } peer
-            ? peer.RequestAsync(
-                message, new LaneRequest(peer) { Timeout = timeout, FailsFast = failsFast, IsLibraryRequest = isLibraryRequest }, cancellationToken)
-            : fallback.RequestAsync(recipient.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, timeout, isLibraryRequest, cancellationToken);
+        if (lanes.Find(recipient) is not { } peer)
+        {
+            var body = message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded;
+            return fallback.RequestAsync(recipient.Instance, body, timeout, isLibraryRequest, cancellationToken);
+        }
+
+        var request = new LaneRequest(peer) { Timeout = timeout, FailsFast = failsFast, IsLibraryRequest = isLibraryRequest };
+        peer.Begin(request, message, QueueFullMode.Fail, lanes.Now);
+        return request.WaitAsync(cancellationToken);
     }
 
     /// <summary>Sends an idempotent request to one node, and retries until it is answered or times out, even across restarts of that node.</summary>
@@ -292,52 +301,34 @@ internal sealed class MessageSender(
         }
     }
 
-    private ValueTask<SendResult> SendReliablyAsync(
-        in Target.Recipient recipient, in LaneMessage message, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        if (!recipient.IsPresent && recipient.Refusal is { } refusal)
-        {
-            return new ValueTask<SendResult>(refusal.ToResult(recipient.Instance));
-        }
-
-        return lanes.Find(recipient) is { } peer
-            ? peer.SendAsync(message, timeout, options.WhenFull, options.FailsFast, cancellationToken)
-            : fallback.SendAsync(recipient.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, options, timeout, cancellationToken);
-    }
-
-    private async ValueTask<SendResult> SendAlsoHereAsync(
-        Target target, ImmutableArray<Target.Recipient> recipients, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
-    {
-        var mode = options.Delivery == Delivery.Reliable ? MessageMode.Reliable : MessageMode.BestEffort;
-        var position = 0;
-        while (!recipients.ItemRef(position).IsLocal)
-        {
-            position++;
-        }
-
-        var here = own.Begin(mode, type, payload, options.Headers, options.Timeout);
-        var others = await SendToOthersAsync(target, recipients.RemoveAt(position), type, payload, options, cancellationToken).ConfigureAwait(false);
-        var answer = await own.EndAsync(here, cancellationToken).ConfigureAwait(false);
-        return JudgeOf(target, type)(new(others.Targets.Insert(position, new TargetResult(host.Self, answer.Outcome, answer.Error))));
-    }
-
     private async ValueTask<SendResult> BroadcastAsync(
-        ImmutableArray<Target.Recipient> recipients, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+        ImmutableArray<Target.Recipient> to, int type, MessagePayload payload, SendOptions options, CancellationToken token)
     {
-        var result = options.Delivery == Delivery.BestEffort && !readers.Differ(recipients, payload)
-            && await bestEffort.TryBroadcastAsync(type, readers.For(recipients[0], payload), options, cancellationToken).ConfigureAwait(false) is { } outcome
-                ? new SendResult([.. recipients.Select(recipient => new TargetResult(recipient.Instance, outcome.Outcome, outcome.Error))])
-                : JudgeOf(Target.All, type)(await SendAsync(recipients, type, payload, options, cancellationToken).ConfigureAwait(false));
+        var sending = options.Delivery == Delivery.Reliable
+            ? SendAsync(to.AsSpan(), type, payload, options, token)
+            : SpreadAsync(to, type, payload, options, token);
+        var result = JudgeOf(Target.All, type)(await sending.ConfigureAwait(false));
         if (host.Hooks.Wants(typeof(BroadcastSent)))
         {
-            host.Hooks.Publish(new BroadcastSent(type, payload.Size, result));
+            var others = result.Targets.RemoveAll(each => each.Target.Id == host.Self.Id);
+            host.Hooks.Publish(new BroadcastSent(type, payload.Size, others == result.Targets ? result : new(others)));
         }
 
         return result;
     }
 
-    private ReadOnlyMemory<byte> EncodeForAll(MessageMode mode, int type, in MessagePayload payload, SendOptions options, PartList list) =>
-        Envelope.EncodeBody(mode, type, PartSender.GetTail(payload, list), host.TimeProvider.GetUtcNow(), options.Headers, options.Timeout, list);
+    /// <summary>Sends a best-effort message to all members: by gossip if it can, and otherwise to each.</summary>
+    private async ValueTask<SendResult> SpreadAsync(
+        ImmutableArray<Target.Recipient> to, int type, MessagePayload payload, SendOptions options, CancellationToken token)
+    {
+        var others = to.RemoveAll(static recipient => recipient.IsLocal);
+        var here = others.Length < to.Length ? own.Post(type, payload, options).Targets : [];
+        var there = !readers.Differ(others.AsSpan(), payload)
+            && await bestEffort.TryBroadcastAsync(type, readers.For(others[0], payload), options, token).ConfigureAwait(false) is { } outcome
+                ? [.. others.Select(recipient => new TargetResult(recipient.Instance, outcome.Outcome, outcome.Error))]
+                : (await SendAsync(others.AsSpan(), type, payload, options, token).ConfigureAwait(false)).Targets;
+        return new(there.InsertRange(to.TakeWhile(static recipient => !recipient.IsLocal).Count(), here));
+    }
 
     /// <summary>Prepares a message. Headers are encoded here, outside any lock, because reading their dictionary can run user code.</summary>
     private LaneMessage Encode(
@@ -352,11 +343,6 @@ internal sealed class MessageSender(
     private async ValueTask<(PartList Parts, TimeSpan TimeLeft, Answer? Failure)> SendPartsAsync(
         NodeInstance to, PartList list, MessagePayload payload, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (list.IsEmpty)
-        {
-            return (list, timeout, null);
-        }
-
         var start = host.TimeProvider.GetTicks();
         var failure = await Parts.SendAsync(to, list, payload.Encoded, timeout, cancellationToken).ConfigureAwait(false);
         var remaining = timeout - host.TimeProvider.Since(start);
@@ -364,29 +350,23 @@ internal sealed class MessageSender(
             ?? (remaining <= TimeSpan.Zero ? new Answer(SendOutcome.TimedOut, $"not all parts of the large payload arrived within {timeout}") : null));
     }
 
-    /// <summary>
-    /// Sends a message that is too large for one frame. Each target first gets the parts of the payload, and then the message itself, which carries
-    /// the tail of the payload.
-    /// </summary>
+    /// <summary>Sends the parts of a payload that is too large for one frame, and then the message itself, which carries the payload's tail.</summary>
     private async ValueTask<SendResult> SendLargeAsync(
-        ImmutableArray<Target.Recipient> recipients, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+        Target.Recipient to, PartList parts, MessagePayload payload, LaneMessage message, SendOptions options, CancellationToken token)
     {
-        var list = Parts.CreatePartList(payload);
-        var body = EncodeForAll(MessageMode.Reliable, type, payload, options, list);
-        return new SendResult([.. await Task.WhenAll(recipients.Select(SendAsync)).ConfigureAwait(false)]);
-
-        async Task<TargetResult> SendAsync(Target.Recipient recipient)
+        if (to.Refusal is { } refusal)
         {
-            if (recipient.Refusal is { } refusal)
-            {
-                return new TargetResult(recipient.Instance, refusal.Outcome, refusal.Error);
-            }
-
-            var partsResult = await SendPartsAsync(recipient.Instance, list, payload, options.Timeout, cancellationToken).ConfigureAwait(false);
-            return partsResult.Failure is { } failure
-                ? new TargetResult(recipient.Instance, failure.Outcome, failure.Error)
-                : (await SendReliablyAsync(recipient, new LaneMessage(body), options, partsResult.TimeLeft, cancellationToken)
-                    .ConfigureAwait(false)).Targets[0];
+            return refusal.ToResult(to.Instance);
         }
+
+        var partsResult = await SendPartsAsync(to.Instance, parts, payload, options.Timeout, token).ConfigureAwait(false);
+        if (partsResult.Failure is { } failure)
+        {
+            return failure.ToResult(to.Instance);
+        }
+
+        var tail = new JointSend<SendResult>(lanes.Callers, parts: 1, Unchanged);
+        Begin(tail, to, message, options with { Timeout = partsResult.TimeLeft }, lanes.Now, token);
+        return await tail.WaitAsync(measurement: default, token).ConfigureAwait(false);
     }
 }

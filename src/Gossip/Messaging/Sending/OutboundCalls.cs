@@ -23,10 +23,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         ArgumentNullException.ThrowIfNull(target);
         messaging.ThrowIfStopping();
         var call = new OutboundCall<SendOptions>(target, Topic: null, type, payload, messaging.Hosted.Complete(type, options));
-        var sending = target is OneOf && IsForSilos(type) ? AnySilo.SendAsync(call, cancellationToken) : _sends.RunAsync(call, cancellationToken);
-
-        // Only a send to one node has ever been a pooled task. Programs may block on the others, or await them twice.
-        return target.IsSingleNode ? sending : sending.Preserve();
+        return target is OneOf && IsForSilos(type) ? AnySilo.SendAsync(call, cancellationToken) : _sends.RunAsync(call, cancellationToken);
     }
 
     public Task<MessagePayload> RequestCoreAsync(Target to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken)

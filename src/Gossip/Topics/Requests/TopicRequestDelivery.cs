@@ -34,7 +34,7 @@ internal sealed class TopicRequestDelivery
         request = request with { Payload = request.Payload.Copy() }; // a context stays valid after the caller has reused its memory
         var id = (ulong)Interlocked.Increment(ref _lastOwnId);
         return TryEnqueue(new RoutedMessage(_host.Self, id, time.GetUtcNow(), options.Headers ?? MessageLimits.EmptyHeaders, arrival), request)
-            ?? await _messages.Own.WaitAsync(answer, cancellation, options.Timeout, elapsed: default, cancellationToken).ConfigureAwait(false);
+            ?? await _messages.Own.WaitAsync(answer, cancellation, options.Timeout, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Ends the delivery to a handler that was removed. What it has not begun goes to another handler, or else back to the requester.</summary>
@@ -44,8 +44,9 @@ internal sealed class TopicRequestDelivery
         return _messages.Queue.WaitAsync(ended, $"the subscription to '{subscription.Interest.Pattern}'");
     }
 
-    private void OnRequest(in RoutedMessage message, in MessagePayload payload)
+    private void OnRequest(in RoutedMessage message, in MessagePayload payload, MessageBatch? batch)
     {
+        batch?.HandOver();
         var refusal = payload.Kind != PayloadKind.Bytes || !Publication.TryRead(payload.Encoded, _host.Self.Id, out var request)
             ? Answer.Refused("malformed request to a topic")
             : _messages.Types.IsKnownCodec((int)request.Payload.Kind) ? TryEnqueue(message, request)

@@ -109,7 +109,7 @@ public sealed class ClientLaneTests
         for (var i = 0; i < 100; i++)
         {
             var message = new LaneMessage(MessageMode.Reliable, TestCluster.Type, MessagePayload.Empty, Patient.Timeout);
-            _ = peer.SendAsync(message, Patient.Timeout, QueueFullMode.Fail, failsFast: false, Token).AsTask();
+            peer.Begin(new PostedCall { Timeout = Patient.Timeout }, message, QueueFullMode.Fail, table.Now);
         }
 
         peer.Abandon();

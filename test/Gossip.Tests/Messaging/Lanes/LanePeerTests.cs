@@ -41,7 +41,7 @@ public class LanePeerTests
             var table = TableOf(cluster.Nodes[0], new MessagingOptions { MaxPending = 1 });
             var peer = new LanePeer(table, cluster.Nodes[1].Self);
             Assert.True(table.Context.TryAcquireSlot());
-            _ = peer.SendAsync(message, TimeSpan.FromSeconds(5), QueueFullMode.Wait, failsFast: false, Token).AsTask();
+            peer.Begin(new PostedCall { Timeout = TimeSpan.FromSeconds(5) }, message, QueueFullMode.Wait, table.Now);
             var (isReady, isReturned) = (false, false);
             var other = Task.Run(
                 () =>

@@ -3,20 +3,62 @@ using Gossip.Wire;
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Reads the frames that a lane has accepted: passes messages to their handlers, and answers to their calls. Handlers and decompression run without the lock of
-/// the lane (<paramref name="gate"/>). Reads one frame at a time.
+/// Reads the packets of a lane: passes messages to their handlers, and answers to their calls. Handlers and decompression run without the lock of
+/// the lane. Thread-safe.
 /// </summary>
-internal sealed class LaneReader(NodeInstance sender, LaneCalls calls, Lock gate)
+internal sealed class LaneReader(NodeInstance sender, LaneDriver lane)
 {
+    private readonly Lock _reading = new(); // serializes frames, which can arrive on two connections at the same time
     private readonly object _orderingKey = sender; // boxed once
     private readonly List<PendingCall> _answered = []; // the calls that the current receipt completes
-    private readonly List<(PendingCall Call, Answer Answer)> _replies = [];
+    private readonly List<(PendingCall Call, Answer Answer)> _replies = []; // their callers resume with the other effects of the frame
+
+    /// <summary>Handles a received packet. <paramref name="messages"/> is the part after the lane header.</summary>
+    public void OnPacket(in LaneHeader header, in MessageOrigin origin, ReadOnlySpan<byte> messages, MessageIntake intake)
+    {
+        LaneEffects effects;
+        lock (_reading)
+        {
+            bool isNext;
+            lock (lane.Gate)
+            {
+                lane.Route.OnArrival(origin.Connection);
+                isNext = lane.Engine.OnHeader(header, messages.Length, lane.TimeAt(origin.Arrived).Now);
+                lane.SetTimer(); // already here, because an inline handler can take long
+            }
+
+            var skipped = isNext ? Read(header, origin, messages, intake) : 0;
+            lock (lane.Gate)
+            {
+                foreach (var (request, answer) in _replies)
+                {
+                    lane.Engine.Outbox.Notify(request, answer);
+                }
+
+                _replies.Clear();
+                lane.Engine.OnPacketRead(skipped, lane.ReadTime());
+                effects = lane.TakeEffects();
+            }
+        }
+
+        lane.Apply(effects);
+    }
+
+    /// <summary>Blocks until the packet that is being handled, if any, is finished.</summary>
+    public void WaitUntilIdle()
+    {
+        lock (_reading)
+        {
+            // Taking the lock is the wait: a reading thread holds it while it runs inline handlers.
+        }
+    }
 
     /// <summary>Reads a frame. Returns the number of its messages that get no answer, because they are skipped or malformed.</summary>
-    public ulong Read(in LaneHeader header, in MessageOrigin origin, ReadOnlySpan<byte> messages, MessageIntake intake)
+    private ulong Read(in LaneHeader header, in MessageOrigin origin, ReadOnlySpan<byte> messages, MessageIntake intake)
     {
         var callNumber = header.FirstCall;
         var skipped = (ulong)header.Skipped;
+        using var batch = intake.BeginBatch(_orderingKey);
         var reader = new WireReader(messages);
         while (reader.Next())
         {
@@ -25,7 +67,7 @@ internal sealed class LaneReader(NodeInstance sender, LaneCalls calls, Lock gate
                 case MessageKind.Envelope:
                     if (Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, callNumber++, header.Created, out var envelope))
                     {
-                        _ = (!intake.IsStopping && intake.TryRunInline(origin, envelope)) || intake.TryAccept(origin, envelope, _orderingKey);
+                        intake.Accept(origin, envelope, batch, mayRunInline: !intake.IsStopping);
                     }
                     else
                     {
@@ -55,30 +97,19 @@ internal sealed class LaneReader(NodeInstance sender, LaneCalls calls, Lock gate
         return skipped;
     }
 
-    /// <summary>Passes on the replies of the last frame, so that their callers are notified together with the frame's other effects.</summary>
-    public void MoveRepliesTo(LaneOutbox outbox)
-    {
-        foreach (var (request, answer) in _replies)
-        {
-            outbox.Notify(request, answer);
-        }
-
-        _replies.Clear();
-    }
-
     private PendingCall? TakeAnswered(ulong number)
     {
-        lock (gate)
+        lock (lane.Gate)
         {
-            return calls.TakeAnswered(number);
+            return lane.Engine.Calls.TakeAnswered(number);
         }
     }
 
     private void OnReceipt(in AnswerFields fields, in Answer answer)
     {
-        lock (gate)
+        lock (lane.Gate)
         {
-            calls.OnReceipt(fields.Address.Sequence, fields.Count, _answered);
+            lane.Engine.Calls.OnReceipt(fields.Address.Sequence, fields.Count, _answered);
         }
 
         foreach (var call in _answered)

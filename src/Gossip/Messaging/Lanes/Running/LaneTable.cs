@@ -20,7 +20,7 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
     private const int MaxNonMemberPeers = 8192;
 
     private readonly ConcurrentDictionary<NodeId, LanePeer> _peers = new();
-    private readonly ConcurrentQueue<LanePeer> _starved = new(); // peers with calls that are waiting for a slot
+    private readonly ConcurrentQueue<LaneDriver> _starved = new(); // lanes with calls that are waiting for a slot
     private readonly Lock _gate = new(); // taken to add or remove a peer
     private Answer? _closeReason;
     private int _isServingStarved;
@@ -95,11 +95,11 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
             if (lane.Probe == PathProbe.None)
             {
                 peer.ReadsBundles = lane.ReadsBundles;
-                peer.OnPacket(lane, origin with { Answers = peer }, messages, intake);
+                peer.Reader.OnPacket(lane, origin with { Answers = peer }, messages, intake);
             }
             else
             {
-                peer.OnProbe(lane.Probe, origin.Connection);
+                peer.Lane.Paths.OnProbe(lane.Probe, origin.Connection);
             }
         }
         else
@@ -119,7 +119,7 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
 
     public void OnDisconnected(ITransportConnection connection)
     {
-        ForEach(peer => peer.Uses(connection), static peer => peer.OnDisconnected());
+        ForEach(peer => peer.Lane.Route.Uses(connection), static peer => peer.OnDisconnected());
         TrimDisconnected(host.View);
     }
 
@@ -152,7 +152,7 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
     /// Completes when the threads that read from the network have finished their current packets, including inline handlers. Taking each peer's reader lock
     /// once avoids having to count the packets in progress.
     /// </summary>
-    public Task WhenReadersFinished() => Task.Run(() => ForEach(static _ => true, static peer => peer.WaitForReader()));
+    public Task WhenReadersFinished() => Task.Run(() => ForEach(static _ => true, static peer => peer.Reader.WaitUntilIdle()));
 
     /// <summary>
     /// Resends the unacknowledged answers, and flushes the batched best-effort messages. Called at shutdown, because the node cannot send them later.
@@ -181,8 +181,8 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
         return host.TimeProvider.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Queues a peer whose calls are waiting for a slot. The caller may hold that peer's lock.</summary>
-    public void AddStarved(LanePeer peer) => _starved.Enqueue(peer);
+    /// <summary>Queues a lane whose calls are waiting for a slot. The caller may hold that lane's lock.</summary>
+    public void AddStarved(LaneDriver lane) => _starved.Enqueue(lane);
 
     /// <summary>Frees the slots of finished calls, and starts waiting calls. Called without a lock.</summary>
     public void ReleaseSlots(int count)
@@ -195,9 +195,9 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
                 return; // another thread serves the waiting peers, and checks again when it is done
             }
 
-            while (Context.HasFreeSlot && _starved.TryDequeue(out var peer))
+            while (Context.HasFreeSlot && _starved.TryDequeue(out var lane))
             {
-                peer.StartWaiting();
+                lane.StartWaiting();
             }
 
             Interlocked.Exchange(ref _isServingStarved, 0); // a full fence, so that the loop condition sees the work that other threads left for this thread

@@ -4,9 +4,9 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// Exchanges the <see cref="PathProbe"/> packets that move a stalled lane to a relay, and back. No frame moves before a probe is answered, so a paused node
-/// gets no second copies. Called without the lock of the lane (<paramref name="gate"/>).
+/// gets no second copies. Called without the lock of the lane.
 /// </summary>
-internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneEngine lane, LaneRoute route, Lock gate)
+internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDriver lane)
 {
     /// <summary>The interval at which a direct connection is tried while packets go through a relay.</summary>
     private static readonly TimeSpan DirectProbeInterval = TimeSpan.FromSeconds(10);
@@ -18,7 +18,7 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneEngin
 
     public void OnPacketSent()
     {
-        if (route.IsRelayed && table.Now >= _directProbeAt)
+        if (lane.Route.IsRelayed && table.Now >= _directProbeAt)
         {
             ProbeDirectPath();
         }
@@ -26,20 +26,27 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneEngin
 
     public void OnStalled()
     {
-        if (route.IsRelayed)
+        try
         {
-            ProbeDirectPath();
-        }
+            if (lane.Route.IsRelayed)
+            {
+                ProbeDirectPath();
+            }
 
-        // A relay that returns no packet may just be slow. It is given up later, with any other silent connection.
-        if ((!route.IsRelayed || lane.HasFailures) && !IsDirectPathBusy)
+            // A relay that returns no packet may just be slow. It is given up later, with any other silent connection.
+            if ((!lane.Route.IsRelayed || lane.Engine.HasFailures) && !IsDirectPathBusy)
+            {
+                table.Relay.Probe(target, Write(PathProbe.Challenge));
+            }
+        }
+        catch (Exception error)
         {
-            table.Relay.Probe(target, Write(PathProbe.Challenge));
+            table.Host.Logger.TransmissionFailed(target, error); // not rethrown: this is the thread of a timer
         }
     }
 
-    /// <summary>Handles a probe. Returns true when the lane has moved to its connection.</summary>
-    public bool OnProbe(PathProbe probe, ITransportConnection connection)
+    /// <summary>Handles a probe, which may move the lane to its connection.</summary>
+    public void OnProbe(PathProbe probe, ITransportConnection connection)
     {
         var isRelayed = connection is RelayedConnection;
         if (probe == PathProbe.Challenge && !(isRelayed && IsDirectPathBusy))
@@ -47,15 +54,16 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneEngin
             _ = connection.TrySend(Write(PathProbe.Response));
         }
 
-        var isBetter = probe == PathProbe.Response && (isRelayed ? lane.IsStalled : route.IsRelayed);
+        var isBetter = probe == PathProbe.Response && (isRelayed ? lane.Engine.IsStalled : lane.Route.IsRelayed);
         if (probe != PathProbe.Switch && !(isBetter && connection.TrySend(Write(PathProbe.Switch))))
         {
-            return false;
+            return;
         }
 
         _directProbeAt = long.MinValue; // after a pause, the relay may merely have won a race
-        route.SwitchTo(connection);
-        return true;
+        lane.Route.SwitchTo(connection);
+        using var turn = lane.BeginTurn();
+        lane.Engine.OnPathChanged(table.Now);
     }
 
     private void ProbeDirectPath()
@@ -70,9 +78,9 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneEngin
 
     private byte[] Write(PathProbe probe, bool isAckRequested = false)
     {
-        lock (gate)
+        lock (lane.Gate)
         {
-            return lane.WriteProbe(table.Host.Header(), probe, isAckRequested);
+            return lane.Engine.WriteProbe(table.Host.Header(), probe, isAckRequested);
         }
     }
 }

@@ -11,23 +11,48 @@ internal class SendPart : PendingCall
     public JointSend Whole { get; init; } = null!;
 
     /// <summary>Null if the message does not travel on a lane.</summary>
-    public LanePeer? Peer { get; set; }
+    public LanePeer? Peer { get; private set; }
 
     public SendPart? Next { get; set; }
 
     /// <summary>The outcome, once the part has ended.</summary>
-    public SendResult? Result { get; set; }
+    public SendResult? Result { get; private set; }
 
-    public override void End(in Answer answer)
+    public void Begin(LanePeer peer, in LaneMessage message, SendOptions options, long now)
     {
-        Result = Peer!.ToResult(answer);
-        Whole.OnPartEnded(CancelledBy.IsCancellationRequested ? new OperationCanceledException(CancelledBy) : null);
+        (Peer, Timeout, FailsFast) = (peer, options.Timeout, options.FailsFast);
+        peer.Begin(this, message, options.WhenFull, now);
+    }
+
+    /// <summary>Ends the part with the outcome of a message that does not travel on a lane.</summary>
+    public async Task FollowAsync(ValueTask<SendResult> sending)
+    {
+        (SendResult? result, Exception? error) = (null, null);
+        try
+        {
+            result = await sending.ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            error = e;
+        }
+
+        End(result, error);
+    }
+
+    public override void End(in Answer answer) =>
+        End(Peer!.ToResult(answer), CancelledBy.IsCancellationRequested ? new OperationCanceledException(CancelledBy) : null);
+
+    public void End(SendResult? result, Exception? error = null)
+    {
+        Result = result;
+        Whole.OnPartEnded(error);
     }
 }
 
 /// <summary>
-/// A reliable message to any number of nodes, as one pending call: its caller resumes once, after the last outcome. It is also its own first part, so a
-/// message to one node needs no second object.
+/// A message to any number of nodes, this one included, as one pending call: its caller resumes once, after the last outcome. It is also its own first
+/// part, so a message to one node needs no second object.
 /// </summary>
 internal abstract class JointSend : SendPart, IChainedWork
 {
@@ -38,24 +63,11 @@ internal abstract class JointSend : SendPart, IChainedWork
 
     protected JointSend(WorkChain callers, int parts) => (Whole, _callers, _open) = (this, callers, parts + 1); // one more, until EndSending
 
+    /// <summary>Null unless a handler of this node must answer.</summary>
+    public OwnPart? Own { get; set; }
+
     /// <summary>Gets the part for the next node.</summary>
     public SendPart PartAfter(SendPart? previous) => previous is null ? this : previous.Next = new SendPart { Whole = this };
-
-    /// <summary>Ends a part with the outcome of a message that does not travel on a lane.</summary>
-    public async Task FollowAsync(SendPart part, ValueTask<SendResult> sending)
-    {
-        Exception? error = null;
-        try
-        {
-            part.Result = await sending.ConfigureAwait(false);
-        }
-        catch (Exception e)
-        {
-            error = e;
-        }
-
-        OnPartEnded(error);
-    }
 
     public void OnPartEnded(Exception? error)
     {
@@ -64,7 +76,7 @@ internal abstract class JointSend : SendPart, IChainedWork
             _error = error;
         }
 
-        if (Interlocked.Decrement(ref _open) == 0)
+        if (CountDown())
         {
             _callers.Add(this);
         }
@@ -84,14 +96,27 @@ internal abstract class JointSend : SendPart, IChainedWork
     protected void EndSending(CancellationToken cancellationToken)
     {
         _cancellation = cancellationToken.UnsafeRegister(static (state, token) => ((JointSend)state!).Cancel(token), this);
-        if (Interlocked.Decrement(ref _open) == 0)
+        if (CountDown())
         {
             Run();
         }
     }
 
+    /// <summary>Returns true when nothing is left to wait for.</summary>
+    private bool CountDown()
+    {
+        var open = Interlocked.Decrement(ref _open);
+        if (open == 1)
+        {
+            Own?.WatchDeadline();
+        }
+
+        return open == 0;
+    }
+
     private void Cancel(CancellationToken token)
     {
+        Own?.Cancel(token);
         for (SendPart? part = this; part is not null; part = part.Next)
         {
             part.Peer?.Cancel(part, token);
@@ -100,7 +125,8 @@ internal abstract class JointSend : SendPart, IChainedWork
 
     private SendResult Combine()
     {
-        if (Peer?.LastJointResult is { } last && HasOutcomesOf(last))
+        var keeper = Peer ?? Next!.Peer;
+        if (keeper?.LastJointResult is { } last && HasOutcomesOf(last))
         {
             return last;
         }
@@ -112,7 +138,7 @@ internal abstract class JointSend : SendPart, IChainedWork
         }
 
         var result = new SendResult([.. targets]);
-        Peer?.LastJointResult = result;
+        keeper?.LastJointResult = result;
         return result;
     }
 

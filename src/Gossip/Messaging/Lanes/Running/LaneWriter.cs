@@ -1,0 +1,133 @@
+using Gossip.Primitives;
+
+namespace Gossip.Messaging;
+
+/// <summary>
+/// Takes the packets of a lane, has them sealed into the buffer of its connection, and writes that buffer. The engine asks for one transmission at a time.
+/// </summary>
+internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDriver lane) : IThreadPoolWorkItem, IChainedWork
+{
+    /// <summary>The largest number of frames that share a system call.</summary>
+    private const int MaxFramesPerWrite = 16;
+
+    /// <summary>The time after which any caller or reader makes a transmission that still waits for the thread pool.</summary>
+    private static readonly TimeSpan PoolPatience = TimeSpan.FromMilliseconds(20);
+
+    private bool _isDeferred; // the transmission is waiting for a pool thread
+    private long _deferredAt;
+
+    /// <summary>Called after each input to the engine.</summary>
+    public void Request(LaneUrgency urgency)
+    {
+        if (urgency != LaneUrgency.None)
+        {
+            Transmit(urgency);
+        }
+        else if (lane.Now - _deferredAt > PoolPatience.Ticks)
+        {
+            TakeOver(LaneUrgency.Inline);
+        }
+    }
+
+    /// <summary>Makes the transmission that is waiting for a pool thread, unless another caller is first.</summary>
+    public void TakeOver(LaneUrgency urgency)
+    {
+        if (Volatile.Read(ref _isDeferred) && Interlocked.Exchange(ref _isDeferred, false))
+        {
+            Transmit(urgency);
+        }
+    }
+
+    /// <summary>Records that a transmission did not reach the network. Called with the lock held.</summary>
+    public void OnFailure(ulong stamp)
+    {
+        if (lane.Engine.OnFailure(stamp, table.Now))
+        {
+            lane.Route.StopRelaying(); // the relay cannot reach the target
+        }
+    }
+
+    void IThreadPoolWorkItem.Execute() => TakeOver(LaneUrgency.Complete);
+
+    int IChainedWork.Run()
+    {
+        TakeOver(LaneUrgency.Complete);
+        return 0;
+    }
+
+    private void Transmit(LaneUrgency urgency)
+    {
+        var hasMore = urgency == LaneUrgency.Deferred || Write();
+        while (hasMore && urgency == LaneUrgency.Complete)
+        {
+            hasMore = Write();
+        }
+
+        if (!hasMore)
+        {
+            return;
+        }
+
+        _deferredAt = lane.Now;
+        Volatile.Write(ref _isDeferred, true);
+        if (table.Callers.IsInBurst)
+        {
+            table.Callers.Add(this); // behind the other callers of the burst, whose next messages then share the frame
+        }
+        else
+        {
+            table.Host.Defer(this);
+        }
+    }
+
+    /// <summary>Makes one write. Returns true when there is more to send.</summary>
+    private bool Write()
+    {
+        var (header, packet, isQueued) = (table.Host.Header(), default(LanePacket), true);
+        for (var count = 0; ; count++)
+        {
+            lock (lane.Gate)
+            {
+                packet.Frame?.EndSending();
+                if (!isQueued)
+                {
+                    OnFailure(packet.Stamp);
+                }
+
+                if (count == MaxFramesPerWrite || !lane.Engine.TryTakePacket(header, table.Now, out packet))
+                {
+                    break;
+                }
+            }
+
+            isQueued = TryQueue(packet.Bytes.Span);
+        }
+
+        lane.Route.Flush();
+        using var turn = lane.BeginTurn();
+        if (lane.Engine.EndTransmission(table.Now))
+        {
+            return true;
+        }
+
+        lane.SetTimer(); // first, because a virtual clock moves on as soon as no work is left
+        table.BackgroundWork.End();
+        return false;
+    }
+
+    private bool TryQueue(ReadOnlySpan<byte> packet)
+    {
+        var isQueued = false;
+        try
+        {
+            isQueued = lane.Route.TryQueue(packet);
+            lane.Paths.OnPacketSent();
+        }
+        catch (Exception error)
+        {
+            table.Host.Logger.TransmissionFailed(target, error); // not rethrown: this may be an application thread, and the frame is retried
+        }
+
+        return isQueued;
+    }
+}
