@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using Everyday.Bench.Floors;
 using Everyday.Bench.Sides;
 using Gossip.Bench.Machine;
 
@@ -27,7 +28,7 @@ internal static class Agent
         Side side = settings.System switch
         {
             _ when settings.Suite == Suite.Farm => new FarmSide(),
-            SystemName.Floor => new FloorSide(),
+            >= SystemName.Bare => new FloorSide(),
             SystemName.Nats => new NatsSide(),
             SystemName.Redis => new RedisSide(),
             SystemName.Etcd => new EtcdSide(),

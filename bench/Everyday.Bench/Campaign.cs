@@ -25,27 +25,7 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
     public async Task<bool> RunAsync(IEnumerable<Row> rows)
     {
         Console.WriteLine($"Calls a second: median (worst) of {runs} runs on {Environment.ProcessorCount} cores. Ratios are medians of those of each run.\n");
-        var hasFloor = suite == Suite.Floors;
-        Console.WriteLine($"| Call | with key and metrics | peer | | ratio | goal | {(hasFloor ? "floor | floor to peer" : "to the same without metrics")} |");
-        Console.WriteLine($"|---|---:|---|---:|---:|---:|---:|{(hasFloor ? "---:|" : "")}");
-        foreach (var row in rows)
-        {
-            SystemName[] systems = [SystemName.Gossip, hasFloor ? SystemName.Floor : SystemName.GossipWithoutMetrics, row.Peer];
-            List<double>[] rates = [[], [], []];
-            for (var run = 0; run < runs; run++)
-            {
-                for (var i = 0; i < systems.Length; i++)
-                {
-                    rates[i].Add(await MeasureAsync(systems[i], row, isFirst: run == 0));
-                }
-            }
-
-            var ratio = Ratio(rates[0], rates[2]);
-            var beside = hasFloor ? $"{Describe(rates[1])} | {Ratio(rates[1], rates[2]):0.00}" : $"{Ratio(rates[0], rates[1]):0.00}";
-            var goal = row.Goal == 0 ? "" : $"{row.Goal:0.0}{(row.IsMissedBy(ratio) ? " MISSED" : "")}";
-            Console.WriteLine($"| {row.Name} | {Describe(rates[0])} | {row.Peer} | {Describe(rates[2])} | {ratio:0.00} | {goal} | {beside} |");
-        }
-
+        await (suite is Suite.Floors or Suite.Writes ? ReportStepsAsync(rows) : ReportCallsAsync(rows));
         if (_agents.TryGetValue(SystemName.GossipFull, out var full))
         {
             await ReportFullStoreAsync(full);
@@ -58,10 +38,6 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
 
         Console.WriteLine($"\n{_failures} calls failed.");
         return _failures == 0;
-
-        static double Ratio(List<double> rates, List<double> others) => Median(rates.Zip(others, static (a, b) => a / b));
-
-        static string Describe(List<double> rates) => $"{Median(rates):0} ({rates.Min():0})";
     }
 
     public void Dispose()
@@ -80,6 +56,50 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
     {
         var sorted = values.Order().ToArray();
         return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+    }
+
+    private static double Ratio(List<double> rates, List<double> others) => Median(rates.Zip(others, static (a, b) => a / b));
+
+    private static string Describe(List<double> rates) => $"{Median(rates):0} ({rates.Min():0})";
+
+    private async Task ReportCallsAsync(IEnumerable<Row> rows)
+    {
+        Console.WriteLine("| Call | with key and metrics | peer | | ratio | goal | to the same without metrics |\n|---|---:|---|---:|---:|---:|---:|");
+        foreach (var row in rows)
+        {
+            var rates = await MeasureInTurnsAsync(row, [SystemName.Gossip, SystemName.GossipWithoutMetrics, row.Peer]);
+            var ratio = Ratio(rates[0], rates[2]);
+            var goal = row.Goal == 0 ? "" : $"{row.Goal:0.0}{(row.IsMissedBy(ratio) ? " MISSED" : "")}";
+            Console.WriteLine($"| {row.Name} | {Describe(rates[0])} | {row.Peer} | {Describe(rates[2])} | {ratio:0.00} | {goal} | {Ratio(rates[0], rates[1]):0.00} |");
+        }
+    }
+
+    private async Task ReportStepsAsync(IEnumerable<Row> rows)
+    {
+        Console.WriteLine("| Call | with | | microseconds a call | ratio to the peer |\n|---|---|---:|---:|---:|");
+        foreach (var row in rows)
+        {
+            SystemName[] systems = [.. Row.Steps, row.Peer];
+            var rates = await MeasureInTurnsAsync(row, systems);
+            foreach (var (system, rate) in systems.Zip(rates))
+            {
+                Console.WriteLine($"| {row.Name} | {system} | {Describe(rate)} | {1e6 / Median(rate):0.00} | {Ratio(rate, rates[^1]):0.00} |");
+            }
+        }
+    }
+
+    private async Task<List<double>[]> MeasureInTurnsAsync(Row row, SystemName[] systems)
+    {
+        var rates = Array.ConvertAll(systems, static _ => new List<double>());
+        for (var run = 0; run < runs; run++)
+        {
+            for (var i = 0; i < systems.Length; i++)
+            {
+                rates[i].Add(await MeasureAsync(systems[i], row, isFirst: run == 0));
+            }
+        }
+
+        return rates;
     }
 
     private async Task<double> MeasureAsync(SystemName system, Row row, bool isFirst)
@@ -172,7 +192,7 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
         Process[] agents =
         [
             .. Enumerable.Range(0, count).Select(number => Start(
-                Environment.ProcessPath!, [Agent.Verb, .. new AgentSettings(system, number, ports[..count], key, suite == Suite.Store ? home : "", suite).ToArguments()], isServer: false)),
+                Environment.ProcessPath!, [Agent.Verb, .. new AgentSettings(system, number, ports[..count], key, suite is Suite.Store or Suite.Writes ? home : "", suite).ToArguments()], isServer: false)),
         ];
         await Task.WhenAll(agents.Select(CountAsync));
         return agents;

@@ -10,12 +10,13 @@ if (args is [Agent.Verb, ..])
 }
 
 var runs = DefaultRuns;
-if (args is not ([] or ["messages" or "floors" or "store" or "farm", ..])
+if (args is not ([] or ["messages" or "floors" or "writes" or "store" or "farm", ..])
     || args.Length > 3 || (args.Length > 1 && !(int.TryParse(args[1], CultureInfo.InvariantCulture, out runs) && runs > 0)))
 {
     await Console.Error.WriteLineAsync("""
         messages [RUNS [TEXT]]   topics, messages and requests, beside NATS and Redis (needs nats-server and redis-server)
-        floors [RUNS [TEXT]]     the one-way rows of messages, also beside a minimal program on bare sockets
+        floors [RUNS [TEXT]]     publications in a minimal program on bare sockets, to which the library's steps are added one by one
+        writes [RUNS]            the same for a batch of writes (needs etcd)
         store [RUNS [TEXT]]      the store, beside etcd (needs etcd)
         farm [RUNS [TEXT]]       the cache and SignalR, beside Microsoft's providers for Redis (needs redis-server)
 

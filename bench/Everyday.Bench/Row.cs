@@ -7,6 +7,7 @@ internal enum Suite
     Store,
     Farm,
     Floors,
+    Writes,
 }
 
 /// <summary>The systems that are measured.</summary>
@@ -18,15 +19,20 @@ internal enum SystemName
 
     /// <summary>The same as <see cref="Gossip"/>, with entries that fill 90 % of the store.</summary>
     GossipFull,
-
-    /// <summary>The same exchange in a minimal program on bare sockets.</summary>
-    Floor,
     Nats,
     Redis,
 
     /// <summary>A server with a replica, for which each write waits.</summary>
     RedisWithReplica,
     Etcd,
+
+    /// <summary>The same exchange in a minimal program on bare sockets. Each of the following names adds one of the library's steps.</summary>
+    Bare,
+    Framing,
+    Sealing,
+    PendingCall,
+    Dispatch,
+    Metrics,
 }
 
 /// <summary>A kind of call. A peer uses its closest equivalent.</summary>
@@ -55,6 +61,9 @@ internal enum Work
 /// <summary>One line of the result. <paramref name="Goal"/> is the least ratio to the peer, or 0 for none. To a full store, it is the greatest.</summary>
 internal sealed record Row(string Name, Work Work, int AtATime, SystemName Peer, double Goal)
 {
+    /// <summary>The way from bare sockets up to the library.</summary>
+    public static SystemName[] Steps { get; } = [.. Enum.GetValues<SystemName>().Where(static name => name >= SystemName.Bare), SystemName.Gossip];
+
     public static Row[] Messages { get; } =
     [
         new("`PublishAsync`, 256 at a time", Work.Publish, 256, SystemName.Nats, 1),
@@ -75,7 +84,6 @@ internal sealed record Row(string Name, Work Work, int AtATime, SystemName Peer,
     [
         new("`SetAsync`, one at a time", Work.Set, 1, SystemName.Etcd, 1.5),
         new("`SetAsync`, 64 at a time", Work.Set, 64, SystemName.Etcd, 5),
-        new("`SetAsync`, 64 at a time, beside its floor", Work.Set, 64, SystemName.Floor, 0),
         new("`GetAsync`, one at a time", Work.Get, 1, SystemName.Etcd, 5),
         new("`GetAsync`, 64 at a time", Work.Get, 64, SystemName.Etcd, 5),
         new("`SetAsync`, one at a time, beside a full store", Work.Set, 1, SystemName.GossipFull, 1.5),
@@ -99,7 +107,8 @@ internal sealed record Row(string Name, Work Work, int AtATime, SystemName Peer,
     {
         Suite.Store => Store,
         Suite.Farm => Farm,
-        Suite.Floors => [.. Messages.Where(static row => row.Work is Work.Publish or Work.PublishToThree or Work.PublishBestEffort or Work.Send)],
+        Suite.Floors => [.. Messages.Where(static row => row.Work is Work.Publish or Work.PublishToThree)],
+        Suite.Writes => [.. Store.Where(static row => row is { Work: Work.Set, AtATime: > 1, Peer: SystemName.Etcd })],
         _ => Messages,
     };
 

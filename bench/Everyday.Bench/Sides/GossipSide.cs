@@ -17,6 +17,8 @@ internal sealed class GossipSide : Side
     /// <summary>Collects for as long as the process runs.</summary>
     public MeterProvider? Meters { get; private set; }
 
+    public static MeterProvider CollectMetrics() => Sdk.CreateMeterProviderBuilder().AddMeter("Gossip").AddInMemoryExporter(new List<Metric>()).Build();
+
     public override async Task StartAsync(AgentSettings settings)
     {
         var options = new GossipOptions { BindAddress = $"127.0.0.1:{settings.Ports[settings.Number]}", EncryptionKeys = { settings.Key } };
@@ -27,7 +29,7 @@ internal sealed class GossipSide : Side
             options.Seeds.Add($"127.0.0.1:{port}");
         }
 
-        Meters = settings.System != SystemName.GossipWithoutMetrics ? Sdk.CreateMeterProviderBuilder().AddMeter("Gossip").AddInMemoryExporter(new List<Metric>()).Build() : null;
+        Meters = settings.System != SystemName.GossipWithoutMetrics ? CollectMetrics() : null;
         _node = await GossipNode.StartAsync(options);
         await _node.WaitForMembersAsync(settings.Ports.Length);
         await (options.Table is not null ? FillStoreAsync(settings) : settings.Number > 0 ? ReceiveAsync(settings.Number) : Task.CompletedTask);

@@ -2,10 +2,10 @@ using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 
-namespace Everyday.Bench.Sides;
+namespace Everyday.Bench.Floors;
 
-/// <summary>Encrypted frames on a TCP or UDP socket: length, nonce, tag and content. On TCP the two ends take turns, so no read spans two frames.</summary>
-internal sealed class FloorLink(Socket socket, byte[] key) : IDisposable
+/// <summary>Frames on a TCP socket: length, nonce, tag and content. The two ends take turns, so no read spans two frames.</summary>
+internal sealed class FloorLink(Socket socket, byte[] key, bool isSealed) : IDisposable
 {
     public const int HeaderSize = TagAt + TagSize, MaxContent = 1 << 16;
 
@@ -20,7 +20,15 @@ internal sealed class FloorLink(Socket socket, byte[] key) : IDisposable
         var nonce = _sent.AsSpan(NonceAt, NonceSize);
         BinaryPrimitives.WriteInt32LittleEndian(_sent, content.Length);
         BinaryPrimitives.WriteInt64LittleEndian(nonce, BinaryPrimitives.ReadInt64LittleEndian(nonce) + 1);
-        _cipher.Encrypt(nonce, content, _sent.AsSpan(HeaderSize, content.Length), _sent.AsSpan(TagAt, TagSize));
+        if (isSealed)
+        {
+            _cipher.Encrypt(nonce, content, _sent.AsSpan(HeaderSize, content.Length), _sent.AsSpan(TagAt, TagSize));
+        }
+        else
+        {
+            content.CopyTo(_sent.AsSpan(HeaderSize));
+        }
+
         return socket.SendAsync(_sent.AsMemory(0, HeaderSize + content.Length), SocketFlags.None);
     }
 
@@ -35,7 +43,11 @@ internal sealed class FloorLink(Socket socket, byte[] key) : IDisposable
         }
 
         var content = _received.AsMemory(HeaderSize, size - HeaderSize);
-        _cipher.Decrypt(_received.AsSpan(NonceAt, NonceSize), content.Span, _received.AsSpan(TagAt, TagSize), content.Span);
+        if (isSealed)
+        {
+            _cipher.Decrypt(_received.AsSpan(NonceAt, NonceSize), content.Span, _received.AsSpan(TagAt, TagSize), content.Span);
+        }
+
         return content;
     }
 

@@ -1,0 +1,148 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+using System.Threading.Channels;
+using Everyday.Bench.Sides;
+using Gossip;
+using Gossip.Messaging;
+using Gossip.Primitives;
+using OpenTelemetry.Metrics;
+
+namespace Everyday.Bench.Floors;
+
+/// <summary>
+/// An acknowledged exchange in a minimal program on bare sockets, with the library's steps up to one of <see cref="Row.Steps"/>. All waiting calls share
+/// one frame, and the next frame waits for its acknowledgements. There is no routing, timeout, retry or vote.
+/// </summary>
+internal sealed class FloorSide : Side
+{
+    private readonly Dictionary<Work, Call> _calls = []; // the collector would close the sockets of a forgotten one
+    private readonly WorkChain _callers = new();
+    private AgentSettings _settings = null!;
+    private IFloorWork _work = null!;
+
+    /// <summary>Collects for as long as the process runs.</summary>
+    public MeterProvider? Meters { get; private set; }
+
+    public override async Task StartAsync(AgentSettings settings)
+    {
+        (_settings, Meters) = (settings, settings.System >= SystemName.Metrics ? GossipSide.CollectMetrics() : null);
+        _work = settings.Home.Length > 0
+            ? new FloorWrites(settings.System, Path.Combine(settings.Home, $"{settings.Number}"), Keys, new byte[Value.Length])
+            : new FloorMessages(settings.System, await GossipNode.StartAsync(new GossipOptions { BindAddress = "127.0.0.1:0" }), One, Body, Count);
+        var listener = Tcp();
+        listener.Bind(AddressOf(settings.Number));
+        listener.Listen();
+        _ = ExitOnFailureAsync(AcceptAsync(listener));
+    }
+
+    public override Call Prepare(Work work) =>
+        _calls[work] = _calls.GetValueOrDefault(work) ?? Connect(receivers: work switch { Work.PublishToThree => 3, Work.Set => 2, _ => 1 });
+
+    private static Socket Tcp() => new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+
+    private static async Task ExitOnFailureAsync(Task loop)
+    {
+        try
+        {
+            await loop;
+        }
+        catch (Exception e)
+        {
+            await Console.Error.WriteLineAsync($"A process of the floor failed: {e}");
+            Environment.Exit(1);
+        }
+    }
+
+    private Call Connect(int receivers)
+    {
+        var queue = Channel.CreateUnbounded<object>(new UnboundedChannelOptions { SingleReader = true });
+        _ = ExitOnFailureAsync(SendAsync(queue.Reader, [.. Enumerable.Range(1, receivers).Select(Dial)]));
+        return _settings.System < SystemName.PendingCall ? CallBare : CallJoint;
+
+        ValueTask<bool> CallBare(int turn)
+        {
+            var call = new TaskCompletionSource<bool>();
+            queue.Writer.TryWrite(call);
+            return new(call.Task);
+        }
+
+        async ValueTask<bool> CallJoint(int turn)
+        {
+            var call = new JointSend<SendResult>(_callers, parts: 1, static result => result);
+            var measurement = _work.Measure();
+            queue.Writer.TryWrite(call);
+            return (await call.WaitAsync(measurement, CancellationToken.None)).Succeeded;
+        }
+    }
+
+    /// <summary>Sends what is queued as one frame, and completes its calls when each receiver has acknowledged it.</summary>
+    private async Task SendAsync(ChannelReader<object> queue, FloorLink[] links)
+    {
+        var (content, calls) = (new byte[FloorLink.MaxContent], new List<object>());
+        var handled = new SendResult(new TargetResult(default, SendOutcome.Handled, null));
+        while (await queue.WaitToReadAsync())
+        {
+            while (queue.TryRead(out var call))
+            {
+                calls.Add(call);
+            }
+
+            var size = _work.Write(content, calls.Count);
+            foreach (var link in links)
+            {
+                await link.SendAsync(content.AsSpan(0, size));
+            }
+
+            _work.OnSent(content.AsSpan(0, size));
+            foreach (var link in links)
+            {
+                var count = BinaryPrimitives.ReadInt32LittleEndian((await link.ReceiveAsync()).Span);
+                ArgumentOutOfRangeException.ThrowIfNotEqual(count, calls.Count);
+            }
+
+            using var postponed = new PostponedWork(runsHere: true);
+            foreach (var call in calls)
+            {
+                Count();
+                (call as JointSend)?.End(handled);
+                (call as TaskCompletionSource<bool>)?.SetResult(true);
+            }
+
+            calls.Clear();
+        }
+    }
+
+    private async Task AcceptAsync(Socket listener)
+    {
+        while (true)
+        {
+            var socket = await listener.AcceptAsync();
+            socket.NoDelay = true;
+            _ = ExitOnFailureAsync(ReceiveAsync(socket));
+        }
+    }
+
+    private async Task ReceiveAsync(Socket socket)
+    {
+        using var link = LinkOn(socket);
+        var acknowledgement = new byte[sizeof(int)];
+        while (true)
+        {
+            var count = await _work.HandleAsync((await link.ReceiveAsync()).Span);
+            BinaryPrimitives.WriteInt32LittleEndian(acknowledgement, count);
+            await link.SendAsync(acknowledgement);
+        }
+    }
+
+    private FloorLink Dial(int number)
+    {
+        var socket = Tcp();
+        socket.Connect(AddressOf(number));
+        return LinkOn(socket);
+    }
+
+    private FloorLink LinkOn(Socket socket) => new(socket, Convert.FromBase64String(_settings.Key), isSealed: _settings.System >= SystemName.Sealing);
+
+    private IPEndPoint AddressOf(int number) => new(IPAddress.Loopback, _settings.Ports[number]);
+}
