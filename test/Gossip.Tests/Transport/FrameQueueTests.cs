@@ -23,6 +23,18 @@ public sealed class FrameQueueTests
     }
 
     [Fact]
+    public void Frame_is_sealed_into_the_queue_if_its_sealed_size_fits()
+    {
+        var (queue, seal) = (new FrameQueue(capacity: 13), new CountingSeal());
+
+        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new([7, 8]) { Seal = seal }));
+        Assert.Equal(EnqueueResult.Full, queue.TryEnqueue(new([7, 8]) { Seal = seal }));
+        Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new([9]) { Seal = seal }));
+
+        Assert.Equal([3, 0, 0, 0, 1, 7, 8, 2, 0, 0, 0, 2, 9], queue.Take().ToArray());
+    }
+
+    [Fact]
     public void Bulk_frames_fill_only_their_share_of_the_queue()
     {
         var queue = new FrameQueue(Capacity, bulkShare: Capacity / 2);
@@ -200,5 +212,19 @@ public sealed class FrameQueueTests
     {
         Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new(Half)));
         Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new(Half)));
+    }
+
+    /// <summary>Puts the number of its calls before a packet.</summary>
+    private sealed class CountingSeal : IFrameSeal
+    {
+        private byte _count;
+
+        public int Overhead => 1;
+
+        public void Seal(ReadOnlySpan<byte> packet, Span<byte> destination)
+        {
+            destination[0] = ++_count;
+            packet.CopyTo(destination[1..]);
+        }
     }
 }

@@ -71,7 +71,7 @@ internal sealed class DatagramInbox
 
             var isValid = Envelope.TryReadShort(reader.Bytes, MessageMode.BestEffort, number++, header.Created, out var envelope)
                 && envelope.Mode == MessageMode.BestEffort;
-            if (isValid && !isQueued && (origin.IsAdmitted || !_intake.IsStopping) && _intake.FindInline(envelope) is not null)
+            if (isValid && !isQueued && (origin.IsAdmitted || !_intake.IsStopping) && _intake.FindInline(envelope, batch) is not null)
             {
                 run = (run.Count == 0 ? start : run.Start, reader.Position, run.Count + 1, envelope.Type);
                 continue;
@@ -79,7 +79,6 @@ internal sealed class DatagramInbox
 
             if (run.Count > 0)
             {
-                batch.HandOver();
                 _inline.Enqueue(origin, header with { FirstMessage = number - 1 - (ulong)run.Count }, messages[run.Start..run.End]);
                 run = default;
             }
@@ -96,7 +95,6 @@ internal sealed class DatagramInbox
 
         if (run.Count > 0)
         {
-            batch.HandOver();
             _inline.Enqueue(origin, header with { FirstMessage = number - (ulong)run.Count }, messages[run.Start..run.End]);
         }
     }

@@ -41,6 +41,8 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// <inheritdoc cref="Inline"/>
     public InlineRequestHandler? InlineRequest { get; init; }
 
+    public bool HasInlineForm => Inline is not null || InlineRequest is not null;
+
     /// <summary>Whether the handler has gates. Gates enforce its concurrency limit and its ordering. Most handlers have none.</summary>
     public bool HasGates { get; } = options.MaxConcurrency is not null || options.Ordering != MessageOrdering.None;
 

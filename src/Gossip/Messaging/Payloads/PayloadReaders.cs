@@ -35,12 +35,13 @@ internal sealed class PayloadReaders(INodeContext host, LaneTable lanes, Messagi
             _ => bundle.Common,
         });
 
-    /// <summary>Whether the recipients need different forms, as they can during an upgrade.</summary>
+    /// <summary>Whether the recipients other than this node need different forms, as they can during an upgrade.</summary>
     public bool Differ(ReadOnlySpan<Target.Recipient> recipients, in MessagePayload payload)
     {
+        recipients = recipients is [{ IsLocal: true }, .. var others] ? others : recipients;
         for (var i = payload.Bundle is null ? recipients.Length : 1; i < recipients.Length; i++)
         {
-            if (FormOf(recipients[i]) != FormOf(recipients[0]))
+            if (!recipients[i].IsLocal && FormOf(recipients[i]) != FormOf(recipients[0]))
             {
                 return true;
             }

@@ -41,9 +41,20 @@ internal sealed class MessageBatch : IDisposable
 
     public void HandOver()
     {
-        _queue!.EnqueueOrReject(CollectionsMarshal.AsSpan(_messages));
-        _messages.Clear();
-        _bytes = 0;
+        if (_messages.Count == 0)
+        {
+            return;
+        }
+
+        try
+        {
+            _queue!.EnqueueOrReject(CollectionsMarshal.AsSpan(_messages));
+        }
+        finally
+        {
+            _messages.Clear(); // no message may be handed over twice
+            _bytes = 0;
+        }
     }
 
     public void Dispose()

@@ -41,23 +41,23 @@ internal sealed class MessageIntake(
     /// Gets the inline handler of a message. An inline handler runs on the receiving thread, without being queued. Returns null when the message must be
     /// queued with <see cref="Accept"/>, for example because earlier messages for its handler are still queued.
     /// </summary>
-    public HandlerEntry? FindInline(in Envelope envelope) =>
-        envelope is { Compression: PayloadCompression.None, Parts.IsEmpty: true }
-        && handlers.Find(envelope.Type, envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message) is [var handler]
-        && handler is { Inline: not null, Unfinished: 0 } or { InlineRequest: not null }
-        && types.IsKnownCodec(envelope.Codec)
-        && invocation.MayRunInline(envelope.Type)
-            ? handler
-            : null;
+    public HandlerEntry? FindInline(in Envelope envelope, MessageBatch? batch)
+    {
+        var found = handlers.Find(envelope.Type, envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message);
+        if (found is not [{ HasInlineForm: true } handler])
+        {
+            return null;
+        }
 
-    /// <summary>
-    /// Runs the inline handler of a message on this thread, even while the node stops. The caller must pass the messages of a sender one at a time. Returns
-    /// false when <see cref="FindInline"/> finds none.
-    /// </summary>
+        batch?.HandOver(); // it may hold an earlier message for the same handler
+        var isReadable = envelope is { Compression: PayloadCompression.None, Parts.IsEmpty: true } && types.IsKnownCodec(envelope.Codec);
+        return isReadable && handler is { Unfinished: 0 } or { InlineRequest: not null } && invocation.MayRunInline(envelope.Type) ? handler : null;
+    }
+
+    /// <summary>Runs the inline handler of a message on this thread, even while the node stops. Returns false if there is none.</summary>
     private bool TryRunInline(in MessageOrigin origin, in Envelope envelope, MessageBatch? batch)
     {
-        batch?.HandOver(); // it may hold an earlier message for the same handler
-        if (FindInline(envelope) is not { } handler)
+        if (FindInline(envelope, batch) is not { } handler)
         {
             return false;
         }
@@ -113,12 +113,12 @@ internal sealed class MessageIntake(
     /// <param name="origin">The sender, and the return path for the answer.</param>
     /// <param name="envelope">The message.</param>
     /// <param name="batch">The other messages of the same packet, or null.</param>
-    /// <param name="mayRunInline">Whether an inline handler may run on this thread.</param>
+    /// <param name="mayRunInline">Whether an inline handler may run on this thread. If so, pass the messages of a sender one at a time.</param>
     public void Accept(in MessageOrigin origin, in Envelope envelope, MessageBatch? batch = null, bool mayRunInline = false)
     {
         var verb = envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message;
         var found = handlers.Find(envelope.Type, verb);
-        if (mayRunInline && found is [{ Inline: not null } or { InlineRequest: not null }] && TryRunInline(origin, envelope, batch))
+        if (mayRunInline && found is [{ HasInlineForm: true }] && TryRunInline(origin, envelope, batch))
         {
             return;
         }

@@ -13,7 +13,7 @@ internal class SendPart : PendingCall
     /// <summary>Null if the message does not travel on a lane.</summary>
     public LanePeer? Peer { get; private set; }
 
-    public SendPart? Next { get; set; }
+    public SendPart? Next { get; init; }
 
     /// <summary>The outcome, once the part has ended.</summary>
     public SendResult? Result { get; private set; }
@@ -61,13 +61,17 @@ internal abstract class JointSend : SendPart, IChainedWork
     private Exception? _error;
     private int _open;
 
-    protected JointSend(WorkChain callers, int parts) => (Whole, _callers, _open) = (this, callers, parts + 1); // one more, until EndSending
+    protected JointSend(WorkChain callers, int parts)
+    {
+        (Whole, _callers, _open) = (this, callers, parts + 1); // one more, until EndSending
+        for (var i = 1; i < parts; i++)
+        {
+            Next = new SendPart { Whole = this, Next = Next };
+        }
+    }
 
     /// <summary>Null unless a handler of this node must answer.</summary>
     public OwnPart? Own { get; set; }
-
-    /// <summary>Gets the part for the next node.</summary>
-    public SendPart PartAfter(SendPart? previous) => previous is null ? this : previous.Next = new SendPart { Whole = this };
 
     public void OnPartEnded(Exception? error)
     {

@@ -5,7 +5,7 @@ using Gossip.Runtime;
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Sends messages and requests: resolves the targets, encodes the message once for all targets, and delivers it with the requested guarantee.
+/// Sends messages and requests: resolves the targets, encodes the message, and delivers it with the requested guarantee.
 /// </summary>
 internal sealed class MessageSender(
     INodeContext host,
@@ -107,33 +107,42 @@ internal sealed class MessageSender(
         }
 
         var (call, now) = (new JointSend<TResult>(lanes.Callers, to.Length, convert), lanes.Now);
-        Begin(call, to, type, payload, options, now, cancellationToken);
+        var part = (SendPart)call;
+        for (var i = 0; i < to.Length; i++, part = part.Next!)
+        {
+            if (to[i].IsLocal)
+            {
+                own.Begin(part, type, payload, options, now); // first, so that no other node's reaction to the message overtakes it
+            }
+        }
+
+        BeginOthers(call, to, type, payload, options, now, cancellationToken);
         return new(call.WaitAsync(CallMeasurement.TakeOver(ref measurement, now), cancellationToken));
 
         static async ValueTask<TResult> ConvertAsync(ValueTask<SendResult> sending, Func<SendResult, TResult> convert) =>
             convert(await sending.ConfigureAwait(false));
     }
 
-    /// <summary>Begins a part of a call for each recipient. They share the encoded message, unless they need different forms of it.</summary>
-    private void Begin(
-        JointSend call, ReadOnlySpan<Target.Recipient> to, int type, in MessagePayload payload, SendOptions options, long now, CancellationToken token)
+    /// <summary>Begins the parts of a call that go to other nodes. They share the content, unless they need different forms of it.</summary>
+    private void BeginOthers(
+        SendPart part, ReadOnlySpan<Target.Recipient> to, int type, in MessagePayload payload, SendOptions options, long now, CancellationToken token)
     {
         var (isReliable, differ, isEncoded) = (options.Delivery == Delivery.Reliable, readers.Differ(to, payload), false);
-        (SendPart? part, MessagePayload content, PartList parts, LaneMessage message) = (null, default, default, default);
-        foreach (ref readonly var recipient in to)
+        (MessagePayload content, PartList parts, LaneMessage message) = (default, default, default);
+        for (var i = 0; i < to.Length; i++, part = part.Next!)
         {
-            part = call.PartAfter(part);
+            ref readonly var recipient = ref to[i];
             if (recipient.IsLocal)
             {
-                own.Begin(part, type, payload, options, now);
                 continue;
             }
 
             if (differ || !isEncoded)
             {
-                content = ContentFor(differ ? new(in recipient) : to, payload, options.MayCompress);
+                content = ContentFor(differ ? to.Slice(i, 1) : to[i..], payload, options.MayCompress);
                 parts = PartSender.IsLarge(content) ? Parts.CreatePartList(content) : default;
                 message = isReliable ? Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, parts) : default;
+                now = compression.ShouldCompress(payload) ? lanes.Now : now; // the timeout does not include compression
                 isEncoded = true;
             }
 
@@ -307,14 +316,14 @@ internal sealed class MessageSender(
         var sending = options.Delivery == Delivery.Reliable
             ? SendAsync(to.AsSpan(), type, payload, options, token)
             : SpreadAsync(to, type, payload, options, token);
-        var result = JudgeOf(Target.All, type)(await sending.ConfigureAwait(false));
+        var (result, judge) = (await sending.ConfigureAwait(false), JudgeOf(Target.All, type));
         if (host.Hooks.Wants(typeof(BroadcastSent)))
         {
             var others = result.Targets.RemoveAll(each => each.Target.Id == host.Self.Id);
-            host.Hooks.Publish(new BroadcastSent(type, payload.Size, others == result.Targets ? result : new(others)));
+            host.Hooks.Publish(new BroadcastSent(type, payload.Size, judge(others == result.Targets ? result : new(others))));
         }
 
-        return result;
+        return judge(result);
     }
 
     /// <summary>Sends a best-effort message to all members: by gossip if it can, and otherwise to each.</summary>

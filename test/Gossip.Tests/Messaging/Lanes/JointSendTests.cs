@@ -93,6 +93,35 @@ public sealed class JointSendTests : IDisposable
         Assert.True((await _cluster.Run(other).InTime()).Succeeded);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Own_handler_that_hangs_times_out_in_its_place_or_is_cancelled(int own)
+    {
+        var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        foreach (var node in _workers)
+        {
+            node.Messages.Handle(Type, (_, _) => new ValueTask(node == _workers[own] ? release.Task : Task.CompletedTask));
+        }
+
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        var (messages, all, options) = (_workers[own].Messages, Target.Tag("worker").IncludingSelf(), new SendOptions());
+        var timedOut = messages.SendAsync(all, Type, MessagePayload.Empty, options, Token).AsTask();
+        var cancelled = messages.SendAsync(all, Type, MessagePayload.Empty, options, cancellation.Token).AsTask();
+        await _cluster.RunUntil(() => messages.Service is { InFlight: 0, RunningHandlers: 2 }).InTime();
+
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled.InTime());
+        Assert.False(timedOut.IsCompleted);
+        _cluster.Clock.Advance(options.Timeout);
+
+        Assert.Equal(
+            _workers.Select(node => (node.Self, node == _workers[own] ? SendOutcome.TimedOut : SendOutcome.Handled)),
+            (await timedOut.InTime()).Targets.Select(static target => (target.Target, target.Outcome)));
+        release.SetResult();
+    }
+
     [Fact]
     public async Task Failure_beyond_the_sample_is_recorded_once()
     {
