@@ -10,6 +10,7 @@ internal enum Shape
     Id,
     Guid,
     Instance,
+    Endpoint,
     Text,
     Bytes,
     Message,
@@ -51,7 +52,7 @@ internal sealed class Field
 
         Nested = Reader is null && Item.Attribute("WireMessage") is not null ? new Message((INamedTypeSymbol)Item, depth + 1) : null;
         Shape = Reader is not null ? Shape.Custom : Nested is not null ? Shape.Message : ShapeOf(Item);
-        if (Repetition != Repetition.None && Shape is not (Shape.Message or Shape.Custom or Shape.Instance) && Item.Name != nameof(Int64))
+        if (Repetition != Repetition.None && Shape is not (Shape.Message or Shape.Custom or Shape.Id or Shape.Instance) && Item.Name != nameof(Int64))
         {
             throw new NotSupportedException($"{name} repeats {Item.Name}. Only messages and Int64 can be repeated.");
         }
@@ -82,10 +83,10 @@ internal sealed class Field
     /// <summary>The expression from which a writer takes the value.</summary>
     public string Source { get; set; } = "";
 
-    /// <summary>The expression that must not be null for the field to be written, if any.</summary>
+    /// <summary>The condition on which the field is written, if any.</summary>
     public string? Guard { get; set; }
 
-    /// <summary>The default value of the field's parameter. It is the value of a number that is absent.</summary>
+    /// <summary>The default value of the field or its parameter. It is the value of a number that is absent.</summary>
     public object? Default { get; set; }
 
     /// <summary>Whether the property has no setter, so that readers skip the field.</summary>
@@ -93,6 +94,9 @@ internal sealed class Field
 
     /// <summary>The reader's variable for the field.</summary>
     public string Slot => $"field{Number}";
+
+    /// <summary>The number of a second field, if an instance is encoded as its id and its generation.</summary>
+    public int? Generation => _attribute.Option("Generation") as int?;
 
     public string? When => _attribute.Option("When") as string;
 
@@ -107,7 +111,8 @@ internal sealed class Field
         ?? (Item.Name is nameof(Int64) or nameof(TimeSpan) && Repetition == Repetition.None && !Is("IsSigned") ? long.MaxValue : null);
 
     /// <summary>Whether a number is read as 64 bits.</summary>
-    public bool IsWide => Max is not null || Item.Name is nameof(Int64) or nameof(UInt64) or nameof(TimeSpan);
+    public bool IsWide => Max is not null || Item.Name is nameof(Int64) or nameof(UInt64) or nameof(TimeSpan)
+        || Item is INamedTypeSymbol { EnumUnderlyingType.Name: nameof(UInt64) };
 
     public bool IsNullable => Type.NullableAnnotation == NullableAnnotation.Annotated;
 
@@ -121,7 +126,8 @@ internal sealed class Field
     public IEnumerable<IParameterSymbol> Context => Reader?.Parameters.Skip(1).Take(Reader.Parameters.Length - 2) ?? Nested?.Context ?? [];
 
     /// <summary>All that a reader depends on. Fields with one number must agree in it, because the kinds of a message share one reader.</summary>
-    public string Signature => string.Join(" ", Type.FullName(), Max, MaxBytes, MaxCount, Default, Reader, IsWriteOnly, Is("AllowsInvalidText"));
+    public string Signature =>
+        string.Join(" ", Type.FullName(), Max, MaxBytes, MaxCount, Default, Generation, Reader, IsWriteOnly, Is("AllowsInvalidText"));
 
     public bool Is(string option) => _attribute.Option(option) is true;
 
@@ -132,8 +138,9 @@ internal sealed class Field
         "NodeId" => Shape.Id,
         nameof(Guid) => Shape.Guid,
         "NodeInstance" => Shape.Instance,
+        "NodeEndpoint" => Shape.Endpoint,
         nameof(String) => MaxBytes is not null ? Shape.Text : throw new NotSupportedException($"the text {Name} needs MaxBytes."),
-        "ReadOnlyMemory" => Shape.Bytes,
+        "ReadOnlyMemory" or "ReadOnlySpan" => Shape.Bytes,
         _ when type.TypeKind == TypeKind.Enum => Shape.Number,
         _ => throw new NotSupportedException($"{Name} has the type {type.Name}. Mark that type with [WireMessage], or add TryRead{Name} and Write{Name}."),
     };

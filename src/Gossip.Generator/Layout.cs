@@ -7,7 +7,7 @@ internal sealed class Layout
 {
     /// <param name="type">The type.</param>
     /// <param name="source">The expression from which a writer takes the value.</param>
-    /// <param name="guard">The expression that must not be null for the value to be written, if any.</param>
+    /// <param name="guard">The condition on which the value is written, if any.</param>
     /// <param name="depth">The number of types that contain this one.</param>
     public Layout(INamedTypeSymbol type, string source, string? guard, int depth)
     {
@@ -27,17 +27,20 @@ internal sealed class Layout
                 if ((property.Attribute("Inline") ?? parameter?.Attribute("Inline")) is not null)
                 {
                     var isNullable = property.NullableAnnotation == NullableAnnotation.Annotated;
-                    Inlined.Add((property.Name, new Layout((INamedTypeSymbol)property.Type, path, isNullable ? path : guard, depth + 1), isNullable));
+                    var inner = new Layout((INamedTypeSymbol)property.Type, path, isNullable ? $"{path} is not null" : guard, depth + 1);
+                    Inlined.Add((property.Name, inner, isNullable));
                 }
                 else if ((property.Attribute("Field") ?? parameter?.Attribute("Field")) is { } attribute)
                 {
                     var field = new Field(attribute, property.Name, property.Type, owner, depth)
                     {
                         Source = path,
-                        Default = parameter is { HasExplicitDefaultValue: true, ExplicitDefaultValue: int and not 0 and var value } ? value : null,
+                        Default = parameter is { HasExplicitDefaultValue: true, ExplicitDefaultValue: int and not 0 and var value }
+                            ? value
+                            : attribute.Option("Default"),
                         IsWriteOnly = property.IsReadOnly && !type.InstanceConstructors.Any(method => Takes(method, property.Name)),
                     };
-                    field.Guard = field.When is { } other ? $"{source}.{other}" : guard;
+                    field.Guard = field.When is { } other ? $"{source}.{other}{(IsFlag(owner, other) ? "" : " is not null")}" : guard;
                     Own.Add(field);
                 }
             }
@@ -55,4 +58,7 @@ internal sealed class Layout
 
     public static bool Takes(IMethodSymbol constructor, string member) =>
         constructor.Parameters.Any(parameter => parameter.Name.Equals(member, StringComparison.OrdinalIgnoreCase));
+
+    private static bool IsFlag(INamedTypeSymbol owner, string member) =>
+        owner.GetMembers(member).FirstOrDefault() is IPropertySymbol { Type.SpecialType: SpecialType.System_Boolean };
 }

@@ -13,7 +13,8 @@ internal static class ProtoSchema
     public static string Describe(IEnumerable<INamedTypeSymbol> types)
     {
         var text = new StringBuilder();
-        foreach (var message in types.Where(static type => type.Attribute("WireMessage") is not null).Select(static type => new Message(type, depth: 0)))
+        var undescribed = types.Where(static type => type.Attribute("WireMessage") is { } attribute && attribute.Option("IsDescribed") is not true);
+        foreach (var message in undescribed.Select(static type => new Message(type, depth: 0)))
         {
             var rule = message.KeepsUnknown ? "Unknown fields are kept." : message.RefusesUnknown ? "Unknown fields are refused." : null;
             if (message.Kind is not { } kind)
@@ -64,6 +65,7 @@ internal static class ProtoSchema
         Shape.Number => field.Item.Name == nameof(Int32) || field.Item.TypeKind == TypeKind.Enum ? "uint32" : "uint64",
         Shape.Flag => "bool",
         Shape.Text => "string",
+        Shape.Instance when field.Generation is not null => throw new NotSupportedException($"{field.Name} has two fields. Its message needs IsDescribed."),
         Shape.Instance => "NodeInstance",
         Shape.Message or Shape.Custom => field.Schema ?? field.Item.Name,
         _ => "bytes",

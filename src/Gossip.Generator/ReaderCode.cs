@@ -22,6 +22,11 @@ internal static class ReaderCode
 
         code.Line("var reader = new WireReader(bytes);").Open("while (reader.Next())").Open("switch (reader.Field)");
         message.Slots.ForEach(field => code.Line($"case {field.Number}: {Read(field)} break;"));
+        foreach (var field in slots.Where(static field => field.Generation is not null))
+        {
+            code.Line($"case {field.Generation}: reader.Read(ref field{field.Generation}); break;");
+        }
+
         code.Line($"default: {(message.RefusesUnknown ? "return false;" : message.KeepsUnknown ? "unknown.Add(reader); break;" : "break;")}").Close().Close();
 
         var limits = slots.Where(static field => field.Max is not null)
@@ -48,6 +53,7 @@ internal static class ReaderCode
         { Repetition: Repetition.Array or Repetition.Dictionary } => $"{field.Type.FullName()}.Builder {field.Slot} = null",
         { Repetition: Repetition.Sequence } => $"global::System.Collections.Generic.List<{Arguments(field)}> {field.Slot} = null",
         { Shape: Shape.Number } => $"{(field.IsWide ? "ulong" : "int")} {field.Slot} = {field.Default ?? 0}",
+        { Generation: { } second } => $"global::Gossip.NodeId {field.Slot} = default; ulong field{second} = 0",
         { Shape: Shape.Text } => $"var {field.Slot} = \"\"",
         { Shape: Shape.Bytes } => $"global::System.ReadOnlySpan<byte> {field.Slot} = default",
         _ => $"{field.Type.FullName()} {field.Slot} = default",
@@ -85,7 +91,7 @@ internal static class ReaderCode
         {
             { Shape: Shape.Custom } => $"if (!{Call(field, slot)}) return false;",
             { Shape: Shape.Number } => $"{slot}.Add((long)reader.Number);",
-            { Shape: Shape.Instance } => $"{field.Item.FullName()} {item} = default; reader.Read(ref {item}); {slot}.Add({item});",
+            { Shape: Shape.Id or Shape.Instance } => $"{field.Item.FullName()} {item} = default; reader.Read(ref {item}); {slot}.Add({item});",
             { Key: null } => $"if (!{Call(field, $"out var {item}")}) return false; {slot}.Add({item});",
             { Repetition: Repetition.Dictionary } =>
                 $"if (!{Call(field, $"out var {key}, out var {item}")} || {slot}.ContainsKey({key})) return false; {slot}.Add({key}, {item});",
@@ -105,7 +111,7 @@ internal static class ReaderCode
         { IsRequired: false } => null,
         { IsObject: true } => $"{field.Slot} is not null",
         { Shape: Shape.Text or Shape.Bytes } => $"{field.Slot}.Length > 0",
-        _ => field.Type.Has("IsNone") ? $"!{field.Slot}.IsNone" : $"{field.Slot} != default",
+        _ => field.Type.Has("IsNone") || field.Generation is not null ? $"!{field.Slot}.IsNone" : $"{field.Slot} != default",
     }).OfType<string>().Concat(layout.Inlined.Where(static member => !member.IsNullable).SelectMany(static member => Requirements(member.Layout)));
 
     private static string Create(Layout layout, bool keepsUnknown)
@@ -144,6 +150,8 @@ internal static class ReaderCode
         { Repetition: Repetition.Sequence } => $"({field.Type.FullName()}){field.Slot} ?? []",
         { Item.Name: nameof(TimeSpan) } => $"new global::System.TimeSpan((long){field.Slot})",
         { Shape: Shape.Number } => $"({field.Type.FullName()}){field.Slot}",
+        { Generation: { } second } => $"new {field.Type.FullName()}({field.Slot}, field{second})",
+        { Type.IsRefLikeType: true } => field.Slot,
         { Shape: Shape.Bytes } when field.Is("IsOptional") => $"{field.Slot}.IsEmpty ? null : {field.Slot}.ToArray()",
         { Shape: Shape.Bytes } => $"{field.Slot}.ToArray()",
         _ => field.Slot,

@@ -9,7 +9,8 @@ internal static class WriterCode
     {
         var (key, keyArgument) = message.Key is { } field ? ($"{field.Type.FullName()} key, ", "key, ") : ("", "");
         var extras = message.Slots.SelectMany(Extras).DistinctByName().ToList();
-        var parameters = $"{key}{message.Type.FullName()} value{string.Concat(extras.Select(static item => $", {item.Type.FullName()} {item.Name}"))}";
+        var type = $"{(message.Type.IsRefLikeType ? "scoped " : "")}{message.Type.FullName()}";
+        var parameters = $"{key}{type} value{string.Concat(extras.Select(static item => $", {item.Type.FullName()} {item.Name}"))}";
         code.Open($"internal static void Write(ref WireWriter writer, {parameters})");
         if (message.Kind is null)
         {
@@ -63,7 +64,7 @@ internal static class WriterCode
     {
         if (field.Guard is not null)
         {
-            yield return $"{field.Guard} is not null";
+            yield return field.Guard;
         }
 
         if (field.IsNullable)
@@ -73,6 +74,7 @@ internal static class WriterCode
         else if (field.Is("IsOptional"))
         {
             yield return field.Shape == Shape.Bytes ? $"!{field.Source}.IsEmpty"
+                : field.Generation is not null ? $"!{field.Source}.Id.IsNone"
                 : field.Type.Has("IsNone") ? $"!{field.Source}.IsNone"
                 : $"{field.Source} != default";
         }
@@ -95,7 +97,8 @@ internal static class WriterCode
     {
         Shape.Number when field.Is("IsFixed") => $"writer.Fixed64({field.Number}, (ulong){value});",
         Shape.Number => $"writer.Number({field.Number}, (ulong){value}{(field.Item.Name == nameof(TimeSpan) ? ".Ticks" : "")});",
-        Shape.Bytes => $"writer.Bytes({field.Number}, {value}.Span);",
+        Shape.Bytes => $"writer.Bytes({field.Number}, {value}{(field.Type.IsRefLikeType ? "" : ".Span")});",
+        Shape.Instance when field.Generation is { } second => $"{{ writer.Id({field.Number}, {value}.Id); writer.Number({second}, {value}.Generation); }}",
         Shape.Message or Shape.Custom => $"{field.Item.FullName()}.Write(ref writer, {field.Number}, {value});",
         _ => $"writer.{field.Shape}({field.Number}, {value});",
     };

@@ -31,6 +31,9 @@ internal sealed class WireMessageAttribute : Attribute
 
     /// <summary>Whether a message with an unknown field is refused.</summary>
     public bool RefusesUnknown { get; set; }
+
+    /// <summary>Whether the first part of gossip.proto describes the message, so that the generated part leaves it out.</summary>
+    public bool IsDescribed { get; set; }
 }
 
 /// <summary>Gives a number to a type that derives from a message with <see cref="KindFieldAttribute"/>.</summary>
@@ -68,6 +71,12 @@ internal class FieldAttribute(int number) : Attribute
     /// <summary>The greatest number of items. It is checked before each item is read.</summary>
     public int MaxCount { get; set; }
 
+    /// <summary>The value of a number that is absent.</summary>
+    public int Default { get; set; }
+
+    /// <summary>Encodes a node's instance as two fields: its id in this one, and its generation in the field with the given number.</summary>
+    public int Generation { get; set; }
+
     /// <summary>Whether a <c>long</c> may be negative.</summary>
     public bool IsSigned { get; set; }
 
@@ -83,7 +92,7 @@ internal class FieldAttribute(int number) : Attribute
     /// <summary>Whether text may be invalid UTF-8; see <see cref="WireReader.ReadExact"/>.</summary>
     public bool AllowsInvalidText { get; set; }
 
-    /// <summary>Another member. The field is written only if that member is not null.</summary>
+    /// <summary>Another member. The field is written only if that member is neither null nor false.</summary>
     public string? When { get; set; }
 
     /// <summary>The type in gossip.proto, if hand-written methods encode the member as another type.</summary>

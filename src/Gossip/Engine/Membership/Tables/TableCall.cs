@@ -17,7 +17,7 @@ internal sealed partial record TableCall([Field(1)] TableSide Side, [Field(2)] b
 /// <param name="Table">See <see cref="TableMark.Table"/>.</param>
 [WireMessage]
 internal sealed partial record TableSide(
-    [Field(1, Schema = "bytes")] NodeEndpoint Address,
+    [Field(1)] NodeEndpoint Address,
     [Field(2)] bool HasMajority,
     [Field(3)] int Members,
     [Field(4)] ulong FirstGeneration,
@@ -26,10 +26,6 @@ internal sealed partial record TableSide(
     /// <summary>Whether an operator should keep this side, and stop the other. Both sides come to the same result.</summary>
     public bool Outranks(TableSide other) =>
         (HasMajority, Members, other.FirstGeneration, Table).CompareTo((other.HasMajority, other.Members, FirstGeneration, other.Table)) > 0;
-
-    private static void WriteAddress(ref WireWriter writer, int field, NodeEndpoint address) => writer.Endpoint(field, address);
-
-    private static bool TryReadAddress(ReadOnlySpan<byte> bytes, out NodeEndpoint address) => EndpointFormat.TryRead(bytes, out address);
 
     private bool IsWellFormed() => !Address.IsNone;
 }
