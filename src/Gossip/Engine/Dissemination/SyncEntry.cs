@@ -6,19 +6,25 @@ namespace Gossip.Engine;
 /// The version numbers that one side of a view exchange has for a member's state and facts (tags and metadata). It does not contain the data itself. In a
 /// <see cref="MessageKind.SyncWant"/> message, an entry requests anything newer.
 /// </summary>
-internal struct SyncEntry
+[WireMessage(IsDescribed = true)]
+internal partial struct SyncEntry
 {
-    private const int IdField = 1;
-    private const int GenerationField = 2;
-    private const int IncarnationField = 3;
-    private const int StateField = 4;
-    private const int FactsVersionField = 5;
-    private const int FactsFloorField = 6;
+    [Field(1, Generation = 2, IsRequired = true)]
+    public NodeInstance Subject { get; set; }
 
-    public NodeInstance Subject;
-    public ulong Incarnation;
-    public MemberState State;
-    public FactsPosition Facts;
+    [Field(3)]
+    public ulong Incarnation { get; set; }
+
+    [Field(4)]
+    public MemberState State { get; set; }
+
+    public FactsPosition Facts { get; set; }
+
+    [Field(5, IsFixed = true, IsOptional = true)]
+    private ulong FactsVersion { readonly get => Facts.Version; init => Facts = Facts with { Version = value }; }
+
+    [Field(6, IsFixed = true, IsOptional = true)]
+    private ulong FactsFloor { readonly get => Facts.Floor; init => Facts = Facts with { Floor = value }; }
 
     public static SyncEntry Of(Member member) => new()
     {
@@ -28,63 +34,7 @@ internal struct SyncEntry
         Facts = member.Facts.Position,
     };
 
-    public readonly void Write(ref WireWriter writer, int field)
-    {
-        var mark = writer.Begin(field);
-        writer.Id(IdField, Subject.Id);
-        writer.Number(GenerationField, Subject.Generation);
-        writer.Number(IncarnationField, Incarnation);
-        writer.Number(StateField, (int)State);
-        if (Facts.Version != 0)
-        {
-            writer.Fixed64(FactsVersionField, Facts.Version);
-        }
-
-        if (Facts.Floor != 0)
-        {
-            writer.Fixed64(FactsFloorField, Facts.Floor);
-        }
-
-        writer.End(mark);
-    }
-
-    public static bool TryRead(ReadOnlySpan<byte> body, out SyncEntry entry)
-    {
-        entry = default;
-        NodeId id = default;
-        ulong generation = 0, factsVersion = 0, factsFloor = 0;
-        var state = 0;
-        var reader = new WireReader(body);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case IdField:
-                    reader.Read(ref id);
-                    break;
-                case GenerationField:
-                    reader.Read(ref generation);
-                    break;
-                case IncarnationField:
-                    reader.Read(ref entry.Incarnation);
-                    break;
-                case StateField:
-                    reader.Read(ref state);
-                    break;
-                case FactsVersionField:
-                    reader.Read(ref factsVersion);
-                    break;
-                case FactsFloorField:
-                    reader.Read(ref factsFloor);
-                    break;
-            }
-        }
-
-        entry.Subject = new NodeInstance(id, generation);
-        entry.State = (MemberState)state;
-        entry.Facts = new FactsPosition(factsVersion, factsFloor);
-        return !reader.Malformed && !id.IsNone;
-    }
+    public readonly void Write(ref WireWriter writer, int field) => Write(ref writer, field, this);
 
     /// <summary>Whether this entry has a newer state for the member than <paramref name="other"/>.</summary>
     public readonly bool HasNewerStateThan(in SyncEntry other)

@@ -26,7 +26,8 @@ internal enum MemberTraits
 /// One node's report of a member's state, sent as a <see cref="MessageKind.Member"/> message. Of two statements about the same member, the one with the
 /// higher (generation, incarnation, state) tuple wins. All nodes therefore converge on the same statement, regardless of the order of arrival.
 /// </summary>
-internal struct MemberStatement
+[WireMessage(IsDescribed = true)]
+internal partial struct MemberStatement
 {
     /// <summary>
     /// The highest generation that nodes accept. Without a limit, a forged statement about a node could use the largest possible number, and that node could
@@ -40,39 +41,42 @@ internal struct MemberStatement
     public const ulong MaxIncarnation = 1UL << 62;
 
     private const int IdField = 1;
-    private const int GenerationField = 2;
-    private const int IncarnationField = 3;
-    private const int StateField = 4;
-    private const int EndpointField = 5;
-    private const int TraitsField = 6;
-    private const int AccuserField = 7;
-    private const int FactsVersionField = 8;
-    private const int HistoryField = 9;
-    private const int AgeField = 10;
-    private const int MinVersionField = 11;
-    private const int MaxVersionField = 12;
-    private const int FeaturesField = 13;
 
-    public NodeInstance Subject;
-    public ulong Incarnation;
-    public MemberState State;
-    public NodeEndpoint Endpoint;
-    public MemberTraits Traits;
+    private ProtocolVersions _versions;
+
+    [Field(IdField, Generation = 2, IsRequired = true)]
+    public NodeInstance Subject { get; set; }
+
+    [Field(3)]
+    public ulong Incarnation { get; set; }
+
+    [Field(4)]
+    public MemberState State { get; set; }
+
+    [Field(5, When = nameof(NeedsEndpoint))]
+    public NodeEndpoint Endpoint { get; set; }
+
+    [Field(6)]
+    public MemberTraits Traits { get; set; }
 
     /// <summary>The node that suspects the subject, or that declared it dead. None if the subject is neither suspected nor dead.</summary>
-    public NodeId Accuser;
+    [Field(7, IsOptional = true)]
+    public NodeId Accuser { get; set; }
 
     /// <summary>The timestamp up to which the sender has the subject's facts (tags and metadata). A receiver that is behind requests them.</summary>
-    public ulong FactsVersion;
+    [Field(8, IsFixed = true, IsOptional = true)]
+    public ulong FactsVersion { get; set; }
 
     /// <summary>
     /// Whether the statement repeats existing knowledge, as in a view exchange, instead of reporting a change. If such a statement reports the death of a
     /// subject that the receiver considers alive, the receiver merely suspects the subject. See <see cref="MembershipRules"/>.
     /// </summary>
-    public bool History;
+    [Field(9)]
+    public bool History { get; set; }
 
     /// <summary>For a dead or left member, the seconds since it entered that state. This lets all nodes forget it at about the same time.</summary>
-    public ulong AgeSeconds;
+    [Field(10)]
+    public ulong AgeSeconds { get; set; }
 
     /// <summary>The protocol versions that the subject can read. If the statement omits them, the subject reads only version 1.</summary>
     public ProtocolVersions Versions
@@ -81,57 +85,30 @@ internal struct MemberStatement
         set => _versions = value;
     }
 
-    public NodeFeatures Features;
-
-    private ProtocolVersions _versions;
+    [Field(13)]
+    public NodeFeatures Features { get; set; }
 
     /// <summary>Whether the subject is a client. Only the client itself sends such a statement, when it asks to join.</summary>
     public readonly bool IsClient => (Traits & MemberTraits.Client) != MemberTraits.None;
 
-    public readonly void Write(ref WireWriter writer)
-    {
-        var mark = writer.Begin((int)MessageKind.Member);
-        WriteFields(ref writer);
-        writer.End(mark);
-    }
+    [Field(11, Max = byte.MaxValue, Default = 1, When = nameof(NamesVersions))]
+    private int MinVersion { readonly get => Versions.Min; init => _versions = _versions with { Min = (byte)value }; }
 
-    public readonly void WriteFields(ref WireWriter writer)
-    {
-        writer.Id(IdField, Subject.Id);
-        writer.Number(GenerationField, Subject.Generation);
-        writer.Number(IncarnationField, Incarnation);
-        writer.Number(StateField, (int)State);
-        if (!IsClient)
-        {
-            writer.Endpoint(EndpointField, Endpoint); // a client has none
-        }
+    [Field(12, Max = byte.MaxValue, Default = 1, When = nameof(NamesVersions))]
+    private int MaxVersion { readonly get => Versions.Max; init => _versions = _versions with { Max = (byte)value }; }
 
-        writer.Number(TraitsField, (int)Traits);
-        if (!Accuser.IsNone)
-        {
-            writer.Id(AccuserField, Accuser);
-        }
+    private readonly bool NamesVersions => Versions != ProtocolVersions.First;
 
-        if (FactsVersion != 0)
-        {
-            writer.Fixed64(FactsVersionField, FactsVersion);
-        }
+    private readonly bool NeedsEndpoint => !IsClient; // a client has none
 
-        writer.Flag(HistoryField, History);
-        writer.Number(AgeField, AgeSeconds);
-        if (Versions != ProtocolVersions.First)
-        {
-            writer.Number(MinVersionField, Versions.Min);
-            writer.Number(MaxVersionField, Versions.Max);
-        }
+    public readonly void Write(ref WireWriter writer) => Write(ref writer, (int)MessageKind.Member, this);
 
-        writer.Number(FeaturesField, (ulong)Features);
-    }
+    public readonly void WriteFields(ref WireWriter writer) => Write(ref writer, this);
 
     /// <summary>
     /// Reads only the subject's node id from a statement. Returns false unless the id is the first field, which is where every node writes it.
     /// </summary>
-    public static bool TryReadSubject(ReadOnlySpan<byte> body, out NodeId subject)
+    public static bool TryPeekSubject(ReadOnlySpan<byte> body, out NodeId subject)
     {
         const int Start = 2; // the key and the length
         if (body.Length < Start + NodeId.Size || body[0] != ((IdField << WireWriter.WireTypeBits) | (int)WireType.Bytes) || body[1] != NodeId.Size)
@@ -144,82 +121,11 @@ internal struct MemberStatement
         return true;
     }
 
-    /// <summary>Reads a statement. Returns false when it is malformed, or has a value that no node may send.</summary>
-    public static bool TryRead(ReadOnlySpan<byte> body, out MemberStatement statement)
-    {
-        statement = default;
-        NodeId id = default;
-        ulong generation = 0;
-        int state = 0, traits = 0;
-        ulong minVersion = 1, maxVersion = 1, features = 0;
-        var reader = new WireReader(body);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case IdField:
-                    reader.Read(ref id);
-                    break;
-                case GenerationField:
-                    reader.Read(ref generation);
-                    break;
-                case IncarnationField:
-                    reader.Read(ref statement.Incarnation);
-                    break;
-                case StateField:
-                    reader.Read(ref state);
-                    break;
-                case EndpointField:
-                    reader.Read(ref statement.Endpoint);
-                    break;
-                case TraitsField:
-                    reader.Read(ref traits);
-                    break;
-                case AccuserField:
-                    reader.Read(ref statement.Accuser);
-                    break;
-                case FactsVersionField:
-                    reader.Read(ref statement.FactsVersion);
-                    break;
-                case HistoryField:
-                    reader.Read(ref statement.History);
-                    break;
-                case AgeField:
-                    reader.Read(ref statement.AgeSeconds);
-                    break;
-                default:
-                    ReadCapability(ref reader, ref minVersion, ref maxVersion, ref features);
-                    break;
-            }
-        }
-
-        statement.Subject = new NodeInstance(id, generation);
-        statement.State = (MemberState)state;
-        statement.Traits = (MemberTraits)traits;
-        statement.Versions = new ProtocolVersions((byte)minVersion, (byte)maxVersion);
-        statement.Features = (NodeFeatures)features;
-        return !reader.Malformed
-            && !id.IsNone
-            && (!statement.Endpoint.IsNone || statement.IsClient)
-            && statement.State is >= MemberState.Alive and <= MemberState.Left
-            && statement.Incarnation <= MaxIncarnation
-            && generation <= MaxGeneration
-            && minVersion <= byte.MaxValue && maxVersion <= byte.MaxValue && statement.Versions.IsValid;
-    }
-
-    private static void ReadCapability(ref WireReader reader, ref ulong minVersion, ref ulong maxVersion, ref ulong features)
-    {
-        switch (reader.Field)
-        {
-            case MinVersionField:
-                reader.Read(ref minVersion);
-                break;
-            case MaxVersionField:
-                reader.Read(ref maxVersion);
-                break;
-            case FeaturesField:
-                reader.Read(ref features);
-                break;
-        }
-    }
+    /// <summary>Refuses a received statement that has a value that no node may send.</summary>
+    private readonly bool IsWellFormed() =>
+        (!Endpoint.IsNone || IsClient)
+        && State is >= MemberState.Alive and <= MemberState.Left
+        && Incarnation <= MaxIncarnation
+        && Subject.Generation <= MaxGeneration
+        && Versions.IsValid;
 }

@@ -83,7 +83,7 @@ internal sealed class MemberTable(int capacity, FactLimits factLimits, ulong has
     /// </summary>
     public bool MatchesCachedStatement(ReadOnlySpan<byte> body)
     {
-        if (!MemberStatement.TryReadSubject(body, out var id))
+        if (!MemberStatement.TryPeekSubject(body, out var id))
         {
             return false;
         }

@@ -69,7 +69,7 @@ public sealed class BroadcastRangeTests
     {
         var bitmap = Enumerable.Repeat((byte)0x81, bytes).ToArray();
         var writer = new WireWriter(new byte[256]);
-        BroadcastRange.WriteFields(ref writer, new BroadcastRange { Origin = TestNodes.Instance('a'), First = first, Held = bitmap, Large = bitmap });
+        BroadcastRange.Write(ref writer, new BroadcastRange { Origin = TestNodes.Instance('a'), First = first, Held = bitmap, Large = bitmap });
         return writer.Written.ToArray();
     }
 
@@ -78,7 +78,7 @@ public sealed class BroadcastRangeTests
         Span<byte> held = stackalloc byte[BroadcastRange.MaxBitmap];
         Span<byte> large = stackalloc byte[BroadcastRange.MaxBitmap];
         var writer = new WireWriter(new byte[256]);
-        BroadcastRange.WriteFields(ref writer, Assert.Single(window.ActiveOrigins).ToRange(held, large));
+        BroadcastRange.Write(ref writer, Assert.Single(window.ActiveOrigins).ToRange(held, large));
         return writer.Written.ToArray();
     }
 }

@@ -5,28 +5,28 @@ namespace Gossip.Engine;
 /// <summary>
 /// A set of broadcasts from one origin (sending node) that a node has or wants. It is a bitmap, because the sequence numbers are mostly consecutive.
 /// </summary>
-internal ref struct BroadcastRange
+[WireMessage(IsDescribed = true)]
+internal ref partial struct BroadcastRange
 {
     /// <summary>The size in bytes of the longest bitmap.</summary>
     public const int MaxBitmap = BroadcastLimits.PerOrigin / BitsPerByte;
 
     private const int BitsPerByte = 8;
-    private const int OriginField = 1;
-    private const int GenerationField = 2;
-    private const int FirstField = 3;
-    private const int HeldField = 4;
-    private const int LargeField = 5;
 
-    public NodeInstance Origin;
+    [Field(1, Generation = 2, IsRequired = true)]
+    public NodeInstance Origin { get; set; }
 
     /// <summary>The sequence number of the first bit.</summary>
-    public ulong First;
+    [Field(3, IsRequired = true)]
+    public ulong First { get; set; }
 
     /// <summary>The bitmap of the broadcasts in the set. Bit (i mod 8) of byte (i / 8) represents sequence number <see cref="First"/> + i.</summary>
-    public ReadOnlySpan<byte> Held;
+    [Field(4, IsRequired = true, Max = MaxBitmap)]
+    public ReadOnlySpan<byte> Held { get; set; }
 
     /// <summary>The bitmap of the broadcasts that are too large for a datagram. It has the same layout as <see cref="Held"/>, but may be shorter.</summary>
-    public ReadOnlySpan<byte> Large;
+    [Field(5)]
+    public ReadOnlySpan<byte> Large { get; set; }
 
     /// <summary>The number of bits in <see cref="Held"/>.</summary>
     public readonly int BitCount => Held.Length * BitsPerByte;
@@ -41,61 +41,15 @@ internal ref struct BroadcastRange
 
     public readonly bool Contains(ulong sequence) => sequence >= First && sequence - First < (ulong)BitCount && IsSet(Held, (int)(sequence - First));
 
-    public static void Write(ref WireWriter writer, int field, scoped BroadcastRange range)
-    {
-        var mark = writer.Begin(field);
-        WriteFields(ref writer, range);
-        writer.End(mark);
-    }
+    private static void WriteHeld(ref WireWriter writer, int field, scoped ReadOnlySpan<byte> held) => writer.Bytes(field, held.TrimEnd((byte)0));
 
-    public static void WriteFields(ref WireWriter writer, scoped BroadcastRange range)
+    private static void WriteLarge(ref WireWriter writer, int field, scoped ReadOnlySpan<byte> large)
     {
-        writer.Id(OriginField, range.Origin.Id);
-        writer.Number(GenerationField, range.Origin.Generation);
-        writer.Number(FirstField, range.First);
-        writer.Bytes(HeldField, range.Held.TrimEnd((byte)0));
-        var large = range.Large.TrimEnd((byte)0);
-        if (!large.IsEmpty)
+        if (large.TrimEnd((byte)0) is { IsEmpty: false } trimmed)
         {
-            writer.Bytes(LargeField, large);
+            writer.Bytes(field, trimmed);
         }
     }
 
-    public static bool TryRead(ReadOnlySpan<byte> body, out BroadcastRange range)
-    {
-        range = default;
-        NodeId origin = default;
-        ulong generation = 0, first = 0;
-        ReadOnlySpan<byte> held = default, large = default;
-        var reader = new WireReader(body);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case OriginField:
-                    reader.Read(ref origin);
-                    break;
-                case GenerationField:
-                    reader.Read(ref generation);
-                    break;
-                case FirstField:
-                    reader.Read(ref first);
-                    break;
-                case HeldField:
-                    reader.Read(ref held);
-                    break;
-                case LargeField:
-                    reader.Read(ref large);
-                    break;
-            }
-        }
-
-        range = new BroadcastRange { Origin = new NodeInstance(origin, generation), First = first, Held = held, Large = large };
-        return !reader.Malformed
-            && !origin.IsNone
-            && range.First != 0
-            && range.Held.Length is > 0 and <= MaxBitmap
-            && range.Large.Length <= range.Held.Length
-            && range.First <= ulong.MaxValue - (ulong)range.BitCount;
-    }
+    private readonly bool IsWellFormed() => Large.Length <= Held.Length && First <= ulong.MaxValue - (ulong)BitCount;
 }

@@ -209,7 +209,7 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
             ReadOnlySpan<byte> one = [1];
             Span<byte> offer = stackalloc byte[OfferSize];
             var writer = new WireWriter(offer);
-            BroadcastRange.WriteFields(ref writer, new BroadcastRange { Origin = origin, First = sequence, Held = one, Large = one });
+            BroadcastRange.Write(ref writer, new BroadcastRange { Origin = origin, First = sequence, Held = one, Large = one });
             context.Rumours.SpreadOffer(origin.Id, sequence, writer.Written.ToArray());
         }
     }

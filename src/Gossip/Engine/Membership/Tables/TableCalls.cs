@@ -177,9 +177,7 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
     {
         var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);
         writer.Overwrite(PacketHeader.VersionOffset, context.Options.Versions.Min); // the receiver's versions are not known
-        var start = writer.Begin((int)MessageKind.TableCall);
-        TableCall.Write(ref writer, new TableCall(DescribeOwnSide(), isAnswer));
-        writer.End(start);
+        TableCall.Write(ref writer, (int)MessageKind.TableCall, new TableCall(DescribeOwnSide(), isAnswer));
         return writer;
     }
 

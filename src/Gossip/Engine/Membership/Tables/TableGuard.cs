@@ -9,7 +9,6 @@ namespace Gossip.Engine;
 /// </summary>
 internal sealed class TableGuard(EngineContext context)
 {
-
     private TableMark? _borrowed;
     private NodeInstance _lender;
     private long _mergesUntil = long.MinValue;
@@ -44,9 +43,7 @@ internal sealed class TableGuard(EngineContext context)
     {
         if (Mark is { } mark && writer.Remaining >= TableMark.MaxSize)
         {
-            var start = writer.Begin((int)MessageKind.TableMark);
-            TableMark.Write(ref writer, mark);
-            writer.End(start);
+            TableMark.Write(ref writer, (int)MessageKind.TableMark, mark);
         }
     }
 }
