@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Runtime;
@@ -12,20 +13,6 @@ internal sealed class Explanations
 {
     /// <summary>The reserved message type number for an explanation request. The payload is the id of the member to explain.</summary>
     public const int ExplainMessageType = 34;
-
-    private const int SinceField = 1;
-    private const int DeclaredDeadByField = 2;
-    private const int AccuserField = 3;
-    private const int EvidenceField = 4;
-    private const int TimeField = 1;
-    private const int KindField = 2;
-    private const int WitnessField = 3;
-
-    /// <summary>
-    /// The maximum number of accusers, and of observations, accepted in an answer. It is higher than the number that a member keeps, and bounds the memory
-    /// that an untrusted answer can use.
-    /// </summary>
-    private const int MaxEntries = 64;
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
@@ -83,71 +70,28 @@ internal sealed class Explanations
         }
 
         var witness = local.DeclaredDeadBy is { } accuser && others.Contains(accuser) ? accuser : others[0];
-        var payload = new byte[NodeId.Size];
-        local.Member.Id.Write(payload);
         var (_, answer) = await _messages.SendLibraryRequestAsync(
-            witness, ExplainMessageType, MessagePayload.FromBytes(payload), RequestTimeout, cancellationToken).ConfigureAwait(false);
+            witness, ExplainMessageType, MessagePayload.FromBytes(local.Member.Id.ToArray()), RequestTimeout, cancellationToken).ConfigureAwait(false);
         return answer.Outcome == SendOutcome.Handled && Read(answer.Reply.Encoded.Span, local) is { } remote ? remote : local;
     }
 
     /// <summary>Reads an answer from untrusted bytes. Returns null when they are malformed.</summary>
-    public static Explanation? Read(ReadOnlySpan<byte> source, Explanation local)
-    {
-        ulong since = 0;
-        NodeId declaredDeadBy = default;
-        List<NodeId> accusers = [];
-        List<Evidence> evidence = [];
-        var reader = new WireReader(source);
-        while (reader.Next() && accusers.Count <= MaxEntries && evidence.Count <= MaxEntries)
-        {
-            switch (reader.Field)
-            {
-                case SinceField:
-                    reader.Read(ref since);
-                    break;
-                case DeclaredDeadByField:
-                    reader.Read(ref declaredDeadBy);
-                    break;
-                case AccuserField:
-                    NodeId accuser = default;
-                    reader.Read(ref accuser);
-                    accusers.Add(accuser);
-                    break;
-                case EvidenceField when ReadEvidence(reader.Bytes) is { } item:
-                    evidence.Add(item);
-                    break;
-                case EvidenceField:
-                    return null;
-            }
-        }
+    public static Explanation? Read(ReadOnlySpan<byte> source, Explanation local) => EncodedExplanation.TryRead(source, out var read)
+        ? new Explanation(
+            local.Member,
+            new DateTimeOffset(read.Since, TimeSpan.Zero),
+            [.. read.Evidence.Select(static item => new Evidence(new DateTimeOffset(item.Time, TimeSpan.Zero), item.Kind, item.Witness))],
+            read.Accusers,
+            read.DeclaredDeadBy.IsNone ? null : read.DeclaredDeadBy)
+        : null;
 
-        return reader.Malformed || accusers.Count > MaxEntries || evidence.Count > MaxEntries || Time(since) is not { } time
-            ? null
-            : new Explanation(local.Member, time, [.. evidence], [.. accusers], declaredDeadBy.IsNone ? null : declaredDeadBy);
-    }
-
-    public static byte[] Encode(Explanation explanation) => WireEncoding.Encode(explanation, static (ref WireWriter writer, Explanation explanation) =>
-    {
-        writer.Fixed64(SinceField, (ulong)explanation.Since.UtcTicks);
-        if (explanation.DeclaredDeadBy is { } declaredDeadBy)
-        {
-            writer.Id(DeclaredDeadByField, declaredDeadBy);
-        }
-
-        foreach (var accuser in explanation.Accusers)
-        {
-            writer.Id(AccuserField, accuser);
-        }
-
-        foreach (var item in explanation.Evidence)
-        {
-            var mark = writer.Begin(EvidenceField);
-            writer.Fixed64(TimeField, (ulong)item.Time.UtcTicks);
-            writer.Number(KindField, (int)item.Kind);
-            writer.Id(WitnessField, item.Witness);
-            writer.End(mark);
-        }
-    });
+    public static byte[] Encode(Explanation explanation) => WireEncoding.Encode(
+        new EncodedExplanation(
+            explanation.Since.UtcTicks,
+            explanation.DeclaredDeadBy ?? default,
+            explanation.Accusers,
+            [.. explanation.Evidence.Select(static item => new EncodedEvidence(item.Time.UtcTicks, item.Kind, item.Witness))]),
+        EncodedExplanation.Write);
 
     private async ValueTask<MessagePayload> HandleRequestAsync(MessageContext context, CancellationToken cancellationToken)
     {
@@ -159,31 +103,25 @@ internal sealed class Explanations
         var explanation = await ExplainLocallyAsync(NodeId.Read(context.Payload.Encoded.Span), cancellationToken).ConfigureAwait(false);
         return explanation is null ? throw new AnswerException(Answer.Refused("the member is unknown")) : MessagePayload.FromBytes(Encode(explanation));
     }
-
-    private static Evidence? ReadEvidence(ReadOnlySpan<byte> source)
-    {
-        ulong ticks = 0;
-        var kind = 0;
-        NodeId witness = default;
-        var reader = new WireReader(source);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case TimeField:
-                    reader.Read(ref ticks);
-                    break;
-                case KindField:
-                    reader.Read(ref kind);
-                    break;
-                case WitnessField:
-                    reader.Read(ref witness);
-                    break;
-            }
-        }
-
-        return reader.Malformed || Time(ticks) is not { } time ? null : new Evidence(time, (EvidenceKind)kind, witness);
-    }
-
-    private static DateTimeOffset? Time(ulong ticks) => ticks <= (ulong)DateTimeOffset.MaxValue.Ticks ? new DateTimeOffset((long)ticks, TimeSpan.Zero) : null;
 }
+
+/// <summary>The wire format of an <see cref="Explanation"/>. Times are UTC ticks.</summary>
+[WireMessage(IsDescribed = true)]
+internal sealed partial record EncodedExplanation(
+    [Field(1, IsFixed = true)] long Since,
+    [Field(2, IsOptional = true)] NodeId DeclaredDeadBy,
+    [Field(3, MaxCount = EncodedExplanation.MaxEntries)] ImmutableArray<NodeId> Accusers,
+    [Field(4, MaxCount = EncodedExplanation.MaxEntries)] ImmutableArray<EncodedEvidence> Evidence)
+{
+    /// <summary>
+    /// The maximum number of accusers, and of observations, accepted in an answer. It is higher than the number that a member keeps, and bounds the memory
+    /// that an untrusted answer can use.
+    /// </summary>
+    public const int MaxEntries = 64;
+
+    private bool IsWellFormed() => Since <= DateTime.MaxValue.Ticks && Evidence.All(static item => item.Time <= DateTime.MaxValue.Ticks);
+}
+
+/// <summary>The wire format of an <see cref="Evidence"/>.</summary>
+[WireMessage(IsDescribed = true)]
+internal sealed partial record EncodedEvidence([Field(1, IsFixed = true)] long Time, [Field(2)] EvidenceKind Kind, [Field(3)] NodeId Witness);

@@ -57,9 +57,7 @@ internal sealed class Removals
 
     private async Task<bool> AskMembersAsync(NodeId id, CancellationToken cancellationToken)
     {
-        var payload = new byte[NodeId.Size];
-        id.Write(payload);
-        var answers = await _messages.AskMembersAsync(_node.View, ForgetMessageType, MessagePayload.FromBytes(payload), cancellationToken)
+        var answers = await _messages.AskMembersAsync(_node.View, ForgetMessageType, MessagePayload.FromBytes(id.ToArray()), cancellationToken)
             .ConfigureAwait(false);
         if (!answers.Any(static member => member.Answer.Outcome == SendOutcome.Handled))
         {

@@ -31,6 +31,13 @@ internal readonly record struct Bits128(ulong High, ulong Low) : IComparable<Bit
         BinaryPrimitives.WriteUInt64BigEndian(destination[HalfSize..], Low);
     }
 
+    public byte[] ToArray()
+    {
+        var bytes = new byte[2 * HalfSize];
+        Write(bytes);
+        return bytes;
+    }
+
     public int CompareTo(Bits128 other) => High != other.High ? High.CompareTo(other.High) : Low.CompareTo(other.Low);
 
     public override int GetHashCode() => HashCode.Combine(Low, High);

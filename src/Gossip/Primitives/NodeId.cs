@@ -173,4 +173,6 @@ public readonly struct NodeId : IEquatable<NodeId>, IComparable<NodeId>, ISpanPa
     }
 
     internal void Write(Span<byte> destination) => _value.Write(destination);
+
+    internal byte[] ToArray() => _value.ToArray();
 }

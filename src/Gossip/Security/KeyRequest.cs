@@ -27,7 +27,7 @@ internal readonly record struct KeyRequest(KeyAction Action, Bits128 Fingerprint
         writer.Number(ActionField, (int)request.Action);
         if (request.Action != KeyAction.List)
         {
-            WriteFingerprint(ref writer, FingerprintField, request.Fingerprint);
+            writer.Bytes(FingerprintField, request.Fingerprint.ToArray());
         }
 
         if (request.Key is { } key)
@@ -81,12 +81,5 @@ internal readonly record struct KeyRequest(KeyAction Action, Bits128 Fingerprint
         }
 
         return request.Key is null || request.Key.Fingerprint == request.Fingerprint;
-    }
-
-    public static void WriteFingerprint(ref WireWriter writer, int field, Bits128 fingerprint)
-    {
-        Span<byte> bytes = stackalloc byte[RingKey.FingerprintSize];
-        fingerprint.Write(bytes);
-        writer.Bytes(field, bytes);
     }
 }

@@ -8,17 +8,8 @@ internal static class MemberList
     /// <summary>Each client has one successor.</summary>
     private const int MaxCount = ClientProxies.MaxClients;
 
-    public static MessagePayload Encode(IEnumerable<NodeId> members)
-    {
-        var ids = members.Distinct().Take(MaxCount).ToArray();
-        var bytes = new byte[ids.Length * NodeId.Size];
-        for (var i = 0; i < ids.Length; i++)
-        {
-            ids[i].Write(bytes.AsSpan(i * NodeId.Size));
-        }
-
-        return MessagePayload.FromBytes(bytes);
-    }
+    public static MessagePayload Encode(IEnumerable<NodeId> members) =>
+        MessagePayload.FromBytes(members.Distinct().Take(MaxCount).SelectMany(static id => id.ToArray()).ToArray());
 
     /// <summary>Returns null if the payload is malformed.</summary>
     public static NodeId[]? Read(MessagePayload payload) => payload.Size % NodeId.Size == 0 && payload.Size <= MaxCount * NodeId.Size

@@ -21,9 +21,7 @@ internal sealed class TlsIntroduction(SslStream stream, NodeEndpoint remote, Nod
     /// <exception cref="TlsRefusedException">One side refused the certificate of the other.</exception>
     public async Task<NodeId> RunAsClientAsync(CancellationToken cancellationToken)
     {
-        var hello = new byte[NodeId.Size];
-        self.Write(hello);
-        await stream.WriteAsync(hello, cancellationToken).ConfigureAwait(false);
+        await stream.WriteAsync(self.ToArray(), cancellationToken).ConfigureAwait(false);
 
         var answer = new byte[VerdictSize + NodeId.Size];
         await stream.ReadExactlyAsync(answer, cancellationToken).ConfigureAwait(false);
