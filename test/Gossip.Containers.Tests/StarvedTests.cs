@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Gossip.Containers.Tests.Clusters;
 using Gossip.Containers.Tests.Images;
 using Gossip.Engine;
+using Gossip.Simulation;
 using Xunit;
 
 namespace Gossip.Containers.Tests;

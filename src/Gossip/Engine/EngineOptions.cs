@@ -42,7 +42,7 @@ internal sealed record EngineOptions
     public FactLimits FactLimits { get; init; } = new();
 
     /// <summary>A pool that lets all engines of a simulation share equal tags and metadata, to save memory. Null outside simulations.</summary>
-    public FactPool? FactPool { get; init; }
+    public SharedFacts? FactPool { get; init; }
 
     /// <summary>The clock that timestamps changes to tags and metadata. It also advances when timestamps from other nodes arrive.</summary>
     public HybridClock Clock { get; init; } = new();

@@ -52,8 +52,6 @@ internal sealed class Outbox
 
     public ReadOnlySpan<byte> Bytes(in Transmit transmit) => _arena.AsSpan(transmit.Offset, transmit.Length);
 
-    public ReadOnlyMemory<byte> Memory(in Transmit transmit) => _arena.AsMemory(transmit.Offset, transmit.Length);
-
     /// <summary>Gets a buffer for one packet of at most <paramref name="size"/> bytes. The buffer is valid until the next call to this method.</summary>
     public Span<byte> Rent(int size)
     {

@@ -78,7 +78,7 @@ public sealed class PacketHandlerTests
 
         outbox.Clear();
 
-        Assert.Throws<ArgumentOutOfRangeException>(() => outbox.Memory(new Transmit(TransmitPath.Stream, default, 0, 0, large)));
+        Assert.Throws<ArgumentOutOfRangeException>(() => outbox.Bytes(new Transmit(TransmitPath.Stream, default, 0, 0, large)).Length);
     }
 
     private static void WriteDigest(ref WireWriter writer)

@@ -197,7 +197,7 @@ internal sealed class FactSet(FactLimits limits)
     /// Replica: applies a delta. Any node may have written the delta, but it must be for the same generation of the owner as this replica. Deltas may be lost,
     /// repeated and reordered.
     /// </summary>
-    public FactsOutcome Apply(scoped in FactsDelta delta, FactPool? pool = null)
+    public FactsOutcome Apply(scoped in FactsDelta delta, SharedFacts? pool = null)
     {
         var known = Math.Max(Version, Floor);
         if (IsKnown(delta))

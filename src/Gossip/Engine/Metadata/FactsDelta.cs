@@ -122,7 +122,7 @@ internal ref struct FactsDelta
     }
 
     /// <summary>Gets the facts, ordered by stamp. Returns shared instances if there is a <paramref name="pool"/>, and new copies otherwise.</summary>
-    public readonly Fact[] ToFacts(FactPool? pool) => pool is null ? ReadFacts() : pool.Get(_body, this);
+    public readonly Fact[] ToFacts(SharedFacts? pool) => pool is null ? ReadFacts() : pool(_body, this);
 
     /// <summary>Copies the facts out of the buffer, ordered by stamp.</summary>
     public readonly Fact[] ReadFacts()
@@ -163,3 +163,6 @@ internal ref struct FactsDelta
         }
     }
 }
+
+/// <summary>Gets the facts of a delta with the given body, in an array that others share.</summary>
+internal delegate Fact[] SharedFacts(ReadOnlySpan<byte> body, in FactsDelta delta);

@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Simulation;
 using Xunit;
 
 namespace Gossip.Tests.Engine.Membership;

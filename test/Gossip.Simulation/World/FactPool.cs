@@ -1,4 +1,6 @@
-namespace Gossip.Engine;
+using Gossip.Engine;
+
+namespace Gossip.Simulation;
 
 /// <summary>
 /// Lets the engines of a simulation share equal facts (tags and metadata). Each engine keeps every member's facts, so without sharing, a thousand nodes would
