@@ -24,11 +24,6 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, Port
 
     public void Start() => _reading = Task.Run(RunAsync);
 
-    public void OnViewChanged(ClusterView view)
-    {
-        // The registers compare the list with the members.
-    }
-
     public async ValueTask DisposeAsync() => await _reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task RunAsync()

@@ -21,7 +21,9 @@ internal interface INodeService
     {
     }
 
-    void OnViewChanged(ClusterView view);
+    void OnViewChanged(ClusterView view)
+    {
+    }
 
     /// <summary>Handles a decrypted packet of this cluster, whose body may be any bytes. The connection is null for a datagram.</summary>
     void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)

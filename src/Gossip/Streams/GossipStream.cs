@@ -237,8 +237,6 @@ public sealed class GossipStream : IGossipStream
             case MessageKind.StreamReset:
                 FailLocked(frame.Ending ?? StreamEnd.FromException(null), notifyPeer: false);
                 break;
-            default:
-                break;
         }
 
         _link.Schedule(this);

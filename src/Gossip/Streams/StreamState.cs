@@ -57,9 +57,6 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
     private StreamEnd? _stopReason;
     private StreamEnd? _resetReason;
 
-    /// <summary>The number of sent bytes.</summary>
-    public long Sent => _sent;
-
     /// <summary>The number of received bytes.</summary>
     public long Received => _received;
 
@@ -147,8 +144,6 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
                 break;
             case StreamFrameKind.End:
                 _hasSentEnd = true;
-                break;
-            default:
                 break;
         }
     }

@@ -40,11 +40,6 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
 
     public void Start() => _lookups = Task.Run(LookUpAsync);
 
-    public void OnViewChanged(ClusterView view)
-    {
-        // The table's engine gets each view, and then calls Update.
-    }
-
     public void OnCalled(NodeEndpoint from) => _table.Pump.TryPost((engine, now) => engine.OnCalled(now, from), bytes: 0);
 
     public async ValueTask DisposeAsync() => await _lookups.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -99,8 +99,6 @@ internal static class TopicSyntax
                     break;
                 case var c when char.IsSurrogate(c):
                     return "half a surrogate pair";
-                default:
-                    break;
             }
         }
 

@@ -22,8 +22,6 @@ internal sealed class StateDownload(
 
     public NodeId Sender => sender;
 
-    public ulong Tag => tag;
-
     public Position Requested { get; } = target;
 
     /// <summary>The position of the state that arrives. The sender may have put a later one in place of <see cref="Requested"/>.</summary>

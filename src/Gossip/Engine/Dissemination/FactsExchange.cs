@@ -59,8 +59,6 @@ internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntro
                 MarkChanged(member);
                 antiEntropy.RequestFacts(member, source, sender);
                 break;
-            default:
-                break;
         }
     }
 

@@ -92,8 +92,6 @@ internal sealed class RumourQueue(int maxCount, int maxBytes)
                     case RumourResult.Obsolete:
                         _obsolete.Add(index);
                         break;
-                    default:
-                        break;
                 }
             }
         }

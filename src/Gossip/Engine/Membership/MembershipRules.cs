@@ -275,8 +275,6 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
                 }
 
                 break;
-            default:
-                break;
         }
     }
 

@@ -56,8 +56,6 @@ internal ref struct RelayFrame
                 case PacketField when reader.Type == WireType.Bytes:
                     frame.Packet = reader.Bytes;
                     break;
-                default:
-                    break;
             }
         }
 

@@ -123,11 +123,6 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
         }
     }
 
-    public void OnViewChanged(ClusterView view)
-    {
-        // Clients are not part of the view.
-    }
-
     public void OnLinkEvent(LinkEvent linkEvent)
     {
         if (linkEvent.Kind == LinkEventKind.Closed)

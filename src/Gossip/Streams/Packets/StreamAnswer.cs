@@ -57,8 +57,6 @@ internal ref struct StreamAnswer
                 case ReasonField when reader.Type == WireType.Bytes:
                     answer._reason = reader.Bytes;
                     break;
-                default:
-                    break;
             }
         }
 

@@ -65,8 +65,6 @@ internal ref struct StreamFrame
                 case TextField when reader.Type == WireType.Bytes:
                     frame._text = reader.Bytes;
                     break;
-                default:
-                    break;
             }
         }
 

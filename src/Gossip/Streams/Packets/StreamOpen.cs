@@ -55,8 +55,6 @@ internal ref struct StreamOpen
                 case HeaderField:
                     open._headers.ValidateAndCount(reader.Bytes);
                     break;
-                default:
-                    break;
             }
         }
 
