@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Gossip.Transport;
 
 namespace Gossip.Streams;
 
@@ -74,21 +75,9 @@ internal sealed class CompressedOutput : PipeWriter
     }
 
     /// <summary>Writes to a pipe without flushing it.</summary>
-    private sealed class Sink(PipeWriter pipe) : Stream
+    private sealed class Sink(PipeWriter pipe) : SequentialStream
     {
         public override bool CanRead => false;
-
-        public override bool CanWrite => true;
-
-        public override bool CanSeek => false;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position
-        {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
-        }
 
         public override void Write(ReadOnlySpan<byte> buffer) => pipe.Write(buffer);
 
@@ -100,9 +89,5 @@ internal sealed class CompressedOutput : PipeWriter
         }
 
         public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
     }
 }

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Gossip.Transport;
 
 namespace Gossip.Streams;
 
@@ -6,23 +7,9 @@ namespace Gossip.Streams;
 /// Wraps a <see cref="GossipStream"/> as a <see cref="Stream"/>. It reports errors as <see cref="IOException"/>, because that is what callers of a
 /// <see cref="Stream"/> expect.
 /// </summary>
-internal sealed class StreamAdapter(GossipStream stream) : Stream
+internal sealed class StreamAdapter(GossipStream stream) : SequentialStream
 {
     private readonly Stream _input = stream.Input.AsStream(leaveOpen: true);
-
-    public override bool CanRead => true;
-
-    public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -72,10 +59,6 @@ internal sealed class StreamAdapter(GossipStream stream) : Stream
     public override void Write(byte[] buffer, int offset, int count) => WriteAsync(buffer.AsMemory(offset, count)).AsTask().GetAwaiter().GetResult();
 
     public override void Flush() => FlushAsync(CancellationToken.None).GetAwaiter().GetResult();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -52,43 +52,35 @@ internal sealed class ApplicationLink(Stream stream, NodeEndpoint remote) : IByt
 /// <summary>Dials with the application's <see cref="IGossipDialer"/>. If that returns null, falls back to the built-in dialer.</summary>
 internal sealed class ApplicationDialer(IGossipDialer dialer, LinkDialer fallback)
 {
-    public ILinkOpening Dial(NodeEndpoint peer) => new Opening(dialer, fallback, peer);
+    public ILinkOpening Dial(NodeEndpoint peer) => new LinkDial(peer, OpenAsync);
 
-    private sealed class Opening(IGossipDialer dialer, LinkDialer fallback, NodeEndpoint peer) : ILinkOpening
+    private async ValueTask<IByteLink> OpenAsync(NodeEndpoint peer, CancellationToken cancellationToken)
     {
-        public async ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken)
+        IPEndPoint? address = peer.HasSocket ? peer.ToIPEndPoint() : null;
+        var dialTask = dialer.DialAsync(address, peer.Web?.Uri, cancellationToken).AsTask();
+        try
         {
-            IPEndPoint? address = peer.HasSocket ? peer.ToIPEndPoint() : null;
-            var dialTask = dialer.DialAsync(address, peer.Web?.Uri, cancellationToken).AsTask();
-            try
+            if (await dialTask.WaitAsync(cancellationToken).ConfigureAwait(false) is { } stream)
             {
-                if (await dialTask.WaitAsync(cancellationToken).ConfigureAwait(false) is { } stream)
-                {
-                    return new ApplicationLink(stream, peer);
-                }
+                return new ApplicationLink(stream, peer);
             }
-            catch (OperationCanceledException)
-            {
-                _ = DisposeLateStreamAsync(dialTask); // the dialer may ignore the token and still open a stream
-                throw;
-            }
-
-            using var opening = fallback(peer);
-            return await opening.OpenAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            _ = DisposeLateStreamAsync(dialTask); // the dialer may ignore the token and still open a stream
+            throw;
         }
 
-        public void Dispose()
-        {
-            // There is nothing to release, because the caller of OpenAsync owns the link.
-        }
+        using var opening = fallback(peer);
+        return await opening.OpenAsync(cancellationToken).ConfigureAwait(false);
+    }
 
-        private static async Task DisposeLateStreamAsync(Task<Stream?> dialTask)
+    private static async Task DisposeLateStreamAsync(Task<Stream?> dialTask)
+    {
+        await ((Task)dialTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (dialTask.IsCompletedSuccessfully && await dialTask.ConfigureAwait(false) is { } lateStream)
         {
-            await ((Task)dialTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (dialTask.IsCompletedSuccessfully && await dialTask.ConfigureAwait(false) is { } lateStream)
-            {
-                await lateStream.DisposeAsync().ConfigureAwait(false);
-            }
+            await lateStream.DisposeAsync().ConfigureAwait(false);
         }
     }
 }

@@ -46,5 +46,16 @@ internal sealed class ReadyLink(IByteLink link) : ILinkOpening
     public void Dispose() => link.Dispose();
 }
 
+/// <summary>A link that is dialled only when it is opened.</summary>
+internal sealed class LinkDial(NodeEndpoint peer, Func<NodeEndpoint, CancellationToken, ValueTask<IByteLink>> open) : ILinkOpening
+{
+    public ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) => open(peer, cancellationToken);
+
+    public void Dispose()
+    {
+        // There is nothing to release, because the caller of OpenAsync owns the link.
+    }
+}
+
 /// <summary>Prepares a dial to a peer. It must not block: <see cref="ILinkOpening.OpenAsync"/> does the work.</summary>
 internal delegate ILinkOpening LinkDialer(NodeEndpoint peer);

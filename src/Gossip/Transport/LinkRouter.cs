@@ -24,7 +24,7 @@ internal sealed class LinkRouter(LinkDialer socketDialer, LinkDialer webDialer, 
 
     public ILinkOpening Dial(NodeEndpoint peer) =>
         peer.Web is null ? socketDialer(peer)
-        : peer.HasSocket ? new FallbackOpening(this, peer)
+        : peer.HasSocket ? new LinkDial(peer, OpenAsync)
         : webDialer(peer);
 
     private bool IsBlocked(in NodeEndpoint peer) =>
@@ -66,15 +66,5 @@ internal sealed class LinkRouter(LinkDialer socketDialer, LinkDialer webDialer, 
     {
         using var opening = dialer(peer);
         return await opening.OpenAsync(cancellationToken).ConfigureAwait(false);
-    }
-
-    private sealed class FallbackOpening(LinkRouter router, NodeEndpoint peer) : ILinkOpening
-    {
-        public ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) => router.OpenAsync(peer, cancellationToken);
-
-        public void Dispose()
-        {
-            // There is nothing to release, because the caller of OpenAsync owns the link.
-        }
     }
 }

@@ -49,15 +49,7 @@ internal static unsafe partial class SegmentOffload
         fixed (byte* address = to.Buffer.Span, data = datagrams)
         {
             var vector = new IoVector { Data = data, Length = datagrams.Length };
-            var message = new Message
-            {
-                Address = address,
-                AddressLength = to.Size,
-                Vectors = &vector,
-                VectorCount = 1,
-                Control = &control,
-                ControlLength = sizeof(ControlMessage),
-            };
+            var message = new Message(address, to.Size, &vector, &control);
             return SendMessage(socket.SafeHandle, &message, 0) >= 0;
         }
     }
@@ -75,15 +67,7 @@ internal static unsafe partial class SegmentOffload
         fixed (byte* address = from.Buffer.Span, data = buffer)
         {
             var vector = new IoVector { Data = data, Length = buffer.Length };
-            var message = new Message
-            {
-                Address = address,
-                AddressLength = from.Size,
-                Vectors = &vector,
-                VectorCount = 1,
-                Control = &control,
-                ControlLength = sizeof(ControlMessage),
-            };
+            var message = new Message(address, from.Size, &vector, &control);
             var length = (int)ReceiveMessage(socket.SafeHandle, &message, 0);
             if (length < 0)
             {
@@ -104,14 +88,14 @@ internal static unsafe partial class SegmentOffload
 
     /// <summary><c>struct msghdr</c> of the C library.</summary>
     [StructLayout(LayoutKind.Sequential)]
-    private struct Message
+    private struct Message(byte* address, int addressLength, IoVector* vector, ControlMessage* control)
     {
-        public byte* Address;
-        public int AddressLength;
-        public IoVector* Vectors;
-        public long VectorCount;
-        public ControlMessage* Control;
-        public long ControlLength;
+        public byte* Address = address;
+        public int AddressLength = addressLength;
+        public IoVector* Vectors = vector;
+        public long VectorCount = 1;
+        public ControlMessage* Control = control;
+        public long ControlLength = sizeof(ControlMessage);
         public int Flags;
     }
 

@@ -34,7 +34,7 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
     /// <summary>The id of this node, which <see cref="TlsIntroduction"/> sends to the other side. Set it before the first connection.</summary>
     public NodeId Self { get; set; }
 
-    public ILinkOpening Dial(NodeEndpoint peer) => new DialledOpening(this, peer);
+    public ILinkOpening Dial(NodeEndpoint peer) => new LinkDial(peer, ConnectAsync);
 
     public ILinkOpening Accept(Socket socket) => new AcceptedOpening(this, socket);
 
@@ -95,24 +95,16 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
             },
             cancellationToken);
 
-    private sealed class DialledOpening(TlsLinks links, NodeEndpoint peer) : ILinkOpening
+    private async ValueTask<IByteLink> ConnectAsync(NodeEndpoint peer, CancellationToken cancellationToken)
     {
-        public async ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken)
+        var socket = await WatchedSocket.ConnectAsync(peer, cancellationToken).ConfigureAwait(false);
+        try
         {
-            var socket = await WatchedSocket.ConnectAsync(peer, cancellationToken).ConfigureAwait(false);
-            try
-            {
-                return await links.OpenAsync(socket, isDialled: true, cancellationToken).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException)
-            {
-                throw TlsRefusedException.HandshakeTimedOut(peer); // TCP connected, but the handshake did not finish in time
-            }
+            return await OpenAsync(socket, isDialled: true, cancellationToken).ConfigureAwait(false);
         }
-
-        public void Dispose()
+        catch (OperationCanceledException)
         {
-            // There is nothing to release, because the caller of OpenAsync owns the link.
+            throw TlsRefusedException.HandshakeTimedOut(peer); // TCP connected, but the handshake did not finish in time
         }
     }
 

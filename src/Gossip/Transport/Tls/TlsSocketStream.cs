@@ -1,23 +1,9 @@
 namespace Gossip.Transport;
 
 /// <summary>The socket stream that TLS runs on. It checks the first bytes received, so that a peer without TLS is recognised at once.</summary>
-internal sealed class TlsSocketStream(WatchedSocket socket) : Stream
+internal sealed class TlsSocketStream(WatchedSocket socket) : SequentialStream
 {
     private bool _hasStartedReading;
-
-    public override bool CanRead => true;
-
-    public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         _hasStartedReading || buffer.Length < TlsRecord.HeaderSize
@@ -37,10 +23,6 @@ internal sealed class TlsSocketStream(WatchedSocket socket) : Stream
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -30,7 +30,7 @@ internal sealed class WebDialer : IDisposable
         _client = new HttpMessageInvoker(handler);
     }
 
-    public ILinkOpening Dial(NodeEndpoint peer) => new Opening(this, peer);
+    public ILinkOpening Dial(NodeEndpoint peer) => new LinkDial(peer, OpenAsync);
 
     public void Dispose() => _client.Dispose();
 
@@ -86,16 +86,6 @@ internal sealed class WebDialer : IDisposable
         {
             socket.Dispose();
             throw;
-        }
-    }
-
-    private sealed class Opening(WebDialer dialer, NodeEndpoint peer) : ILinkOpening
-    {
-        public ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) => dialer.OpenAsync(peer, cancellationToken);
-
-        public void Dispose()
-        {
-            // There is nothing to release, because the caller of OpenAsync owns the link.
         }
     }
 }
