@@ -14,42 +14,22 @@ public sealed class GossipSection
     /// <summary>Reads a number of bytes, such as <c>256MiB</c>.</summary>
     /// <param name="key">The name of the option.</param>
     /// <returns>The value, or null if it is missing or invalid.</returns>
-    public long? Size(string key)
-    {
-        long? result = null;
-        _section.Size<long>(key, value => result = value);
-        return result;
-    }
+    public long? Size(string key) => Read<long>(key, _section.Size);
 
     /// <summary>Reads a duration, such as <c>10s</c>.</summary>
     /// <param name="key">The name of the option.</param>
     /// <returns>The value, or null if it is missing or invalid.</returns>
-    public TimeSpan? Time(string key)
-    {
-        TimeSpan? result = null;
-        _section.Duration(key, value => result = value);
-        return result;
-    }
+    public TimeSpan? Time(string key) => Read<TimeSpan>(key, _section.Duration);
 
     /// <summary>Reads a whole number.</summary>
     /// <param name="key">The name of the option.</param>
     /// <returns>The value, or null if it is missing or invalid.</returns>
-    public int? Number(string key)
-    {
-        int? result = null;
-        _section.Number<int>(key, value => result = value);
-        return result;
-    }
+    public int? Number(string key) => Read<int>(key, _section.Number);
 
     /// <summary>Reads a flag, such as <c>true</c> or <c>off</c>.</summary>
     /// <param name="key">The name of the option.</param>
     /// <returns>The value, or null if it is missing or invalid.</returns>
-    public bool? Flag(string key)
-    {
-        bool? result = null;
-        _section.Flag(key, value => result = value);
-        return result;
-    }
+    public bool? Flag(string key) => Read<bool>(key, _section.Flag);
 
     /// <summary>Reads text, without surrounding spaces and quotation marks.</summary>
     /// <param name="key">The name of the option.</param>
@@ -58,6 +38,14 @@ public sealed class GossipSection
     {
         string? result = null;
         _section.Text(key, value => result = value);
+        return result;
+    }
+
+    private static T? Read<T>(string key, Action<string, Action<T>> read)
+        where T : struct
+    {
+        T? result = null;
+        read(key, value => result = value);
         return result;
     }
 }

@@ -45,10 +45,10 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
         CheckNetworks(options, failures);
         WebOptionsCheck.Check(options, failures);
         TlsOptionsCheck.Check(options, failures);
-        CheckKeys(options, failures);
+        CheckOption<GossipKeyException>(nameof(options.EncryptionKeys), () => KeyRing.Parse(options.EncryptionKeys), failures);
         CheckTagsAndMetadata(options, failures);
-        CheckNestedOptions(nameof(options.Messaging), () => NotNull(options.Messaging).Validate(), failures);
-        CheckNestedOptions(nameof(options.Streaming), () => NotNull(options.Streaming).Checked(), failures);
+        CheckOption<ArgumentException>(nameof(options.Messaging), () => NotNull(options.Messaging).Validate(), failures);
+        CheckOption<ArgumentException>(nameof(options.Streaming), () => NotNull(options.Streaming).Checked(), failures);
         TableOptionsCheck.Check(options, ListensOnLoopbackOnly(options), failures);
         Require(options.MaxDatagramSize is >= MinDatagramSize and <= MaxDatagramSize, failures,
             $"{nameof(options.MaxDatagramSize)} is {options.MaxDatagramSize}: choose {MinDatagramSize} to {MaxDatagramSize} bytes.");
@@ -171,26 +171,7 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
     {
         foreach (var network in options.AllowedNetworks)
         {
-            try
-            {
-                NetworkRange.Parse(network);
-            }
-            catch (GossipAddressException e)
-            {
-                failures.Add($"{nameof(options.AllowedNetworks)}: {e.Message}");
-            }
-        }
-    }
-
-    private static void CheckKeys(GossipOptions options, List<string> failures)
-    {
-        try
-        {
-            KeyRing.Parse(options.EncryptionKeys);
-        }
-        catch (GossipKeyException e)
-        {
-            failures.Add($"{nameof(options.EncryptionKeys)}: {e.Message}");
+            CheckOption<GossipAddressException>(nameof(options.AllowedNetworks), () => NetworkRange.Parse(network), failures);
         }
     }
 
@@ -275,13 +256,14 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
         }
     }
 
-    private static void CheckNestedOptions(string option, Action check, List<string> failures)
+    private static void CheckOption<TError>(string option, Action check, List<string> failures)
+        where TError : Exception
     {
         try
         {
             check();
         }
-        catch (ArgumentException e)
+        catch (TError e)
         {
             failures.Add($"{option}: {e.Message}");
         }
@@ -294,7 +276,7 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
         return options;
     }
 
-    private static void Require(bool condition, List<string> failures, string failure)
+    public static void Require(bool condition, List<string> failures, string failure)
     {
         if (!condition)
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Gossip.Coordination;
+using static Gossip.Node.GossipOptionsValidator;
 
 namespace Gossip.Node;
 
@@ -176,14 +177,6 @@ internal static class TableOptionsCheck
                 + $"{InitialNodesAdvice}, or write the IP address. If the name lists all nodes, set {ListsAll} instead.");
             Require(bootstrapNodes.Add(address.ToString()), failures,
                 $"{nameof(GossipOptions.Seeds)} contains '{seed}' twice, but each node that creates the table must occur once: remove one copy on every node.");
-        }
-    }
-
-    private static void Require(bool condition, List<string> failures, string failure)
-    {
-        if (!condition)
-        {
-            failures.Add(failure);
         }
     }
 }

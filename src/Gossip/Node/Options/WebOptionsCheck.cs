@@ -1,5 +1,6 @@
 using Gossip.Primitives;
 using Gossip.Transport;
+using static Gossip.Node.GossipOptionsValidator;
 
 namespace Gossip.Node;
 
@@ -63,13 +64,5 @@ internal static class WebOptionsCheck
         Require(web.Token is not null, failures,
             $"{Address} '{address}' can be reached from other machines, and any machine could join: "
             + $"give every node the same {Token} or {nameof(options.EncryptionKeys)}.");
-    }
-
-    private static void Require(bool condition, List<string> failures, string failure)
-    {
-        if (!condition)
-        {
-            failures.Add(failure);
-        }
     }
 }
