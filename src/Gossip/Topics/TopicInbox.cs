@@ -37,13 +37,8 @@ public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposa
     /// </summary>
     /// <param name="cancellationToken">Ends the enumeration, but not the subscription.</param>
     /// <returns>The publications.</returns>
-    public async IAsyncEnumerator<MessageContext> GetAsyncEnumerator(CancellationToken cancellationToken = default)
-    {
-        await foreach (var context in _buffer.ReadAsync(cancellationToken).ConfigureAwait(false))
-        {
-            yield return context;
-        }
-    }
+    public IAsyncEnumerator<MessageContext> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
+        _buffer.ReadAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
 
     /// <summary>Ends the subscription. Running enumerations end when the inbox is empty.</summary>
     /// <returns>A task that completes when the members have confirmed the removal, or after <see cref="SubscribeOptions.Timeout"/>.</returns>

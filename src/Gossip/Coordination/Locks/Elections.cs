@@ -125,7 +125,7 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
         _terms[name] = term;
         try
         {
-            await work(new LockHandle(new Leadership(held, term)), cancellationToken).ConfigureAwait(false);
+            await work(new Leadership(held, term), cancellationToken).ConfigureAwait(false);
             return !HasEnded();
         }
         catch (Exception e) when (e is OperationCanceledException or LockLostException && (HasEnded() || (e as LockLostException)?.Name == name))
@@ -153,24 +153,12 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
     /// The lock that is passed to the work. Releasing it only ends the term, which cancels the work. The underlying lock is released after the work has ended,
     /// so that the next leader cannot start while the work is still running.
     /// </summary>
-    private sealed class Leadership(IHeldLock held, Term term) : IHeldLock
+    private sealed class Leadership(IHeldLock held, Term term) : LockHandle(held)
     {
-        public string Name => held.Name;
-
-        public long Token => held.Token;
-
-        public CancellationToken Lost => held.Lost;
-
-        public CancellationToken Ended => held.Ended;
-
-        public bool IsHeld => held.IsHeld;
-
-        public ValueTask ConfirmAsync(CancellationToken cancellationToken) => held.ConfirmAsync(cancellationToken);
-
-        public ValueTask ReleaseAsync(NodeId next = default)
+        public override Task ReleaseAsync(NodeId next = default)
         {
             term.End(next);
-            return default;
+            return Task.CompletedTask;
         }
     }
 

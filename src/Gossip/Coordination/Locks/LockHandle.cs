@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Gossip.Coordination;
 
 /// <summary>The user's handle of a lock that this node holds.</summary>
-internal sealed class LockHandle(IHeldLock held) : GossipLock
+internal class LockHandle(IHeldLock held) : GossipLock
 {
     public override string Name => held.Name;
 

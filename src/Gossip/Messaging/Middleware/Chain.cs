@@ -5,12 +5,14 @@ namespace Gossip.Messaging;
 /// <summary>
 /// An ordered list of middleware. It can change at any time. A message that is already in the pipeline keeps using the list that it started with.
 /// </summary>
-internal sealed class Chain<TMiddleware>
+internal abstract class Chain<TMiddleware>
     where TMiddleware : Delegate
 {
     private ImmutableArray<Entry> _entries = [];
 
     public ImmutableArray<Entry> Entries => _entries;
+
+    public bool IsEmpty => _entries.IsEmpty;
 
     /// <summary>Adds a middleware at the end. Disposing the result removes it.</summary>
     public IDisposable Add(TMiddleware middleware)

@@ -3,22 +3,16 @@ using System.Collections.Immutable;
 namespace Gossip.Messaging;
 
 /// <summary>Runs received messages, requests, publications and streams through the middleware and the handler. An empty pipeline adds no overhead.</summary>
-internal sealed class InboundPipeline
+internal sealed class InboundPipeline : Chain<MessageMiddleware>
 {
-    private readonly Chain<MessageMiddleware> _chain = new();
-
-    public bool IsEmpty => _chain.Entries.IsEmpty;
-
-    public IDisposable Add(MessageMiddleware middleware) => _chain.Add(middleware);
-
     public ValueTask<MessagePayload> RunAsync(MessageHandler handler, MessageContext context, CancellationToken cancellationToken)
     {
-        var entries = _chain.Entries;
+        var entries = Entries;
         return entries.IsEmpty ? handler(context, cancellationToken) : RunFromAsync(entries, 0, handler, context, cancellationToken);
     }
 
     private static ValueTask<MessagePayload> RunFromAsync(
-        ImmutableArray<Chain<MessageMiddleware>.Entry> entries,
+        ImmutableArray<Entry> entries,
         int index,
         MessageHandler handler,
         MessageContext context,
