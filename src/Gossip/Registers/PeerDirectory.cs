@@ -12,7 +12,7 @@ internal sealed class PeerDirectory(RegisterFacts keys)
     private readonly Dictionary<NodeId, (ClusterMember Member, AgreementPeer Peer)> _known = [];
 
     public static AgreementNotice? ReadNotice(ClusterMember member, string key) =>
-        member.SystemFacts.TryGetValue(key, out MetadataValue value) && value.TryGet(out byte[]? bytes) && bytes is not null
+        member.SystemFacts.TryGet(key, out byte[]? bytes) && bytes is not null
             ? AgreementNotice.Read(bytes)
             : null;
 
@@ -53,7 +53,7 @@ internal sealed class PeerDirectory(RegisterFacts keys)
             ? (previousPeer!.Notice, previousPeer.TableNotice)
             : Decode(member);
         var presence = member.IsPresent ? PeerPresence.Present : member.State == MemberState.Left ? PeerPresence.Left : PeerPresence.Dead;
-        var height = member.SystemFacts.TryGetValue(keys.Height, out MetadataValue reported) && reported.TryGet(out ulong version) && version <= long.MaxValue
+        var height = member.SystemFacts.TryGet(keys.Height, out ulong version) && version <= long.MaxValue
             ? (long)version
             : 0;
         var isRefusing = presence == PeerPresence.Dead && member.Verdict is MemberVerdict.Refusing or MemberVerdict.Ended;

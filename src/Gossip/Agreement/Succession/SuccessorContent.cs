@@ -1,5 +1,3 @@
-using Gossip.Wire;
-
 namespace Gossip.Agreement;
 
 /// <summary>The initial content of a successor. A successor is the register that replaces a lost one.</summary>
@@ -30,8 +28,7 @@ internal sealed record SuccessorContent(Sessions Sessions, ReadOnlyMemory<byte> 
     /// <summary>Gets the first change of the successor. The change has no client, so its identity is derived from the successor's incarnation.</summary>
     public Change CreateChange(Lineage lineage)
     {
-        Span<byte> bytes = stackalloc byte[WireEncoding.GuidSize];
-        lineage.Incarnation.TryWriteBytes(bytes, bigEndian: true, out _);
+        var bytes = lineage.Incarnation.ToByteArray(bigEndian: true);
         return new Change(new ChangeId(new NodeInstance(NodeId.Read(bytes), 1), 1), 1, Body);
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Net;
 using System.Security.Cryptography;
 using Gossip.Primitives;
@@ -132,10 +131,5 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
 
     private static string Describe(DnsType type) => type == DnsType.Srv ? "SRV" : "address";
 
-    private static ushort NextId()
-    {
-        Span<byte> bytes = stackalloc byte[sizeof(ushort)];
-        RandomNumberGenerator.Fill(bytes);
-        return BinaryPrimitives.ReadUInt16LittleEndian(bytes);
-    }
+    private static ushort NextId() => (ushort)RandomNumberGenerator.GetInt32(ushort.MaxValue + 1);
 }

@@ -26,6 +26,8 @@ internal partial struct SyncEntry
     [Field(6, IsFixed = true, IsOptional = true)]
     private ulong FactsFloor { readonly get => Facts.Floor; init => Facts = Facts with { Floor = value }; }
 
+    private readonly (ulong Generation, ulong Incarnation, int State) Rank => (Subject.Generation, Incarnation, ViewDigest.Rank(State));
+
     public static SyncEntry Of(Member member) => new()
     {
         Subject = member.Instance,
@@ -37,16 +39,7 @@ internal partial struct SyncEntry
     public readonly void Write(ref WireWriter writer, int field) => Write(ref writer, field, this);
 
     /// <summary>Whether this entry has a newer state for the member than <paramref name="other"/>.</summary>
-    public readonly bool HasNewerStateThan(in SyncEntry other)
-    {
-        var comparison = Subject.Generation.CompareTo(other.Subject.Generation);
-        if (comparison == 0)
-        {
-            comparison = Incarnation.CompareTo(other.Incarnation);
-        }
-
-        return comparison != 0 ? comparison > 0 : ViewDigest.Rank(State) > ViewDigest.Rank(other.State);
-    }
+    public readonly bool HasNewerStateThan(in SyncEntry other) => Rank.CompareTo(other.Rank) > 0;
 
     public readonly bool HasNewerFactsThan(in SyncEntry other) =>
         Subject.Generation == other.Subject.Generation

@@ -5,7 +5,6 @@ namespace Gossip.Engine;
 /// </summary>
 internal sealed class Reaper(EngineContext context, FormerMembers former)
 {
-    private readonly List<Member> _expired = [];
     private long _next = long.MaxValue;
 
     public long NextDeadline => _next;
@@ -41,18 +40,11 @@ internal sealed class Reaper(EngineContext context, FormerMembers former)
         {
             if (member.IsGone && member.Slot != MemberTable.LocalSlot && context.Now.Ticks - member.StateSince >= context.Timing.TombstoneRetention.Ticks)
             {
-                _expired.Add(member);
+                former.Remember(member);
+                context.Rumours.Forget(member);
+                context.Table.Remove(member); // only empties the slot, so the loop can go on
+                context.Outbox.ViewChanged = true;
             }
         }
-
-        foreach (var member in _expired)
-        {
-            former.Remember(member);
-            context.Rumours.Forget(member);
-            context.Table.Remove(member);
-            context.Outbox.ViewChanged = true;
-        }
-
-        _expired.Clear();
     }
 }

@@ -42,7 +42,6 @@ internal ref struct FactEntry
         int kind = 0;
         ulong stamp = 0;
         ReadOnlySpan<byte> key = default, value = default;
-        var hasValue = false;
         var reader = new WireReader(encoded);
         while (reader.Next())
         {
@@ -59,7 +58,7 @@ internal ref struct FactEntry
                     break;
                 case ValueField:
                     reader.Read(ref value);
-                    hasValue = true;
+                    entry.HasValue = true;
                     break;
             }
         }
@@ -68,8 +67,7 @@ internal ref struct FactEntry
         entry.Key = key;
         entry.Stamp = stamp;
         entry.Value = value;
-        entry.HasValue = hasValue;
         return !reader.Malformed && kind != 0 && stamp != 0 && !key.IsEmpty && Utf8.IsValid(key)
-            && (!hasValue || MetadataValueFormat.IsWellFormed(value));
+            && (!entry.HasValue || MetadataValueFormat.IsWellFormed(value));
     }
 }

@@ -122,23 +122,12 @@ public sealed class MetadataMap : IReadOnlyDictionary<string, MetadataValue>
     private Fact? Find(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        int low = 0, high = _facts.Length - 1;
-        while (low <= high)
-        {
-            var middle = (low + high) >>> 1;
-            switch (string.CompareOrdinal(_facts[middle].Key, key))
-            {
-                case 0:
-                    return _facts[middle];
-                case < 0:
-                    low = middle + 1;
-                    break;
-                default:
-                    high = middle - 1;
-                    break;
-            }
-        }
+        var index = _facts.AsSpan().BinarySearch(new SoughtKey(key));
+        return index >= 0 ? _facts[index] : null;
+    }
 
-        return null;
+    private readonly struct SoughtKey(string key) : IComparable<Fact>
+    {
+        public int CompareTo(Fact? other) => string.CompareOrdinal(key, other!.Key);
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Gossip.Engine;
@@ -85,12 +84,7 @@ internal sealed class PendingJoins
     /// Generates the first join token, the number that ties an answer to its join request. It is random, so that a replayed answer to an earlier run's
     /// request does not match.
     /// </summary>
-    private static long CreateFirstToken()
-    {
-        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
-        RandomNumberGenerator.Fill(bytes);
-        return (long)(BinaryPrimitives.ReadUInt64BigEndian(bytes) >> TokenHeadroomBits);
-    }
+    private static long CreateFirstToken() => (long)(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) >> TokenHeadroomBits);
 
     /// <summary>A caller that waits for the outcome of a join through an endpoint.</summary>
     private sealed record Waiter(NodeEndpoint Endpoint)

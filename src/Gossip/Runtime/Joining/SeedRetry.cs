@@ -232,11 +232,7 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     private async Task<List<MissingSeed>> FindMissingAsync(ClusterView current, CancellationToken cancellationToken)
     {
         var self = current.Local.Endpoint;
-        var isAlone = true;
-        foreach (var member in current.Members)
-        {
-            isAlone &= member.IsLocal || !member.IsPresent;
-        }
+        var isAlone = current.Members.All(static member => member.IsLocal || !member.IsPresent);
 
         List<MissingSeed> missing = [];
         List<NodeEndpoint> resolved = [];

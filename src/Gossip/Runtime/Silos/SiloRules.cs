@@ -35,5 +35,5 @@ internal static class SiloRules
     }
 
     private static string? TextOf(ClusterMember member, string key) =>
-        member.Metadata.TryGetValue(key, out MetadataValue value) && value.TryGet(out string? text) ? text : null;
+        member.Metadata.TryGet(key, out string? text) ? text : null;
 }

@@ -28,7 +28,7 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
         }
 
         _dueBroadcasts.Clear();
-        _assignments.Sort(static (a, b) => Compare(a, b));
+        _assignments.Sort(static (a, b) => OrderOf(a.Holder, a.Wanted).CompareTo(OrderOf(b.Holder, b.Wanted)));
         for (var i = 0; i < _assignments.Count;)
         {
             var next = i + 1;
@@ -45,14 +45,8 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
         _assignments.Clear();
     }
 
-    private static int Compare(in (Member Holder, WantedBroadcast Wanted) a, in (Member Holder, WantedBroadcast Wanted) b)
-    {
-        var order = a.Holder.Slot.CompareTo(b.Holder.Slot);
-        order = order != 0 ? order : a.Wanted.IsLarge.CompareTo(b.Wanted.IsLarge);
-        order = order != 0 ? order : a.Wanted.Origin.Id.CompareTo(b.Wanted.Origin.Id);
-        order = order != 0 ? order : a.Wanted.Origin.Generation.CompareTo(b.Wanted.Origin.Generation);
-        return order != 0 ? order : a.Wanted.Sequence.CompareTo(b.Wanted.Sequence);
-    }
+    private static (int, bool, NodeId, ulong, ulong) OrderOf(Member holder, WantedBroadcast broadcast) =>
+        (holder.Slot, broadcast.IsLarge, broadcast.Origin.Id, broadcast.Origin.Generation, broadcast.Sequence);
 
     /// <summary>
     /// Chooses the member to ask: one that announced the broadcast, or else a random member. A random member is worth asking, because most members usually

@@ -187,15 +187,7 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
     private void ForgetAll()
     {
         _tried.Clear();
-        List<Member> known = [];
-        foreach (var member in context.Table.All)
-        {
-            if (member.Slot != MemberTable.LocalSlot)
-            {
-                known.Add(member);
-            }
-        }
-
+        var known = context.Table.All.Where(static member => member.Slot != MemberTable.LocalSlot).ToList();
         _forgotten = known.Count > 0 ? known : _forgotten;
         foreach (var member in known)
         {

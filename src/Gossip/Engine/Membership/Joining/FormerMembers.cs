@@ -70,18 +70,7 @@ internal sealed class FormerMembers(EngineContext context, JoinProtocol join)
         return context.Now.Ticks + interval + context.Random.NextTicks(interval);
     }
 
-    private bool IsKnown(in NodeEndpoint endpoint)
-    {
-        foreach (var member in context.Table.All)
-        {
-            if (member.Endpoint == endpoint)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    private bool IsKnown(NodeEndpoint endpoint) => context.Table.All.Any(member => member.Endpoint == endpoint);
 
     private void Forget(NodeEndpoint endpoint) => _former.RemoveAll(former => former.Endpoint == endpoint);
 

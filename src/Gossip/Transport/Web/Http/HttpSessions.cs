@@ -67,9 +67,7 @@ internal sealed class HttpSessions(Func<bool> hasRoom, Func<IByteLink, Task> acc
             return HttpAnswer.Error(HttpStatusCode.ServiceUnavailable, HttpAnswer.NoRoomMessage);
         }
 
-        Span<byte> id = stackalloc byte[16];
-        RandomNumberGenerator.Fill(id);
-        var session = new HttpSession(Bits128.Read(id), source, time);
+        var session = new HttpSession(Bits128.Read(RandomNumberGenerator.GetBytes(16)), source, time);
         _sessions[session.Id] = session;
         _ = RunAsync(session);
         return HttpAnswer.Ok(new HttpSegment(HttpSegmentKind.Open, session.Id));
