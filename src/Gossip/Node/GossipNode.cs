@@ -67,11 +67,15 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         Keys = new GossipKeys(KeyRing.Parse(options.EncryptionKeys), distributor);
         distributor.Serve(Keys, options.AllowKeyChanges);
         _explanations = new Explanations(_context, Messages.Service);
+        _explanations.Serve();
         _activities = new Activities(_context, Messages.Service, options.Profile);
+        _activities.Serve();
         _updates = new RemoteUpdates(_context, Messages.Service);
         _updates.Serve(options.AllowUpdates, options.MaxMetadataBytes);
         _removals = new Removals(_context, Messages.Service, options.AllowUpdates);
+        _removals.Serve();
         _leaveRequests = new LeaveRequests(_context, Messages.Service, options.AllowLeaveRequests, BeginRequestedLeave);
+        _leaveRequests.Serve();
     }
 
     /// <summary>Gets the current state of the node.</summary>

@@ -4,50 +4,43 @@ using Gossip.Runtime;
 namespace Gossip.Operations;
 
 /// <summary>Asks members for their current activity, and answers their requests.</summary>
-internal sealed class Activities
+internal sealed class Activities(NodeContext node, MessagingService messages, GossipProfile profile)
 {
     /// <summary>The reserved message type number for an activity request.</summary>
     private const int ActivityMessageType = 33;
 
     private static readonly TimeSpan ActivityTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly NodeContext _node;
-    private readonly MessagingService _messages;
-    private readonly GossipProfile _profile;
-
-    public Activities(NodeContext node, MessagingService messages, GossipProfile profile)
-    {
-        (_node, _messages, _profile) = (node, messages, profile);
+    public void Serve() =>
         messages.Handlers.Add(ActivityMessageType, MessageVerb.Request, (_, _) => ValueTask.FromResult(MessagePayload.FromBytes(Capture().Encode())));
-    }
 
     public async Task<NodeActivity?> GetActivityAsync(NodeId id, CancellationToken cancellationToken)
     {
-        if (_node.GetRunningRuntime(nameof(GetActivityAsync)).Identity.Instance.Id == id)
+        if (node.GetRunningRuntime(nameof(GetActivityAsync)).Identity.Instance.Id == id)
         {
             return Capture();
         }
 
-        var (_, answer) = await _messages.SendLibraryRequestAsync(id, ActivityMessageType, MessagePayload.Empty, ActivityTimeout, cancellationToken)
+        var (_, answer) = await messages.SendLibraryRequestAsync(id, ActivityMessageType, MessagePayload.Empty, ActivityTimeout, cancellationToken)
             .ConfigureAwait(false);
         return answer.Outcome == SendOutcome.Handled ? NodeActivity.Read(answer.Reply.Encoded.Span) : null;
     }
 
     private NodeActivity Capture()
     {
-        var (runtime, counters) = (_node.Runtime, _messages.Counters);
+        var (runtime, counters) = (node.Runtime, messages.Counters);
         return new NodeActivity
         {
             MessagesSent = counters.Sent,
             MessagesReceived = counters.Received,
             HandlerErrors = counters.HandlerErrors,
-            MessagesWaiting = _messages.WaitingMessages,
-            HandlersRunning = _messages.RunningHandlers,
+            MessagesWaiting = messages.WaitingMessages,
+            HandlersRunning = messages.RunningHandlers,
             HealthScore = runtime.Pump.HealthScore,
             Probed = runtime.Probes.Probed,
             RoundTrip = runtime.Probes.RoundTrip,
-            Time = _node.TimeProvider.GetUtcNow(),
-            Profile = _profile,
+            Time = node.TimeProvider.GetUtcNow(),
+            Profile = profile,
         };
     }
 }

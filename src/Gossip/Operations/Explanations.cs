@@ -9,31 +9,24 @@ namespace Gossip.Operations;
 /// <summary>
 /// Explains why a member is in its current state. Only members probe each other, so a client has no observations of its own, and asks a member.
 /// </summary>
-internal sealed class Explanations
+internal sealed class Explanations(NodeContext node, MessagingService messages)
 {
     /// <summary>The reserved message type number for an explanation request. The payload is the id of the member to explain.</summary>
     public const int ExplainMessageType = 34;
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly NodeContext _node;
-    private readonly MessagingService _messages;
-
-    public Explanations(NodeContext node, MessagingService messages)
-    {
-        (_node, _messages) = (node, messages);
-        messages.Handlers.Add(ExplainMessageType, MessageVerb.Request, HandleRequestAsync);
-    }
+    public void Serve() => messages.Handlers.Add(ExplainMessageType, MessageVerb.Request, HandleRequestAsync);
 
     public async Task<Explanation?> ExplainAsync(NodeId id, CancellationToken cancellationToken)
     {
         var local = await ExplainLocallyAsync(id, cancellationToken).ConfigureAwait(false);
-        return local is null || _node.SpreadsFacts ? local : await AskAsync(local, cancellationToken).ConfigureAwait(false);
+        return local is null || node.SpreadsFacts ? local : await AskAsync(local, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<bool> HasSignOfLifeAsync(NodeInstance instance, CancellationToken cancellationToken)
     {
-        var pump = _node.GetRunningRuntime(nameof(HasSignOfLifeAsync)).Pump;
+        var pump = node.GetRunningRuntime(nameof(HasSignOfLifeAsync)).Pump;
         return await pump.CallAsync(
             (engine, now) => engine.Table.TryFind(instance.Id, out var member) && member.Instance == instance
                 && SignsOfLife.Exist(engine.Options.Timing, engine.Table, member, pump.Links.IsConnected(instance), now.Ticks),
@@ -43,7 +36,7 @@ internal sealed class Explanations
     /// <summary>Explains the state of a member from this node's own observations and the reports of other members.</summary>
     private Task<Explanation?> ExplainLocallyAsync(NodeId id, CancellationToken cancellationToken)
     {
-        var pump = _node.GetRunningRuntime(nameof(ExplainAsync)).Pump;
+        var pump = node.GetRunningRuntime(nameof(ExplainAsync)).Pump;
         return pump.CallAsync(
             (engine, _) => engine.Table.TryFind(id, out var member)
                 ? new Explanation(
@@ -63,14 +56,14 @@ internal sealed class Explanations
     /// <returns>The explanation in the answer, or <paramref name="local"/> if there is no valid answer.</returns>
     private async Task<Explanation> AskAsync(Explanation local, CancellationToken cancellationToken)
     {
-        var others = _node.View.Present.Where(member => !member.IsLocal && member.Id != local.Member.Id).Select(static member => member.Id).ToList();
+        var others = node.View.Present.Where(member => !member.IsLocal && member.Id != local.Member.Id).Select(static member => member.Id).ToList();
         if (others.Count == 0)
         {
             return local;
         }
 
         var witness = local.DeclaredDeadBy is { } accuser && others.Contains(accuser) ? accuser : others[0];
-        var (_, answer) = await _messages.SendLibraryRequestAsync(
+        var (_, answer) = await messages.SendLibraryRequestAsync(
             witness, ExplainMessageType, MessagePayload.FromBytes(local.Member.Id.ToArray()), RequestTimeout, cancellationToken).ConfigureAwait(false);
         return answer.Outcome == SendOutcome.Handled && Read(answer.Reply.Encoded.Span, local) is { } remote ? remote : local;
     }

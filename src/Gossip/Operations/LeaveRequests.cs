@@ -4,37 +4,28 @@ using Gossip.Runtime;
 namespace Gossip.Operations;
 
 /// <summary>Asks other members to leave the cluster, and makes this node leave when it is asked and allows that.</summary>
-internal sealed class LeaveRequests
+/// <param name="node">The node.</param>
+/// <param name="messages">The node's messaging.</param>
+/// <param name="isAllowed">Whether other nodes may make this node leave.</param>
+/// <param name="beginLeaving">Makes this node leave, without waiting for it.</param>
+internal sealed class LeaveRequests(NodeContext node, MessagingService messages, bool isAllowed, Action beginLeaving)
 {
     /// <summary>The reserved message type number for a request to leave. The request and its reply are empty.</summary>
     public const int LeaveMessageType = 39;
 
-    private readonly NodeContext _node;
-    private readonly MessagingService _messages;
-    private readonly bool _isAllowed;
-    private readonly Action _beginLeaving;
-
-    /// <param name="node">The node.</param>
-    /// <param name="messages">The node's messaging.</param>
-    /// <param name="isAllowed">Whether other nodes may make this node leave.</param>
-    /// <param name="beginLeaving">Makes this node leave, without waiting for it.</param>
-    public LeaveRequests(NodeContext node, MessagingService messages, bool isAllowed, Action beginLeaving)
-    {
-        (_node, _messages, _isAllowed, _beginLeaving) = (node, messages, isAllowed, beginLeaving);
-        messages.Handlers.Add(LeaveMessageType, MessageVerb.Request, (context, _) => ValueTask.FromResult(HandleRequest(context)));
-    }
+    public void Serve() => messages.Handlers.Add(LeaveMessageType, MessageVerb.Request, (context, _) => ValueTask.FromResult(HandleRequest(context)));
 
     public async Task RequestLeaveAsync(NodeId member, CancellationToken cancellationToken)
     {
-        if (_node.GetRunningRuntime(nameof(RequestLeaveAsync)).Identity.Instance.Id == member)
+        if (node.GetRunningRuntime(nameof(RequestLeaveAsync)).Identity.Instance.Id == member)
         {
-            Leave(_node.Self);
+            Leave(node.Self);
             return;
         }
 
         // The news of the departure can overtake the reply.
-        var (target, answer) = await _messages.AskAsync(member, LeaveMessageType, MessagePayload.Empty, cancellationToken).ConfigureAwait(false);
-        if (answer.Outcome != SendOutcome.Handled && _node.View.Find(member) is not { State: MemberState.Leaving or MemberState.Left })
+        var (target, answer) = await messages.AskAsync(member, LeaveMessageType, MessagePayload.Empty, cancellationToken).ConfigureAwait(false);
+        if (answer.Outcome != SendOutcome.Handled && node.View.Find(member) is not { State: MemberState.Leaving or MemberState.Left })
         {
             throw answer.ToException(target, LeaveMessageType, OperatorRequests.Options.Timeout);
         }
@@ -42,7 +33,7 @@ internal sealed class LeaveRequests
 
     private MessagePayload HandleRequest(MessageContext context)
     {
-        if (!_isAllowed)
+        if (!isAllowed)
         {
             throw new AnswerException(Answer.Refused(
                 "the target lets no other node make it leave. Set its GossipOptions.AllowLeaveRequests, or start an agent with --allow-leave"));
@@ -60,7 +51,7 @@ internal sealed class LeaveRequests
 
     private void Leave(NodeInstance requester)
     {
-        GossipLog.LeaveRequested(_node.Logger, requester);
-        _beginLeaving();
+        GossipLog.LeaveRequested(node.Logger, requester);
+        beginLeaving();
     }
 }

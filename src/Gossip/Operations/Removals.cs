@@ -4,35 +4,27 @@ using Gossip.Runtime;
 namespace Gossip.Operations;
 
 /// <summary>Removes a dead member from all views. A client does not gossip, so it asks the members to do that.</summary>
-internal sealed class Removals
+internal sealed class Removals(NodeContext node, MessagingService messages, bool isAllowed)
 {
     /// <summary>The reserved message type number for forgetting a member. The payload is its id, and the reply is one byte: 1 if it was gone.</summary>
     public const int ForgetMessageType = 38;
 
-    private readonly NodeContext _node;
-    private readonly MessagingService _messages;
-    private readonly bool _isAllowed;
-
-    public Removals(NodeContext node, MessagingService messages, bool isAllowed)
-    {
-        (_node, _messages, _isAllowed) = (node, messages, isAllowed);
-        messages.Handlers.Add(ForgetMessageType, MessageVerb.Request, HandleRequestAsync);
-    }
+    public void Serve() => messages.Handlers.Add(ForgetMessageType, MessageVerb.Request, HandleRequestAsync);
 
     public async Task<bool> ForgetAsync(NodeId id, CancellationToken cancellationToken)
     {
-        _node.GetRunningRuntime(nameof(ForgetAsync));
+        node.GetRunningRuntime(nameof(ForgetAsync));
         var isForgotten = await ForgetLocallyAsync(id, cancellationToken).ConfigureAwait(false);
         try
         {
-            if (isForgotten && !_node.SpreadsFacts)
+            if (isForgotten && !node.SpreadsFacts)
             {
                 await AskMembersAsync(id, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (RequestException e)
         {
-            GossipLog.ForgottenLocally(_node.Logger, id.DisplayName, e.Message);
+            GossipLog.ForgottenLocally(node.Logger, id.DisplayName, e.Message);
         }
 
         return isForgotten;
@@ -40,13 +32,13 @@ internal sealed class Removals
 
     public async Task<bool> RequestForgetAsync(NodeId id, CancellationToken cancellationToken)
     {
-        _node.GetRunningRuntime(nameof(RequestForgetAsync));
-        if (_node.SpreadsFacts)
+        node.GetRunningRuntime(nameof(RequestForgetAsync));
+        if (node.SpreadsFacts)
         {
             return await ForgetLocallyAsync(id, cancellationToken).ConfigureAwait(false);
         }
 
-        if (_node.View.Find(id) is not { IsPresent: false } || !await AskMembersAsync(id, cancellationToken).ConfigureAwait(false))
+        if (node.View.Find(id) is not { IsPresent: false } || !await AskMembersAsync(id, cancellationToken).ConfigureAwait(false))
         {
             return false;
         }
@@ -57,7 +49,7 @@ internal sealed class Removals
 
     private async Task<bool> AskMembersAsync(NodeId id, CancellationToken cancellationToken)
     {
-        var answers = await _messages.AskMembersAsync(_node.View, ForgetMessageType, MessagePayload.FromBytes(id.ToArray()), cancellationToken)
+        var answers = await messages.AskMembersAsync(node.View, ForgetMessageType, MessagePayload.FromBytes(id.ToArray()), cancellationToken)
             .ConfigureAwait(false);
         if (!answers.Any(static member => member.Answer.Outcome == SendOutcome.Handled))
         {
@@ -71,11 +63,11 @@ internal sealed class Removals
     }
 
     private Task<bool> ForgetLocallyAsync(NodeId id, CancellationToken cancellationToken) =>
-        _node.Runtime.Pump.CallAsync((engine, now) => engine.Forget(now, id), cancellationToken);
+        node.Runtime.Pump.CallAsync((engine, now) => engine.Forget(now, id), cancellationToken);
 
     private async ValueTask<MessagePayload> HandleRequestAsync(MessageContext context, CancellationToken cancellationToken)
     {
-        if (!_isAllowed)
+        if (!isAllowed)
         {
             throw new AnswerException(Answer.Refused(
                 "the member lets no other node remove dead members. Set GossipOptions.AllowUpdates on one member, or run `gossip agent --allow-changes`"));

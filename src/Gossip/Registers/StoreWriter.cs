@@ -8,7 +8,12 @@ namespace Gossip.Registers;
 /// Writes the records of an acceptor (a voter) to its store. Each reply is held back until its record and all earlier records are durable. All waiting
 /// records are flushed together (group commit). A disk that hangs delays only this acceptor's replies.
 /// </summary>
-internal sealed class StoreWriter : IAsyncDisposable
+/// <param name="store">The store for the records.</param>
+/// <param name="onConditionChanged">
+/// Called when the store becomes unwritable, and again when it recovers. The acceptor sends no replies while the store is unwritable.
+/// </param>
+/// <param name="time">The clock.</param>
+internal sealed class StoreWriter(IAcceptorStore store, Action<DiskCondition> onConditionChanged, TimeProvider time) : IAsyncDisposable
 {
     /// <summary>The largest number of replies that can wait for the disk. Further requests are ignored, as if the network had lost them.</summary>
     private const int MaxWaiting = 4096;
@@ -30,25 +35,13 @@ internal sealed class StoreWriter : IAsyncDisposable
 
     private static readonly TimeSpan RetryMax = TimeSpan.FromSeconds(5);
 
-    private readonly IAcceptorStore _store;
-    private readonly Action<DiskCondition> _onConditionChanged;
     private readonly ConcurrentQueue<Write> _queue = new();
-    private readonly Scheduler _scheduler;
+    private readonly Scheduler _scheduler = Scheduler.For(time);
     private readonly CancellationTokenSource _closing = new();
     private Task _run = Task.CompletedTask;
     private int _waiting;
     private long _waitingBytes;
     private volatile bool _areRepliesStopped;
-
-    /// <param name="store">The store for the records.</param>
-    /// <param name="onConditionChanged">
-    /// Called when the store becomes unwritable, and again when it recovers. The acceptor sends no replies while the store is unwritable.
-    /// </param>
-    /// <param name="time">The clock.</param>
-    public StoreWriter(IAcceptorStore store, Action<DiskCondition> onConditionChanged, TimeProvider time)
-    {
-        (_store, _onConditionChanged, _scheduler) = (store, onConditionChanged, Scheduler.For(time));
-    }
 
     /// <summary>Saves the copies that a write would drop. Null for a store in memory.</summary>
     public SupersededCopies? Superseded { get; init; }
@@ -61,7 +54,7 @@ internal sealed class StoreWriter : IAsyncDisposable
     /// </summary>
     public void Append(AcceptorRecord? record, CheckpointRecord? checkpoint, Action onDurable)
     {
-        if (!_store.IsDurable || (record is null && Volatile.Read(ref _waiting) == 0 && !_areRepliesStopped))
+        if (!store.IsDurable || (record is null && Volatile.Read(ref _waiting) == 0 && !_areRepliesStopped))
         {
             onDurable(); // there is no write to wait for
             return;
@@ -84,7 +77,7 @@ internal sealed class StoreWriter : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_store.HasLongLog && !_areRepliesStopped)
+        if (store.HasLongLog && !_areRepliesStopped)
         {
             Enqueue(new Write(null, null, () => { }, WriteKind.Compact));
             await Task.WhenAny(_run, Task.Delay(CloseTimeout, _scheduler.Time)).ConfigureAwait(false);
@@ -98,7 +91,7 @@ internal sealed class StoreWriter : IAsyncDisposable
     private async Task CloseAsync()
     {
         await _run.ConfigureAwait(false);
-        await _store.DisposeAsync().ConfigureAwait(false);
+        await store.DisposeAsync().ConfigureAwait(false);
         _closing.Dispose();
     }
 
@@ -134,7 +127,7 @@ internal sealed class StoreWriter : IAsyncDisposable
                 _areRepliesStopped = true;
                 if (!_closing.IsCancellationRequested)
                 {
-                    _onConditionChanged(new DiskCondition(e, IsPermanent: true));
+                    onConditionChanged(new DiskCondition(e, IsPermanent: true));
                 }
             }
 
@@ -154,7 +147,7 @@ internal sealed class StoreWriter : IAsyncDisposable
             await RetryAsync(async () =>
             {
                 await (Superseded?.SaveBeforeAsync(checkpoint) ?? Task.CompletedTask).ConfigureAwait(false);
-                await _store.AppendAsync(records, () => checkpoint, CancellationToken.None).ConfigureAwait(false);
+                await store.AppendAsync(records, () => checkpoint, CancellationToken.None).ConfigureAwait(false);
             }).ConfigureAwait(false);
         }
 
@@ -162,17 +155,17 @@ internal sealed class StoreWriter : IAsyncDisposable
         {
             if (write.Kind == WriteKind.Repair && !_areRepliesStopped)
             {
-                await RetryAsync(_store.RepairAsync).ConfigureAwait(false);
+                await RetryAsync(store.RepairAsync).ConfigureAwait(false);
             }
             else if (write.Kind == WriteKind.Compact && !_areRepliesStopped)
             {
-                _store.Compact(_closing.Token);
+                store.Compact(_closing.Token);
             }
             else if (write.Kind == WriteKind.OutdatedMark)
             {
                 await RetryAsync(() =>
                 {
-                    _store.MarkOutdated();
+                    store.MarkOutdated();
                     return ValueTask.CompletedTask;
                 }).ConfigureAwait(false);
             }
@@ -200,7 +193,7 @@ internal sealed class StoreWriter : IAsyncDisposable
                 if (!isReported && (e.InnerException is DiskFlushException or CheckpointException || _scheduler.Time.Since(startedAt) >= FailureTimeout))
                 {
                     isReported = true;
-                    _onConditionChanged(new DiskCondition(e, IsPermanent: false));
+                    onConditionChanged(new DiskCondition(e, IsPermanent: false));
                 }
             }
 
@@ -209,7 +202,7 @@ internal sealed class StoreWriter : IAsyncDisposable
 
         if (isReported && !_areRepliesStopped)
         {
-            _onConditionChanged(default);
+            onConditionChanged(default);
         }
     }
 

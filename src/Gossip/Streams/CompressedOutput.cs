@@ -8,21 +8,14 @@ namespace Gossip.Streams;
 /// Compresses the output of a stream. Written bytes are compressed immediately into the underlying pipe, which buffers them until the next flush. A
 /// flush is therefore the only operation that can wait.
 /// </summary>
-internal sealed class CompressedOutput : PipeWriter
+internal sealed class CompressedOutput(PipeWriter compressed, StreamCompression compression) : PipeWriter
 {
     private const int BufferSize = 4096;
 
-    private readonly PipeWriter _compressed;
-    private readonly Stream _compressor;
+    private readonly Stream _compressor = compression.Compress(new Sink(compressed));
     private byte[] _buffer = new byte[BufferSize];
     private long _unflushed;
     private bool _isComplete;
-
-    public CompressedOutput(PipeWriter compressed, StreamCompression compression)
-    {
-        _compressed = compressed;
-        _compressor = compression.Compress(new Sink(compressed));
-    }
 
     public override bool CanGetUnflushedBytes => true;
 
@@ -59,10 +52,10 @@ internal sealed class CompressedOutput : PipeWriter
             _compressor.Flush(); // only writes to the pipe's buffer, so it never blocks
         }
 
-        return _compressed.FlushAsync(cancellationToken);
+        return compressed.FlushAsync(cancellationToken);
     }
 
-    public override void CancelPendingFlush() => _compressed.CancelPendingFlush();
+    public override void CancelPendingFlush() => compressed.CancelPendingFlush();
 
     public override void Complete(Exception? exception = null)
     {
@@ -70,7 +63,7 @@ internal sealed class CompressedOutput : PipeWriter
         {
             _isComplete = true;
             _compressor.Dispose(); // writes the last bytes
-            _compressed.Complete(exception);
+            compressed.Complete(exception);
         }
     }
 

@@ -7,32 +7,21 @@ namespace Gossip.Agreement;
 /// address. If only the number of nodes is configured, each node gets a slot when it is first seen. Its slot never changes during a proposal, so that the
 /// proposer never counts one store twice. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class BootstrapAssignment
+/// <param name="setup">The setup of the node.</param>
+/// <param name="list">The bootstrap list.</param>
+/// <param name="ownIndex">The index of this node in the list.</param>
+/// <param name="inferred">
+/// The identity of the list if this node inferred it by adding itself to its seeds, otherwise empty. All nodes that inferred the same list count as
+/// bootstrap nodes.
+/// </param>
+/// <param name="isSuccession">Whether the list creates the successor of a lost register.</param>
+internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList list, int ownIndex, Guid inferred, bool isSuccession)
 {
-    private readonly AgreementSetup _setup;
-    private readonly BootstrapList _list;
-    private readonly bool _isByNumber;
-    private readonly bool _isSuccession;
-    private readonly Guid _inferred;
-    private readonly Dictionary<AcceptorId, int> _slots = [];
+    private readonly bool _isByNumber = setup.Bootstrap.Way.Founders == Founders.Counted;
+    private readonly Dictionary<AcceptorId, int> _slots = new() { [setup.Acceptor] = ownIndex };
     private readonly SortedDictionary<int, AcceptorId> _present = [];
 
-    /// <param name="setup">The setup of the node.</param>
-    /// <param name="list">The bootstrap list.</param>
-    /// <param name="ownIndex">The index of this node in the list.</param>
-    /// <param name="inferred">
-    /// The identity of the list if this node inferred it by adding itself to its seeds, otherwise empty. All nodes that inferred the same list count as
-    /// bootstrap nodes.
-    /// </param>
-    /// <param name="isSuccession">Whether the list creates the successor of a lost register.</param>
-    public BootstrapAssignment(AgreementSetup setup, BootstrapList list, int ownIndex, Guid inferred, bool isSuccession)
-    {
-        (_setup, _list, OwnIndex, _inferred, _isSuccession) = (setup, list, ownIndex, inferred, isSuccession);
-        _isByNumber = setup.Bootstrap.Way.Founders == Founders.Counted;
-        _slots[setup.Acceptor] = ownIndex;
-    }
-
-    public int OwnIndex { get; }
+    public int OwnIndex { get; } = ownIndex;
 
     /// <summary>The stores of the present nodes, by slot.</summary>
     public IReadOnlyDictionary<int, AcceptorId> Present => _present;
@@ -45,15 +34,15 @@ internal sealed class BootstrapAssignment
 
     /// <summary>The number of present nodes that get to propose the register before this node does.</summary>
     public int Rank => _isByNumber
-        ? _present.Values.Count(acceptor => acceptor.Node.CompareTo(_setup.Acceptor.Node) < 0)
+        ? _present.Values.Count(acceptor => acceptor.Node.CompareTo(setup.Acceptor.Node) < 0)
         : _present.Keys.Count(index => index < OwnIndex);
 
     /// <summary>Describes the missing nodes.</summary>
     public string MissingDescription => _isByNumber
-        ? string.Create(CultureInfo.InvariantCulture, $"{_list.Entries.Length - _present.Count} of at most {_list.Entries.Length} nodes")
-        : string.Join(", ", _list.Entries.Where((_, index) => !_present.ContainsKey(index)));
+        ? string.Create(CultureInfo.InvariantCulture, $"{list.Entries.Length - _present.Count} of at most {list.Entries.Length} nodes")
+        : string.Join(", ", list.Entries.Where((_, index) => !_present.ContainsKey(index)));
 
-    public bool IsComplete => _present.Count == _list.Entries.Length;
+    public bool IsComplete => _present.Count == list.Entries.Length;
 
     public AcceptorId? At(int index) => _present.TryGetValue(index, out var acceptor) ? acceptor : null;
 
@@ -63,15 +52,15 @@ internal sealed class BootstrapAssignment
     public void Update(IReadOnlyCollection<AgreementPeer> peers, bool isProposing)
     {
         _present.Clear();
-        _present[OwnIndex] = _setup.Acceptor;
+        _present[OwnIndex] = setup.Acceptor;
         var bootstrapNodes = peers
             .Where(peer => peer is { IsPresent: true, Notice: { OffersVote: true } notice }
-                && ((notice.BootstrapIndex >= 0 && notice.BootstrapList == _list.Id) || (_inferred != Guid.Empty && notice.InferredBootstrapList == _inferred)))
+                && ((notice.BootstrapIndex >= 0 && notice.BootstrapList == list.Id) || (inferred != Guid.Empty && notice.InferredBootstrapList == inferred)))
             .OrderBy(peer => peer.Id)
             .ToList();
         if (_isByNumber)
         {
-            SurplusNode = (_isSuccession ? [.. peers.Where(CountsForSuccessor)] : bootstrapNodes) is var all && all.Count >= _list.Entries.Length
+            SurplusNode = (isSuccession ? [.. peers.Where(CountsForSuccessor)] : bootstrapNodes) is var all && all.Count >= list.Entries.Length
                 ? all[^1]
                 : null;
             var present = bootstrapNodes.ConvertAll(peer => new AcceptorId(peer.Id, peer.Notice!.Store));
@@ -90,7 +79,7 @@ internal sealed class BootstrapAssignment
             {
                 _present.TryAdd(slot, acceptor); // if two present stores share a slot, the second one waits
             }
-            else if (!_isByNumber && _list.IndexOf(peer.Address) is >= 0 and var index)
+            else if (!_isByNumber && list.IndexOf(peer.Address) is >= 0 and var index)
             {
                 _present.TryAdd(index, acceptor); // a node fills only the slot of its own address
             }
@@ -102,7 +91,7 @@ internal sealed class BootstrapAssignment
     /// <c>ExpectOf</c> counts, even if it is disconnected, unless it has left and had no durable store.
     /// </summary>
     private bool CountsForSuccessor(AgreementPeer peer) =>
-        peer.Notice is { BootstrapIndex: >= 0 } notice && notice.Expect == _setup.Bootstrap.Expected && notice.ExpectOf == _setup.Bootstrap.MaxNodes
+        peer.Notice is { BootstrapIndex: >= 0 } notice && notice.Expect == setup.Bootstrap.Expected && notice.ExpectOf == setup.Bootstrap.MaxNodes
             && !(peer.Presence == PeerPresence.Left && !notice.IsDurable);
 
     /// <summary>Resolves conflicts in which several present stores share a slot. One store keeps the slot, and the others lose it.</summary>
@@ -127,7 +116,7 @@ internal sealed class BootstrapAssignment
         var taken = present.Where(_slots.ContainsKey).Select(acceptor => _slots[acceptor]).Append(OwnIndex).ToHashSet();
         foreach (var acceptor in present.Where(acceptor => !_slots.ContainsKey(acceptor)))
         {
-            var free = Enumerable.Range(0, _list.Entries.Length)
+            var free = Enumerable.Range(0, list.Entries.Length)
                 .Where(index => !taken.Contains(index))
                 .OrderBy(index => !_slots.Any(assigned => assigned.Value == index && assigned.Key.Node == acceptor.Node))
                 .ThenBy(index => _slots.ContainsValue(index))

@@ -22,6 +22,7 @@ public sealed class GossipLocks : IGossipLocks
         (_node, _source, Usage) = (node, source, new LockUsage(node, source));
         _elections = new Elections(node, Usage);
         _handOvers = messages is null ? null : new HandOverRequests(node, messages, _elections, allowsHandOver);
+        _handOvers?.Serve();
     }
 
     internal LockUsage Usage { get; }

@@ -6,23 +6,14 @@ using Gossip.Wire;
 namespace Gossip.Coordination;
 
 /// <summary>Asks the leader of an election to hand over, and answers such requests. Members pass a request on to a leader that is their client.</summary>
-internal sealed class HandOverRequests
+internal sealed class HandOverRequests(INodeContext node, MessagingService messages, Elections elections, bool isAllowed)
 {
     /// <summary>The reserved message type number for a <see cref="HandOverRequest"/>. The reply is one byte: 1 if the term has ended.</summary>
     public const int HandOverMessageType = 40;
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
-    private readonly INodeContext _node;
-    private readonly MessagingService _messages;
-    private readonly Elections _elections;
-    private readonly bool _isAllowed;
-
-    public HandOverRequests(INodeContext node, MessagingService messages, Elections elections, bool isAllowed)
-    {
-        (_node, _messages, _elections, _isAllowed) = (node, messages, elections, isAllowed);
-        messages.Handlers.Add(HandOverMessageType, MessageVerb.Request, HandleRequestAsync);
-    }
+    public void Serve() => messages.Handlers.Add(HandOverMessageType, MessageVerb.Request, HandleRequestAsync);
 
     /// <summary>Ends the current term of an election. Returns its leader, or null if there is none.</summary>
     public async Task<LockHolder?> RequestAsync(Func<Task<LockHolder?>> findLeader, NodeId next, CancellationToken cancellationToken)
@@ -34,7 +25,7 @@ internal sealed class HandOverRequests
 
         // The voters can name a leader before that node has learned of its election, and before a client is connected to a member again.
         var request = new HandOverRequest(leader.Name, leader.Node.Id, leader.Token, next);
-        var startedAt = _node.TimeProvider.GetTicks();
+        var startedAt = node.TimeProvider.GetTicks();
         while (true)
         {
             var answers = await AskAsync(request, cancellationToken).ConfigureAwait(false);
@@ -54,12 +45,12 @@ internal sealed class HandOverRequests
                 throw new RequestRefusedException(leader.Node, refusals[0].Error);
             }
 
-            if (_node.TimeProvider.Since(startedAt) >= OperatorRequests.Options.Timeout)
+            if (node.TimeProvider.Since(startedAt) >= OperatorRequests.Options.Timeout)
             {
                 throw new MemberUnreachableException(leader.Node, "the leader did not answer. If it is dead, another node leads once its lease has expired.");
             }
 
-            await Task.Delay(RetryPause, _node.TimeProvider, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(RetryPause, node.TimeProvider, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -67,18 +58,18 @@ internal sealed class HandOverRequests
 
     private async Task<Answer[]> AskAsync(HandOverRequest request, CancellationToken cancellationToken)
     {
-        if (request.Leader == _node.Self.Id)
+        if (request.Leader == node.Self.Id)
         {
-            return [HandOver(request, _node.Self)];
+            return [HandOver(request, node.Self)];
         }
 
         var payload = MessagePayload.FromBytes(WireEncoding.Encode(request, HandOverRequest.Write));
-        if (_node.View.Find(request.Leader) is not null || _node.Clients.Find(request.Leader) is not null)
+        if (node.View.Find(request.Leader) is not null || node.Clients.Find(request.Leader) is not null)
         {
-            return [(await _messages.AskAsync(request.Leader, HandOverMessageType, payload, cancellationToken).ConfigureAwait(false)).Answer];
+            return [(await messages.AskAsync(request.Leader, HandOverMessageType, payload, cancellationToken).ConfigureAwait(false)).Answer];
         }
 
-        var members = await _messages.AskMembersAsync(_node.View, HandOverMessageType, payload, cancellationToken).ConfigureAwait(false);
+        var members = await messages.AskMembersAsync(node.View, HandOverMessageType, payload, cancellationToken).ConfigureAwait(false);
         return [.. members.Select(static member => member.Answer)];
     }
 
@@ -89,23 +80,23 @@ internal sealed class HandOverRequests
         {
             answer = Answer.Refused("the request is malformed");
         }
-        else if (request.Leader == _node.Self.Id)
+        else if (request.Leader == node.Self.Id)
         {
-            answer = _isAllowed ? HandOver(request, context.Sender) : Answer.Refused(
+            answer = isAllowed ? HandOver(request, context.Sender) : Answer.Refused(
                 "the leader lets no other node end its leadership. Set its GossipOptions.AllowUpdates, or start `gossip leader` with --allow-changes");
         }
-        else if (_node.SpreadsFacts && _node.Clients.Find(request.Leader) is not null)
+        else if (node.SpreadsFacts && node.Clients.Find(request.Leader) is not null)
         {
             var payload = MessagePayload.FromBytes(WireEncoding.Encode(request, HandOverRequest.Write));
-            var (_, passed) = await _messages.AskAsync(request.Leader, HandOverMessageType, payload, cancellationToken).ConfigureAwait(false);
+            var (_, passed) = await messages.AskAsync(request.Leader, HandOverMessageType, payload, cancellationToken).ConfigureAwait(false);
             answer = passed.Outcome is SendOutcome.Handled or SendOutcome.Refused ? passed : answer;
         }
 
         return answer.Outcome == SendOutcome.Handled ? answer.Reply : throw new AnswerException(answer);
     }
 
-    private Answer HandOver(HandOverRequest request, NodeInstance requester) => _elections.IsCandidate(request.Name)
-        ? Reply(_elections.EndTerm(request.Name, request.Token, request.Next, requester))
+    private Answer HandOver(HandOverRequest request, NodeInstance requester) => elections.IsCandidate(request.Name)
+        ? Reply(elections.EndTerm(request.Name, request.Token, request.Next, requester))
         : Answer.Refused("the target holds this name as a lock, and not as the leader of an election. Only its holder can release a lock");
 }
 

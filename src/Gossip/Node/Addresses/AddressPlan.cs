@@ -5,7 +5,8 @@ using Gossip.Transport;
 namespace Gossip.Node;
 
 /// <summary>Opens a node's sockets according to its options, and determines its advertised address and its seeds.</summary>
-internal sealed class AddressPlan : IDisposable
+internal sealed class AddressPlan(
+    SocketTransport sockets, ITransport transport, WebDialer webDialer, TlsLinks? tls, NodeEndpoint advertised, IReadOnlyList<string> seeds) : IDisposable
 {
     /// <summary>
     /// The maximum number of ports that a node without a bind address tries, starting at the default port. It is large enough for all the nodes that
@@ -19,30 +20,18 @@ internal sealed class AddressPlan : IDisposable
     /// </summary>
     private const int MinGuessedSeeds = 16;
 
-    private readonly WebDialer _webDialer;
-
-    private AddressPlan(SocketTransport sockets, ITransport transport, WebDialer web, TlsLinks? tls, NodeEndpoint advertised, IReadOnlyList<string> seeds)
-    {
-        _webDialer = web;
-        Tls = tls;
-        Sockets = sockets;
-        Transport = transport;
-        Advertised = advertised;
-        Seeds = seeds;
-    }
-
     /// <summary>The sockets. A node on an in-memory network opens none.</summary>
-    public SocketTransport Sockets { get; }
+    public SocketTransport Sockets => sockets;
 
     /// <summary>Carries the node's packets: the sockets, or an in-memory network.</summary>
-    public ITransport Transport { get; }
+    public ITransport Transport => transport;
 
     /// <summary>The TLS connections, or null without TLS.</summary>
-    public TlsLinks? Tls { get; }
+    public TlsLinks? Tls => tls;
 
-    public NodeEndpoint Advertised { get; }
+    public NodeEndpoint Advertised => advertised;
 
-    public IReadOnlyList<string> Seeds { get; }
+    public IReadOnlyList<string> Seeds => seeds;
 
     /// <summary>Opens the sockets.</summary>
     public static async Task<AddressPlan> OpenAsync(
@@ -92,7 +81,7 @@ internal sealed class AddressPlan : IDisposable
     }
 
     /// <summary>Disposes the resources that outgoing web connections share. Call it after the transport is disposed.</summary>
-    public void Dispose() => _webDialer.Dispose();
+    public void Dispose() => webDialer.Dispose();
 
     private static WebAddress? GetWebAddress(GossipOptions options) =>
         options.Web.Address is { } text && WebAddress.TryParse(text, out var web, out _) ? web : null;
