@@ -36,6 +36,19 @@ public class DeclaredFormatTests
         Assert.Equal((samples, mutants), (DeclaredFormat.Hash(format.Samples(200)), DeclaredFormat.Hash(format.Mutants(2000))));
     }
 
+    /// <summary>The hashes come from the hand-written readers and writers of commit c780abad.</summary>
+    [Theory]
+    [InlineData("Probe", "6e9f6e2bc1e2")]
+    [InlineData("Member", "6fbde5114ab8")]
+    [InlineData("SyncEntry", "6dbb47346384")]
+    [InlineData("JoinReply", "46a600435eaa")]
+    [InlineData("BroadcastRange", "ca925f2f3614")]
+    [InlineData("Interests", "162f03cc5d54")]
+    [InlineData("KeyReport", "b282958e0047")]
+    [InlineData("Explanation", "aeb14871be9a")]
+    public void Mutants_of_a_described_format_give_the_recorded_bytes(string name, string mutants) =>
+        Assert.Equal(mutants, DescribedFormats.HashMutants(name, 2000));
+
     /// <summary>Released versions read conditions and edits with one reader. A voter that refused these bytes would compute another value than they do.</summary>
     [Theory]
     [InlineData("2001", true)]

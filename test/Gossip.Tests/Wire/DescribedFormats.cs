@@ -1,0 +1,95 @@
+using System.Security.Cryptography;
+using System.Text;
+using Gossip.Engine;
+using Gossip.Operations;
+using Gossip.Primitives;
+using Gossip.Security;
+using Gossip.Topics;
+using Gossip.Wire;
+
+namespace Gossip.Tests.Wire;
+
+/// <summary>A full message of each declared format that the first part of gossip.proto describes, and a way to read it and write it again.</summary>
+internal static class DescribedFormats
+{
+    private static readonly NodeInstance Node = new(new NodeId(7), 8);
+    private static readonly NodeEndpoint Endpoint = NodeEndpoint.FromIpv4(0x7f000001, 9);
+    private static readonly Explanation Told = new(null!, DateTimeOffset.UnixEpoch, [new(DateTimeOffset.MaxValue, EvidenceKind.Accused, Node.Id)], [Node.Id], Node.Id);
+
+    private static readonly MemberStatement Statement = new()
+    {
+        Subject = Node,
+        Incarnation = 1,
+        State = MemberState.Dead,
+        Endpoint = Endpoint,
+        Traits = MemberTraits.StreamOnly,
+        Accuser = Node.Id,
+        FactsVersion = 2,
+        History = true,
+        AgeSeconds = 3,
+        Versions = new(2, 3),
+        Features = NodeFeatures.Lanes,
+    };
+
+    private static readonly Dictionary<string, (byte[] Sample, Func<byte[], byte[]?> Reread)> All = new()
+    {
+        ["Probe"] = (
+            Encode(new ProbeMessage { Sequence = 1, Target = Node, Endpoint = Endpoint, Traits = MemberTraits.StreamOnly, Features = NodeFeatures.Lanes }),
+            b => ProbeMessage.TryRead(b, out var v) ? Encode(v) : null),
+        ["Member"] = (Encode(Statement), b => MemberStatement.TryRead(b, out var v) ? Encode(v) : null),
+        ["SyncEntry"] = (
+            Encode(new SyncEntry { Subject = Node, Incarnation = 1, State = MemberState.Alive, Facts = new(2, 3) }),
+            b => SyncEntry.TryRead(b, out var v) ? Encode(v) : null),
+        ["JoinReply"] = (
+            Join(-1, JoinStatus.Full, 2, new(1, 2), "v", Statement, new("a", "b")),
+            b => JoinMessage.TryRead(b, out var v)
+                ? Join(v.Token, v.Status, v.Generation, v.Versions, v.ApplicationVersion, v.TryReadStatement(Node, out var self) ? self : null, v.Names)
+                : null),
+        ["BroadcastRange"] = (
+            Range(Node, 1, [3, 1, 0], [1, 0]),
+            b => BroadcastRange.TryRead(b, out var v) ? Range(v.Origin, v.First, v.Held.ToArray(), v.Large.ToArray()) : null),
+        ["Interests"] = (
+            Encode(new InterestPage(1, [new(new("a.*", "g"), true), new(new("b", null), false)]) { IsChanges = true, Offset = 131_000, HasMore = true, Position = new(1, 2, 3) }),
+            b => InterestFormat.Read(b) is { } v ? Encode(v) : null),
+        ["KeyReport"] = (
+            KeyReport.Encode(KeyRing.Empty.With(new(new byte[32], GossipCipher.ChaCha20Poly1305)).With(new(new byte[16])), allowsChanges: true, "no"),
+            b => KeyReport.Read(b) is { } v ? Encoding.UTF8.GetBytes($"{string.Join(' ', v.Keys)} {v.AllowsChanges} {v.Refusal ?? "none"}") : null),
+        ["Explanation"] = (Explanations.Encode(Told), b => Explanations.Read(b, Told) is { } v ? Explanations.Encode(v) : null),
+    };
+
+    /// <summary>Hashes mutants of a format's message, and what the reader makes of each.</summary>
+    public static string HashMutants(string name, int count)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var random = new SeededRandom(1);
+        for (var i = 0; i < count; i++)
+        {
+            var bytes = Enumerable.Range(0, i % 5).Aggregate(All[name].Sample, (message, _) => FieldMutation.Apply(message, random));
+            hash.AppendData(bytes);
+            hash.AppendData(All[name].Reread(bytes) ?? "refused"u8);
+        }
+
+        return Convert.ToHexStringLower(hash.GetHashAndReset())[..12];
+    }
+
+    private static byte[] Encode(ProbeMessage probe) => Body((ref writer, field) => probe.Write(ref writer, (MessageKind)field));
+
+    private static byte[] Encode(MemberStatement statement) => Body((ref writer, _) => statement.Write(ref writer));
+
+    private static byte[] Encode(SyncEntry entry) => Body(entry.Write);
+
+    private static byte[] Encode(InterestPage page) => InterestFormat.Encode(page).Encoded.ToArray();
+
+    private static byte[] Join(long token, JoinStatus status, ulong generation, ProtocolVersions versions, string application, MemberStatement? self, ClusterNames? names) =>
+        Body((ref writer, field) => JoinMessage.Write(ref writer, (MessageKind)field, (ulong)token, status, generation, versions, application, self, names));
+
+    private static byte[] Range(NodeInstance origin, ulong first, byte[] held, byte[] large) =>
+        Body((ref writer, field) => BroadcastRange.Write(ref writer, field, new BroadcastRange { Origin = origin, First = first, Held = held, Large = large }));
+
+    private static byte[] Body(WireBody<int> writeAsField)
+    {
+        var reader = new WireReader(WireEncoding.Encode(1, writeAsField));
+        reader.Next();
+        return reader.Bytes.ToArray();
+    }
+}
