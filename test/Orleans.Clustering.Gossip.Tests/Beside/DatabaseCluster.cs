@@ -31,7 +31,7 @@ internal sealed class DatabaseCluster(string kind) : IAsyncDisposable
 
     public Task<IHost> AddSiloAsync(Action<ISiloBuilder>? configure = null) => AddAsync(builder => builder.UseOrleans(silo =>
     {
-        Database.AddTo(silo).ConfigureEndpoints(Address, FreePorts.FindConsecutive(1), FreePorts.FindConsecutive(1));
+        Database.AddTo(silo).UseSmallCache().ConfigureEndpoints(Address, FreePorts.FindConsecutive(1), FreePorts.FindConsecutive(1));
 
         // Orleans' own probes declare no silo dead: neither on a busy machine, nor in place of gossip.
         silo.Configure<ClusterMembershipOptions>(static options => (options.NumMissedProbesLimit, options.TableRefreshTimeout) = (1000, TimeSpan.FromSeconds(2)));
@@ -83,6 +83,9 @@ internal static class OrleansHosts
 {
     public static T Get<T>(this IHost host)
         where T : notnull => host.Services.GetRequiredService<T>();
+
+    /// <summary>Orleans reserves 9 MB for the addresses of grains. Each start of a silo forces full collections, which scan that of every silo in the process.</summary>
+    public static ISiloBuilder UseSmallCache(this ISiloBuilder silo) => silo.Configure<GrainDirectoryOptions>(static options => options.CacheSize = 10_000);
 
     public static SiloAddress Address(this IHost silo) => silo.Get<ILocalSiloDetails>().SiloAddress;
 

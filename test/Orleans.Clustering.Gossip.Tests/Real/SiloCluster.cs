@@ -19,6 +19,7 @@ internal sealed class SiloCluster : IAsyncDisposable
     private const int Seeds = 3;
     private const string Property = "gossip-test";
     private static readonly ConcurrentDictionary<string, SiloCluster> Clusters = new(StringComparer.Ordinal);
+    private readonly string _id = $"{Guid.NewGuid()}";
     private readonly Dictionary<int, int> _ports = [];
     private readonly Action<ISiloBuilder>? _configureSilo;
     private readonly Action<GossipClusteringOptions>? _configure;
@@ -32,9 +33,8 @@ internal sealed class SiloCluster : IAsyncDisposable
         var builder = new TestClusterBuilder(silos) { PortAllocator = _siloPorts };
         builder.Options.UseTestClusterMembership = false;
         builder.Options.ConfigureFileLogging = false;
-        var id = $"{Guid.NewGuid()}";
-        builder.Properties[Property] = id;
-        Clusters[id] = this;
+        builder.Properties[Property] = _id;
+        Clusters[_id] = this;
         builder.AddSiloBuilderConfigurator<Configurator>();
         builder.AddClientBuilderConfigurator<Configurator>();
         Test = builder.Build();
@@ -83,7 +83,11 @@ internal sealed class SiloCluster : IAsyncDisposable
         }
     }
 
-    public ValueTask DisposeAsync() => Test.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await Test.DisposeAsync();
+        Clusters.TryRemove(_id, out _);
+    }
 
     /// <summary>A silo that starts again at its address has its old port.</summary>
     private int PortOf(int siloPort)
@@ -137,7 +141,7 @@ internal sealed class SiloCluster : IAsyncDisposable
         public void Configure(ISiloBuilder siloBuilder)
         {
             var cluster = Clusters[siloBuilder.Configuration[Property]!];
-            siloBuilder.UseGossipClustering(options => options.Configure<IOptions<EndpointOptions>>((target, endpoints) =>
+            siloBuilder.UseSmallCache().UseGossipClustering(options => options.Configure<IOptions<EndpointOptions>>((target, endpoints) =>
             {
                 Assert.Contains((endpoints.Value.SiloPort, endpoints.Value.GatewayPort), cluster._siloPorts.Pairs);
                 cluster.Configure(target);
