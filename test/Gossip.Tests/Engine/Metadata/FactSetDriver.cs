@@ -1,3 +1,4 @@
+using System.Buffers;
 using Gossip.Engine;
 using Gossip.Wire;
 using Xunit;
@@ -12,7 +13,8 @@ internal static class FactSetDriver
     /// <summary>The next delta for a reader at <paramref name="since"/>, empty when nothing fits.</summary>
     public static byte[] Delta(FactSet set, ref FactsPosition since, out FactsWritten written, int room = 1 << 20)
     {
-        var writer = new WireWriter(new byte[room]);
+        using var buffer = MemoryPool<byte>.Shared.Rent(room);
+        var writer = new WireWriter(buffer.Memory.Span[..room]);
         written = set.WriteDelta(ref writer, Owner, ref since);
         Assert.False(writer.Overflowed);
         Assert.Equal(written == FactsWritten.Nothing, writer.Position == 0);
