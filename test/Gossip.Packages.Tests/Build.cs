@@ -11,6 +11,9 @@ internal static class Build
     /// <summary>The assembly of the SDK's compiler server.</summary>
     public static string CompilerServer { get; } = Read(nameof(CompilerServer));
 
+    /// <summary>The folder with the packages that the build has restored.</summary>
+    public static string PackageCache { get; } = Read(nameof(PackageCache));
+
     /// <summary>The version of Microsoft.Orleans.* that the provider is built with, and asks for.</summary>
     public static string OldestOrleansVersion { get; } = Read(nameof(OldestOrleansVersion));
 

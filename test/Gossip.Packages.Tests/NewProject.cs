@@ -41,7 +41,7 @@ internal sealed class NewProject
     /// <summary>Compiles the program ahead of time, and returns its path and the output of the compiler.</summary>
     public async Task<(string Program, string Output)> PublishNativeAsync()
     {
-        var output = await _workshop.SdkAsync(_folder, "publish", "--use-current-runtime", "-p:PublishAot=true", "-p:RunAnalyzers=true", "--output", "out");
+        var output = await _workshop.SdkAsync(_folder, "publish", "--use-current-runtime", "-p:PublishAot=true", "-p:RunAnalyzers=true", "-p:DebugType=none", "--output", "out");
         return (Path.Combine(_folder, "out", "App"), output);
     }
 

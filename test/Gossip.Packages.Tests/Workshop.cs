@@ -7,7 +7,7 @@ namespace Gossip.Packages.Tests;
 /// <summary>A folder outside the checkout for new projects, with an empty package cache of its own. Its package sources are those of the machine, and the packages of this checkout.</summary>
 public sealed class Workshop : IDisposable
 {
-    /// <summary>Only keeps a test from hanging: a first restore downloads hundreds of packages, and builds give way to other tests.</summary>
+    /// <summary>Only keeps a test from hanging: a first restore downloads whole runtimes, and builds give way to other tests.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(50);
 
     /// <summary>The folder with the packages of this checkout, if <c>.ci/run</c> has made them already.</summary>
@@ -60,6 +60,7 @@ public sealed class Workshop : IDisposable
     {
         var start = Sdk(folder, arguments);
         start.Environment["NUGET_PACKAGES"] = Path.Combine(_root, "cache");
+        start.Environment["NUGET_FALLBACK_PACKAGES"] = Build.PackageCache; // only read, so that no dependency is downloaded and verified again
         start.Environment["RunAnalyzers"] = "false"; // the checkout's own build runs them
         return RunAsync(start, isPatient: true);
     }
