@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Testing;
 using Gossip.Tests.Engine;
 using Gossip.Tests.Transport;
 using Gossip.Transport;

@@ -1,5 +1,6 @@
 using System.Net;
 using Gossip.Primitives;
+using Gossip.Testing;
 using Gossip.Transport;
 using Xunit;
 

@@ -1,6 +1,7 @@
 using Gossip.Primitives;
+using Gossip.Transport;
 
-namespace Gossip.Transport;
+namespace Gossip.Testing;
 
 /// <summary>
 /// An in-process network that lets tests and experiments run nodes without sockets. It delivers packets at once, on the thread pool. Links can be

@@ -1,8 +1,9 @@
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Gossip.Primitives;
+using Gossip.Transport;
 
-namespace Gossip.Transport;
+namespace Gossip.Testing;
 
 /// <summary>The transport of one node on an <see cref="InMemoryNetwork"/>.</summary>
 internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint endpoint) : ITransport

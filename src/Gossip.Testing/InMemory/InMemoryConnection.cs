@@ -1,7 +1,8 @@
 using System.Threading.Channels;
 using Gossip.Primitives;
+using Gossip.Transport;
 
-namespace Gossip.Transport;
+namespace Gossip.Testing;
 
 /// <summary>One side of a connection on an <see cref="InMemoryNetwork"/>.</summary>
 internal sealed class InMemoryConnection(InMemoryNetwork network, InMemoryTransport owner, NodeEndpoint remoteEndpoint) : ITransportConnection
