@@ -10,6 +10,10 @@ internal sealed class SocketLink(WatchedSocket socket) : IByteLink
 
     public NodeEndpoint RemoteEndpoint => socket.Remote;
 
+    /// <summary>Dials a TCP connection.</summary>
+    public static async ValueTask<IByteLink> ConnectAsync(NodeEndpoint target, CancellationToken cancellationToken) =>
+        new SocketLink(await WatchedSocket.ConnectAsync(target, cancellationToken).ConfigureAwait(false));
+
     public ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken) =>
         _hasStartedReading ? socket.ReceiveAsync(buffer, cancellationToken) : ReceiveFirstAsync(buffer, cancellationToken);
 
@@ -50,18 +54,6 @@ internal sealed class SocketLink(WatchedSocket socket) : IByteLink
         }
 
         throw TlsRefusedException.LocalHasNoTls(RemoteEndpoint);
-    }
-}
-
-/// <summary>Dials a TCP connection.</summary>
-internal sealed class SocketDial(NodeEndpoint target) : ILinkOpening
-{
-    public async ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) =>
-        new SocketLink(await WatchedSocket.ConnectAsync(target, cancellationToken).ConfigureAwait(false));
-
-    public void Dispose()
-    {
-        // There is nothing to release, because the caller of OpenAsync owns the link.
     }
 }
 

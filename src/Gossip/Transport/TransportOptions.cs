@@ -22,7 +22,7 @@ internal sealed record TransportOptions
     public Predicate<NodeEndpoint>? Admits { get; init; }
 
     /// <summary>Dials peers. Default: TCP.</summary>
-    public LinkDialer Dialer { get; init; } = static peer => new SocketDial(peer);
+    public LinkDialer Dialer { get; init; } = static peer => new LinkDial(peer, SocketLink.ConnectAsync);
 
     /// <summary>Establishes accepted connections. Default: TCP.</summary>
     public Func<Socket, ILinkOpening> AcceptedLinkFactory { get; init; } = static socket => new AcceptedSocket(socket);
