@@ -127,7 +127,7 @@ internal sealed class Field
 
     /// <summary>All that a reader depends on. Fields with one number must agree in it, because the kinds of a message share one reader.</summary>
     public string Signature =>
-        string.Join(" ", Type.FullName(), Max, MaxBytes, MaxCount, Default, Generation, Reader, IsWriteOnly, Is("AllowsInvalidText"));
+        string.Join(" ", Type.FullName(), Max, MaxBytes, MaxCount, Default, Generation, Reader, IsWriteOnly, Is("AllowsInvalidText"), Is("SkipsOtherTypes"));
 
     public bool Is(string option) => _attribute.Option(option) is true;
 

@@ -135,8 +135,6 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
                     break;
                 case GroupRecipientField when !TryReadGroupRecipient(reader.Bytes, self, recipients ??= []):
                     return false;
-                default:
-                    break;
             }
         }
 
@@ -172,8 +170,6 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
                     break;
                 case NodeField:
                     reader.Read(ref node);
-                    break;
-                default:
                     break;
             }
         }

@@ -36,7 +36,7 @@ public class DeclaredFormatTests
         Assert.Equal((samples, mutants), (DeclaredFormat.Hash(format.Samples(200)), DeclaredFormat.Hash(format.Mutants(2000))));
     }
 
-    /// <summary>The hashes come from the hand-written readers and writers of commit c780abad.</summary>
+    /// <summary>The hashes come from the hand-written readers and writers of commit c780abad, and from "Lane" on, of commit 8224ebd1.</summary>
     [Theory]
     [InlineData("Probe", "6e9f6e2bc1e2")]
     [InlineData("Member", "6fbde5114ab8")]
@@ -46,6 +46,11 @@ public class DeclaredFormatTests
     [InlineData("Interests", "162f03cc5d54")]
     [InlineData("KeyReport", "b282958e0047")]
     [InlineData("Explanation", "aeb14871be9a")]
+    [InlineData("Lane", "57c9b73db15d")]
+    [InlineData("Datagram", "249237df16ae")]
+    [InlineData("Address", "7e18eacfc3f0")]
+    [InlineData("StreamAnswer", "ddc6ac06f9a6")]
+    [InlineData("StreamFrame", "277cda8f079e")]
     public void Mutants_of_a_described_format_give_the_recorded_bytes(string name, string mutants) =>
         Assert.Equal(mutants, DescribedFormats.HashMutants(name, 2000));
 

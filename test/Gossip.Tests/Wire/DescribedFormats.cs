@@ -1,9 +1,11 @@
 using System.Security.Cryptography;
 using System.Text;
 using Gossip.Engine;
+using Gossip.Messaging;
 using Gossip.Operations;
 using Gossip.Primitives;
 using Gossip.Security;
+using Gossip.Streams;
 using Gossip.Topics;
 using Gossip.Wire;
 
@@ -55,6 +57,15 @@ internal static class DescribedFormats
             KeyReport.Encode(KeyRing.Empty.With(new(new byte[32], GossipCipher.ChaCha20Poly1305)).With(new(new byte[16])), allowsChanges: true, "no"),
             b => KeyReport.Read(b) is { } v ? Encoding.UTF8.GetBytes($"{string.Join(' ', v.Keys)} {v.AllowsChanges} {v.Refusal ?? "none"}") : null),
         ["Explanation"] = (Explanations.Encode(Told), b => Explanations.Read(b, Told) is { } v ? Explanations.Encode(v) : null),
+        ["Lane"] = (Addressed(20), b => LaneHeader.TryRead(b, out var v) ? Body((ref writer, _) => v.Write(ref writer)) : null),
+        ["Datagram"] = (Addressed(12), b => DatagramHeader.TryRead(b, out var v) ? Encoding.UTF8.GetBytes($"{v}") : null),
+        ["Address"] = (Addressed(12), b => DeliveryAddress.TryRead(b, out var v) ? Encoding.UTF8.GetBytes($"{v.Target} {v.Sequence} {v.Oldest}") : null),
+        ["StreamAnswer"] = (
+            [.. Addressed(12), 0x32, 1, (byte)'a'],
+            b => StreamAnswer.TryRead(b, out var v) ? Encoding.UTF8.GetBytes($"{v.Address.Target} {v.Address.Sequence} {v.Verdict} {v.Window} {v.Reason}") : null),
+        ["StreamFrame"] = (
+            Convert.FromHexString("0807100118032201612801320162"),
+            b => StreamFrame.TryRead(b, out var v) ? [.. v.Payload, .. Frame(v.Key, v.Offset, v.Ending)] : null),
     };
 
     /// <summary>Hashes mutants of a format's message, and what the reader makes of each.</summary>
@@ -85,6 +96,19 @@ internal static class DescribedFormats
 
     private static byte[] Range(NodeInstance origin, ulong first, byte[] held, byte[] large) =>
         Body((ref writer, field) => BroadcastRange.Write(ref writer, field, new BroadcastRange { Origin = origin, First = first, Held = held, Large = large }));
+
+    private static byte[] Frame(StreamKey key, long offset, StreamEnd? ending) =>
+        WireEncoding.Encode(0, (ref WireWriter writer, int _) => StreamFrame.Write(ref writer, key, offset, ending));
+
+    /// <summary>A message with an id in its first field. Each further field holds its own number.</summary>
+    private static byte[] Addressed(int lastField) => WireEncoding.Encode(lastField, static (ref WireWriter writer, int last) =>
+    {
+        writer.Id(1, Node.Id);
+        for (var field = 2; field <= last; field++)
+        {
+            writer.Number(field, field);
+        }
+    });
 
     private static byte[] Body(WireBody<int> writeAsField)
     {

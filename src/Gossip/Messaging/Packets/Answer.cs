@@ -200,8 +200,6 @@ internal ref struct AnswerFields
                 case HeaderField:
                     answer._headers.ValidateAndCount(reader.Bytes);
                     break;
-                default:
-                    break;
             }
         }
 

@@ -7,7 +7,8 @@ namespace Gossip.Messaging;
 /// format of version 0.1 also says how far it is ahead of the oldest message that still awaits its answer. These fields are written separately from the body,
 /// so that one encoded body serves all targets.
 /// </summary>
-internal struct DeliveryAddress(NodeInstance target, ulong sequence, ulong ahead = 0)
+[WireMessage(IsDescribed = true)]
+internal partial struct DeliveryAddress(NodeInstance target, ulong sequence, ulong ahead = 0)
 {
     /// <summary>The largest size of these fields, in bytes.</summary>
     public const int MaxSize = 48;
@@ -23,9 +24,14 @@ internal struct DeliveryAddress(NodeInstance target, ulong sequence, ulong ahead
     private ulong _ahead = ahead;
 
     /// <summary>The recipient. Its id is empty in a broadcast, which is for all members.</summary>
+    [Field(TargetField, Generation = GenerationField, IsOptional = true)]
     public readonly NodeInstance Target => new(_id, _generation);
 
+    [Field(SequenceField)]
     public readonly ulong Sequence => _sequence;
+
+    [Field(AheadField)]
+    public readonly ulong Ahead => _ahead;
 
     /// <summary>
     /// The sequence number of the oldest reliable message to this target that still awaited its answer when this message was sent. At most
@@ -33,29 +39,7 @@ internal struct DeliveryAddress(NodeInstance target, ulong sequence, ulong ahead
     /// </summary>
     public readonly ulong Oldest => _ahead < _sequence ? _sequence - _ahead : 1;
 
-    public static bool TryRead(ReadOnlySpan<byte> source, out DeliveryAddress address)
-    {
-        address = default;
-        var reader = new WireReader(source);
-        while (reader.Next())
-        {
-            _ = address.TryReadField(ref reader);
-        }
-
-        return !reader.Malformed;
-    }
-
-    public readonly void Write(ref WireWriter writer)
-    {
-        if (!_id.IsNone)
-        {
-            writer.Id(TargetField, _id);
-        }
-
-        writer.Number(GenerationField, _generation);
-        writer.Number(SequenceField, _sequence);
-        writer.Number(AheadField, _ahead);
-    }
+    public readonly void Write(ref WireWriter writer) => Write(ref writer, this);
 
     /// <summary>Reads the reader's current field if it belongs to the address. Returns false for any other field.</summary>
     public bool TryReadField(ref WireReader reader)

@@ -269,8 +269,6 @@ internal ref struct Envelope
                 case PartsCountField:
                     reader.Read(ref envelope._partsCount);
                     break;
-                default:
-                    break;
             }
         }
 

@@ -86,8 +86,6 @@ internal struct MessageHeaders
                 case ValueField when reader.Type == WireType.Bytes:
                     value = reader.Bytes;
                     break;
-                default:
-                    break;
             }
         }
 

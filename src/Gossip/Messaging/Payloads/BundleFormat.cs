@@ -68,8 +68,6 @@ internal static class BundleFormat
                 case WasOrleansOnlyField:
                     reader.Read(ref wasOrleansOnly);
                     break;
-                default:
-                    break;
             }
         }
 

@@ -5,22 +5,18 @@ namespace Gossip.Messaging;
 /// <summary>
 /// Wraps a complete packet that one member sends to another through a third member, the relay. The relay reads only the header of the inner packet.
 /// </summary>
-internal ref struct RelayFrame
+[WireMessage(IsDescribed = true)]
+internal ref partial struct RelayFrame
 {
     /// <summary>The maximum number of bytes that wrapping adds to a packet.</summary>
     public const int Overhead = DataPacket.MaxFraming + DeliveryAddress.MaxSize;
 
-    private const int TargetField = 1;
-    private const int GenerationField = 2;
-    private const int PacketField = 3;
-
-    private NodeId _id;
-    private ulong _generation;
-
     /// <summary>The node id and generation of the final recipient.</summary>
-    public readonly NodeInstance Target => new(_id, _generation);
+    [Field(1, Generation = 2)]
+    public NodeInstance Target { get; init; }
 
-    public ReadOnlySpan<byte> Packet { get; private set; }
+    [Field(3, SkipsOtherTypes = true)]
+    public ReadOnlySpan<byte> Packet { get; init; }
 
     /// <summary>The header of the inner packet, which names its original sender.</summary>
     public PacketHeader Header { get; private set; }
@@ -42,24 +38,7 @@ internal ref struct RelayFrame
             return false;
         }
 
-        var reader = new WireReader(outer.Bytes);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case TargetField:
-                    reader.Read(ref frame._id);
-                    break;
-                case GenerationField:
-                    reader.Read(ref frame._generation);
-                    break;
-                case PacketField when reader.Type == WireType.Bytes:
-                    frame.Packet = reader.Bytes;
-                    break;
-            }
-        }
-
-        if (reader.Malformed || !PacketHeader.TryRead(frame.Packet, out var header) || header.Kind != PacketKind.Data)
+        if (!TryRead(outer.Bytes, out frame) || !PacketHeader.TryRead(frame.Packet, out var header) || header.Kind != PacketKind.Data)
         {
             return false;
         }
@@ -72,11 +51,7 @@ internal ref struct RelayFrame
     {
         header.Write(destination);
         var writer = new WireWriter(destination[PacketHeader.Size..]);
-        var mark = writer.Begin((int)kind);
-        writer.Id(TargetField, target.Id);
-        writer.Number(GenerationField, target.Generation);
-        writer.Bytes(PacketField, packet);
-        writer.End(mark);
+        Write(ref writer, (int)kind, new RelayFrame { Target = target, Packet = packet });
         return PacketHeader.Size + writer.Position;
     }
 }

@@ -13,58 +13,29 @@ internal enum StreamVerdict
 }
 
 /// <summary>The message that accepts or refuses a stream.</summary>
-internal ref struct StreamAnswer
+[WireMessage(IsDescribed = true)]
+internal readonly ref partial struct StreamAnswer
 {
     // Fields 1 to 3 belong to the address.
     private const int VerdictField = 4;
     private const int WindowField = 5;
     private const int ReasonField = 6;
 
-    private DeliveryAddress _address;
-    private int _verdict;
-    private int _window;
-    private ReadOnlySpan<byte> _reason;
-
     /// <summary>The node and generation that opened the stream, and the number of the stream.</summary>
-    public readonly DeliveryAddress Address => _address;
+    [Inline]
+    public DeliveryAddress Address { get; init; }
 
-    public readonly StreamVerdict Verdict => (StreamVerdict)_verdict;
+    [Field(VerdictField)]
+    public StreamVerdict Verdict { get; init; }
 
     /// <summary>The initial flow-control credit: the number of bytes that the opening side may send before it is granted more.</summary>
-    public readonly int Window => _window;
+    [Field(WindowField)]
+    public int Window { get; init; }
 
-    public readonly string Reason => UntrustedText.Clean(System.Text.Encoding.UTF8.GetString(_reason));
+    public string Reason => UntrustedText.Clean(System.Text.Encoding.UTF8.GetString(ReasonBytes));
 
-    public static bool TryRead(ReadOnlySpan<byte> source, out StreamAnswer answer)
-    {
-        answer = default;
-        var reader = new WireReader(source);
-        while (reader.Next())
-        {
-            if (answer._address.TryReadField(ref reader))
-            {
-                continue;
-            }
-
-            switch (reader.Field)
-            {
-                case VerdictField:
-                    reader.Read(ref answer._verdict);
-                    break;
-                case WindowField:
-                    reader.Read(ref answer._window);
-                    break;
-                case ReasonField when reader.Type == WireType.Bytes:
-                    answer._reason = reader.Bytes;
-                    break;
-            }
-        }
-
-        return !reader.Malformed
-            && answer._address.Sequence != 0
-            && (StreamVerdict)answer._verdict is StreamVerdict.Accepted or StreamVerdict.NoHandler or StreamVerdict.Refused
-            && answer._reason.Length <= MessageLimits.MaxErrorBytes;
-    }
+    [Field(ReasonField, Max = MessageLimits.MaxErrorBytes, SkipsOtherTypes = true)]
+    private ReadOnlySpan<byte> ReasonBytes { get; init; }
 
     public static void Write(ref WireWriter writer, in DeliveryAddress address, StreamVerdict verdict, int window, string? reason)
     {
@@ -76,4 +47,6 @@ internal ref struct StreamAnswer
             writer.Text(ReasonField, reason);
         }
     }
+
+    private bool IsWellFormed() => Address.Sequence != 0 && Enum.IsDefined(Verdict);
 }

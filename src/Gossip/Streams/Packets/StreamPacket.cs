@@ -17,13 +17,11 @@ internal static class StreamPacket
     public const int MaxSize = DataPacket.MaxFraming + MaxFieldsSize + MaxPayload;
 
     private const int MaxOpenFieldsSize = 64;
-    private const int MaxHeaderFraming = 12;
 
     public static byte[] WriteOpen(
         in PacketHeader header, in DeliveryAddress address, int type, int window, int compression, IReadOnlyDictionary<string, string>? headers)
     {
-        var size = DataPacket.MaxFraming + DeliveryAddress.MaxSize + MaxOpenFieldsSize
-            + MessageLimits.HeaderBytes(headers) + ((headers?.Count ?? 0) * MaxHeaderFraming);
+        var size = DataPacket.MaxFraming + DeliveryAddress.MaxSize + MaxOpenFieldsSize + MessageHeaders.SizeBound(headers);
         var packet = new byte[size];
         header.Write(packet);
         var writer = new WireWriter(packet.AsSpan(PacketHeader.Size));
