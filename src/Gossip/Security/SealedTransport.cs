@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using Gossip.Primitives;
 using Gossip.Transport;
@@ -72,15 +71,8 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
             return _inner.TrySendDatagram(to, packet);
         }
 
-        var buffer = RentSealed(packet);
-        try
-        {
-            return _inner.TrySendDatagram(to, Seal(GetDatagramSealer(to), key, packet, buffer).Span);
-        }
-        finally
-        {
-            Return(buffer);
-        }
+        using var buffer = new RentedBuffer(packet.Length + SealFormat.Overhead);
+        return _inner.TrySendDatagram(to, Seal(GetDatagramSealer(to), key, packet, buffer.Bytes).Span);
     }
 
     public bool TrySendDatagrams(in NodeEndpoint to, ReadOnlySpan<byte> packets, int size)
@@ -91,22 +83,15 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
             return _inner.TrySendDatagrams(to, packets, size);
         }
 
-        var buffer = ArrayPool<byte>.Shared.Rent(packets.Length + (((packets.Length / size) + 1) * SealFormat.Overhead));
-        try
+        using var buffer = new RentedBuffer(packets.Length + (((packets.Length / size) + 1) * SealFormat.Overhead));
+        var length = 0;
+        for (var start = 0; start < packets.Length; start += size)
         {
-            var length = 0;
-            for (var start = 0; start < packets.Length; start += size)
-            {
-                Counters.Sealed.Add();
-                length += GetDatagramSealer(to).Seal(key, packets[start..Math.Min(start + size, packets.Length)], buffer.AsSpan(length));
-            }
+            Counters.Sealed.Add();
+            length += GetDatagramSealer(to).Seal(key, packets[start..Math.Min(start + size, packets.Length)], buffer.Bytes.AsSpan(length));
+        }
 
-            return _inner.TrySendDatagrams(to, buffer.AsSpan(0, length), size + SealFormat.Overhead);
-        }
-        finally
-        {
-            Return(buffer);
-        }
+        return _inner.TrySendDatagrams(to, buffer.Bytes.AsSpan(0, length), size + SealFormat.Overhead);
     }
 
     public bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TryQueueFrame(to, new(packet));
@@ -123,15 +108,8 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
             return;
         }
 
-        var buffer = RentSealed(packet.Span);
-        try
-        {
-            await _inner.SendFrameAsync(to, Seal(_streamSealer, key, packet.Span, buffer), cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            Return(buffer);
-        }
+        using var buffer = new RentedBuffer(packet.Length + SealFormat.Overhead);
+        await _inner.SendFrameAsync(to, Seal(_streamSealer, key, packet.Span, buffer.Bytes), cancellationToken).ConfigureAwait(false);
     }
 
     void IFrameSeal.Seal(ReadOnlySpan<byte> packet, Span<byte> destination)
@@ -177,22 +155,15 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
             return;
         }
 
-        var buffer = ArrayPool<byte>.Shared.Rent(packet.Length);
-        try
+        using var buffer = new RentedBuffer(packet.Length);
+        var verdict = Open(_datagramOpener, ring, header, packet, buffer.Bytes);
+        if (verdict == SealVerdict.Opened)
         {
-            var verdict = Open(_datagramOpener, ring, header, packet, buffer);
-            if (verdict == SealVerdict.Opened)
-            {
-                Sink.OnDatagram(from, buffer.AsSpan(0, packet.Length - SealFormat.Overhead));
-            }
-            else if (verdict != SealVerdict.Replay)
-            {
-                _owner.OnRefused(from, verdict, header.KeyId);
-            }
+            Sink.OnDatagram(from, buffer.Bytes.AsSpan(0, packet.Length - SealFormat.Overhead));
         }
-        finally
+        else if (verdict != SealVerdict.Replay)
         {
-            Return(buffer);
+            _owner.OnRefused(from, verdict, header.KeyId);
         }
     }
 
@@ -219,36 +190,29 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
             return;
         }
 
-        var buffer = ArrayPool<byte>.Shared.Rent(packet.Length);
-        try
+        using var buffer = new RentedBuffer(packet.Length);
+        var verdict = Open(header.Kind == PacketKind.Bypass ? _datagramOpener : _streamOpener, ring, header, packet.Span, buffer.Bytes);
+        if (verdict == SealVerdict.Opened)
         {
-            var verdict = Open(header.Kind == PacketKind.Bypass ? _datagramOpener : _streamOpener, ring, header, packet.Span, buffer);
-            if (verdict == SealVerdict.Opened)
+            sealedConnection.IsTrusted = true;
+            await Sink.OnFrameAsync(sealedConnection, buffer.Bytes.AsMemory(0, packet.Length - SealFormat.Overhead), cancellationToken).ConfigureAwait(false);
+        }
+        else if (Inquiry is not null && Inquiry.TryReceive(connection, header, packet.Span, out var explanation))
+        {
+            CloseUnauthenticated(sealedConnection);
+            if (explanation is not null && TryReportMismatch(sealedConnection)) // further joins on this connection get no answer
             {
-                sealedConnection.IsTrusted = true;
-                await Sink.OnFrameAsync(sealedConnection, buffer.AsMemory(0, packet.Length - SealFormat.Overhead), cancellationToken).ConfigureAwait(false);
-            }
-            else if (Inquiry is not null && Inquiry.TryReceive(connection, header, packet.Span, out var explanation))
-            {
-                CloseUnauthenticated(sealedConnection);
-                if (explanation is not null && TryReportMismatch(sealedConnection)) // further joins on this connection get no answer
-                {
-                    Inquiry.Complete(sealedConnection.Peer, explanation);
-                }
-            }
-            else
-            {
-                if (verdict != SealVerdict.Replay)
-                {
-                    Refuse(sealedConnection, verdict, header);
-                }
-
-                CloseUnauthenticated(sealedConnection);
+                Inquiry.Complete(sealedConnection.Peer, explanation);
             }
         }
-        finally
+        else
         {
-            Return(buffer);
+            if (verdict != SealVerdict.Replay)
+            {
+                Refuse(sealedConnection, verdict, header);
+            }
+
+            CloseUnauthenticated(sealedConnection);
         }
     }
 
@@ -279,24 +243,17 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
             return;
         }
 
-        var buffer = ArrayPool<byte>.Shared.Rent(packet.Length);
-        try
+        using var buffer = new RentedBuffer(packet.Length);
+        var size = packet.Length - SealFormat.Overhead;
+        if (!_streamSealer.TryOpenOwnPacket(_keys.Ring, packet, buffer.Bytes))
         {
-            var size = packet.Length - SealFormat.Overhead;
-            if (!_streamSealer.TryOpenOwnPacket(_keys.Ring, packet, buffer))
-            {
-                // The key has since been removed. The header alone still tells the layers above which kind of packet was lost.
-                size = PacketHeader.Size;
-                packet[..size].CopyTo(buffer);
-                PacketHeader.WriteKeyId(buffer, 0);
-            }
+            // The key has since been removed. The header alone still tells the layers above which kind of packet was lost.
+            size = PacketHeader.Size;
+            packet[..size].CopyTo(buffer.Bytes);
+            PacketHeader.WriteKeyId(buffer.Bytes, 0);
+        }
 
-            Sink.OnFrameUndeliverable(to, buffer.AsSpan(0, size), error);
-        }
-        finally
-        {
-            Return(buffer);
-        }
+        Sink.OnFrameUndeliverable(to, buffer.Bytes.AsSpan(0, size), error);
     }
 
     public void OnSendSpaceAvailable(ITransportConnection connection) => Sink.OnSendSpaceAvailable(Wrap(connection));
@@ -322,10 +279,6 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
     }
 
     private static bool IsAcceptedPlaintext(KeyRing ring, in PacketHeader header) => ring.Primary is null && header.KeyId == 0;
-
-    private static byte[] RentSealed(ReadOnlySpan<byte> packet) => ArrayPool<byte>.Shared.Rent(packet.Length + SealFormat.Overhead);
-
-    private static void Return(byte[] buffer) => ArrayPool<byte>.Shared.Return(buffer);
 
     /// <summary>
     /// Gets the sealer for datagrams. If either node has no UDP address, datagrams are sent as frames, and the receiver opens them as frames.

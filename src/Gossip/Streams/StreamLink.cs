@@ -1,4 +1,4 @@
-using System.Buffers;
+using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
@@ -137,26 +137,19 @@ internal sealed class StreamLink(
             return;
         }
 
-        var packet = ArrayPool<byte>.Shared.Rent(StreamPacket.MaxSize);
-        try
+        using var packet = new RentedBuffer(StreamPacket.MaxSize);
+        var header = Header;
+        while (_schedule.TryPeek(out var stream) && stream.TryWriteFrame(header, packet.Bytes, out var hasFrame))
         {
-            var header = Header;
-            while (_schedule.TryPeek(out var stream) && stream.TryWriteFrame(header, packet, out var hasFrame))
+            _schedule.Remove();
+            if (stream.IsFinished)
             {
-                _schedule.Remove();
-                if (stream.IsFinished)
-                {
-                    Remove(stream);
-                }
-                else if (hasFrame)
-                {
-                    _schedule.Add(stream, stream.IsUrgent);
-                }
+                Remove(stream);
             }
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(packet);
+            else if (hasFrame)
+            {
+                _schedule.Add(stream, stream.IsUrgent);
+            }
         }
     }
 

@@ -6,6 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gossip.Codecs;
 using Gossip.Messaging;
+using Gossip.Primitives;
 
 namespace Gossip;
 
@@ -198,16 +199,9 @@ public sealed class MessageTypeRegistry
             return Decode<T>(BundleFormat.Open(kind, source.ToArray()));
         }
 
-        var copy = ArrayPool<byte>.Shared.Rent(source.Length);
-        try
-        {
-            source.CopyTo(copy);
-            return Decode<T>(BundleFormat.Open(kind, copy.AsMemory(0, source.Length)));
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(copy);
-        }
+        using var copy = new RentedBuffer(source.Length);
+        source.CopyTo(copy.Bytes);
+        return Decode<T>(BundleFormat.Open(kind, copy.Bytes.AsMemory(0, source.Length)));
     }
 
     /// <summary>Whether this node accepts payloads of a codec. A node without Orleans accepts Orleans' too, because it may forward them to a client.</summary>

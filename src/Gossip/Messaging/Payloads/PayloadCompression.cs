@@ -1,8 +1,8 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Primitives;
 
 namespace Gossip.Messaging;
 
@@ -90,22 +90,15 @@ internal sealed class PayloadCompression
         }
 
         // Decompress into a pooled buffer, so that small malformed payloads that claim a large size do not each allocate that much memory.
-        var buffer = ArrayPool<byte>.Shared.Rent(size);
-        try
+        using var buffer = new RentedBuffer(size);
+        if (TryDecompress(_known[compression], source[SizePrefixLength..], buffer.Bytes.AsSpan(0, size)))
         {
-            if (TryDecompress(_known[compression], source[SizePrefixLength..], buffer.AsSpan(0, size)))
-            {
-                payload = buffer.AsSpan(0, size).ToArray();
-                return true;
-            }
+            payload = buffer.Bytes.AsSpan(0, size).ToArray();
+            return true;
+        }
 
-            refusal = Refusal.Malformed;
-            return false;
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
+        refusal = Refusal.Malformed;
+        return false;
     }
 
     private static bool TryDecompress(IPayloadCompressor compressor, ReadOnlySpan<byte> source, Span<byte> payload)
@@ -133,21 +126,17 @@ internal sealed class PayloadCompression
         }
 
         var limit = payload.Size - (payload.Size / MinSavingDivisor);
-        var buffer = ArrayPool<byte>.Shared.Rent(limit);
+        using var buffer = new RentedBuffer(limit);
         try
         {
-            BinaryPrimitives.WriteInt32LittleEndian(buffer, payload.Size);
-            return compressor.TryCompress(payload.Encoded.Span, buffer.AsSpan(SizePrefixLength, limit - SizePrefixLength), out var written)
-                ? payload.WithBytes(compressor.Id, buffer.AsSpan(0, SizePrefixLength + written).ToArray())
+            BinaryPrimitives.WriteInt32LittleEndian(buffer.Bytes, payload.Size);
+            return compressor.TryCompress(payload.Encoded.Span, buffer.Bytes.AsSpan(SizePrefixLength, limit - SizePrefixLength), out var written)
+                ? payload.WithBytes(compressor.Id, buffer.Bytes.AsSpan(0, SizePrefixLength + written).ToArray())
                 : payload;
         }
         catch (Exception)
         {
             return payload; // send it uncompressed; for a reply, there would be no caller to handle the exception
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using Gossip.Primitives;
 using Gossip.Runtime;
@@ -196,15 +195,8 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
             return false;
         }
 
-        var buffer = ArrayPool<byte>.Shared.Rent(packet.Length + RelayFrame.Overhead);
-        try
-        {
-            var wrapped = buffer.AsSpan(0, RelayFrame.Write(buffer, host.Header(), kind, target, packet));
-            return connection?.TrySend(wrapped) ?? host.Transport.TrySendFrame(to!.Endpoint, wrapped);
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
+        using var buffer = new RentedBuffer(packet.Length + RelayFrame.Overhead);
+        var wrapped = buffer.Bytes.AsSpan(0, RelayFrame.Write(buffer.Bytes, host.Header(), kind, target, packet));
+        return connection?.TrySend(wrapped) ?? host.Transport.TrySendFrame(to!.Endpoint, wrapped);
     }
 }

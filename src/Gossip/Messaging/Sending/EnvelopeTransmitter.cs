@@ -1,4 +1,3 @@
-using System.Buffers;
 using Gossip.Primitives;
 using Gossip.Runtime;
 
@@ -19,10 +18,8 @@ internal sealed class EnvelopeTransmitter(INodeContext host)
     /// <summary>Sends a datagram with one message. Returns false when this host could not send it.</summary>
     public bool TrySendDatagram(in NodeEndpoint to, in DeliveryAddress address, ReadOnlySpan<byte> body)
     {
-        var packet = Rent(body.Length);
-        var isSent = host.Transport.TrySendDatagram(to, packet.AsSpan(0, Write(packet, address, body)));
-        ArrayPool<byte>.Shared.Return(packet);
-        return isSent;
+        using var packet = new RentedBuffer(MaxPacketSize(body.Length));
+        return host.Transport.TrySendDatagram(to, packet.Bytes.AsSpan(0, Write(packet.Bytes, address, body)));
     }
 
     /// <summary>
@@ -31,15 +28,8 @@ internal sealed class EnvelopeTransmitter(INodeContext host)
     /// </summary>
     public bool TrySendFrame(in NodeEndpoint to, in DeliveryAddress address, ReadOnlySpan<byte> body)
     {
-        var packet = Rent(body.Length);
-        try
-        {
-            return TrySend(to, address.Target, packet.AsSpan(0, Write(packet, address, body)));
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(packet);
-        }
+        using var packet = new RentedBuffer(MaxPacketSize(body.Length));
+        return TrySend(to, address.Target, packet.Bytes.AsSpan(0, Write(packet.Bytes, address, body)));
     }
 
     /// <summary>Queues a frame, and waits while the peer's queue is full.</summary>
@@ -58,8 +48,6 @@ internal sealed class EnvelopeTransmitter(INodeContext host)
 
     private bool TrySend(in NodeEndpoint to, NodeInstance target, ReadOnlySpan<byte> packet) =>
         to == NodeEndpoint.NotListening ? host.Clients.TrySend(target, packet) : host.Transport.TrySendFrame(to, packet);
-
-    private static byte[] Rent(int bodySize) => ArrayPool<byte>.Shared.Rent(MaxPacketSize(bodySize));
 
     private int Write(Span<byte> packet, in DeliveryAddress address, ReadOnlySpan<byte> body) =>
         DataPacket.WriteEnvelope(packet, host.Header(), address, body);
