@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Unicode;
 using Gossip.Transport;
 
 namespace Gossip.Messaging;
@@ -108,19 +109,7 @@ internal static class MessageLimits
             return text;
         }
 
-        var size = 0;
-        var length = 0;
-        foreach (var rune in text.EnumerateRunes())
-        {
-            size += rune.Utf8SequenceLength;
-            if (size > maxBytes)
-            {
-                return text[..length];
-            }
-
-            length += rune.Utf16SequenceLength;
-        }
-
-        return text;
+        Utf8.FromUtf16(text, stackalloc byte[maxBytes], out var length, out _); // stops before the first character that does not fit
+        return text[..length];
     }
 }

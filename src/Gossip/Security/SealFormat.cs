@@ -33,12 +33,7 @@ internal static class SealFormat
     public const int BootNumberSize = sizeof(uint);
 
     /// <summary>Generates a boot number. It distinguishes this process from any other process with the same node id and generation.</summary>
-    public static uint NewBootNumber()
-    {
-        Span<byte> bytes = stackalloc byte[BootNumberSize];
-        RandomNumberGenerator.Fill(bytes);
-        return BinaryPrimitives.ReadUInt32BigEndian(bytes);
-    }
+    public static uint NewBootNumber() => BinaryPrimitives.ReadUInt32BigEndian(RandomNumberGenerator.GetBytes(BootNumberSize));
 
     public static void WriteNonce(Span<byte> nonce, uint bootNumber, ulong counter)
     {

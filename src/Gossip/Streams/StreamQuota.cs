@@ -1,3 +1,5 @@
+using Gossip.Messaging;
+
 namespace Gossip.Streams;
 
 /// <summary>Limits the number of streams, in total and per peer. A stream counts until it has ended and its handler has returned.</summary>
@@ -5,19 +7,9 @@ internal sealed class StreamQuota(int limit, int limitPerPeer)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeId, int> _peers = [];
-    private int _count;
-    private TaskCompletionSource? _idle;
+    private readonly BackgroundWorkTracker _streams = new();
 
-    public int Count
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _count;
-            }
-        }
-    }
+    public int Count => _streams.Count;
 
     /// <summary>The number of peers that have at least one stream.</summary>
     public int PeerCount
@@ -38,15 +30,15 @@ internal sealed class StreamQuota(int limit, int limitPerPeer)
         lock (_gate)
         {
             var peerStreams = _peers.GetValueOrDefault(peer);
-            if (_count >= limit || peerStreams >= limitPerPeer)
+            if (Count >= limit || peerStreams >= limitPerPeer)
             {
-                return _count >= limit
+                return Count >= limit
                     ? $"StreamingOptions.{nameof(StreamingOptions.MaxStreams)} allows {limit} open streams"
                     : $"StreamingOptions.{nameof(StreamingOptions.MaxStreamsPerPeer)} allows {limitPerPeer} open streams with one node";
             }
 
             _peers[peer] = peerStreams + 1;
-            _count++;
+            _streams.Begin();
             return null;
         }
     }
@@ -60,20 +52,10 @@ internal sealed class StreamQuota(int limit, int limitPerPeer)
                 _peers.Remove(peer);
             }
 
-            if (--_count == 0)
-            {
-                _idle?.TrySetResult();
-                _idle = null;
-            }
+            _streams.End();
         }
     }
 
     /// <summary>Returns a task that completes when there are no streams.</summary>
-    public Task WhenIdle()
-    {
-        lock (_gate)
-        {
-            return _count == 0 ? Task.CompletedTask : (_idle ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
-        }
-    }
+    public Task WhenIdle() => _streams.WhenIdle();
 }

@@ -139,20 +139,7 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
             .Select(ip => NodeEndpoint.From(ip, port))
             .Distinct()
             .ToLookup(static endpoint => endpoint.IsIpv4);
-        NodeEndpoint[] ipv4 = [.. families[true]];
-        NodeEndpoint[] ipv6 = [.. families[false]];
-        for (var i = 0; i < Math.Max(ipv4.Length, ipv6.Length); i++)
-        {
-            if (i < ipv4.Length)
-            {
-                yield return ipv4[i];
-            }
-
-            if (i < ipv6.Length)
-            {
-                yield return ipv6[i];
-            }
-        }
+        return families[true].Index().Concat(families[false].Index()).OrderBy(static each => each.Index).Select(static each => each.Item);
     }
 
     private static SeedUnresolvableException CreateUnknownHostException(GossipAddress address, Exception? error) => new(

@@ -8,11 +8,15 @@ namespace Gossip.Transport;
 /// A connection to a peer. It combines a link (a byte stream) with a queue of outgoing frames, a writer and a reader. The writer drains the queue, and the
 /// reader passes received frames to the sink in order. A dialled connection queues frames even before its link is established.
 /// </summary>
+/// <param name="id">A number that is unique in the table.</param>
+/// <param name="dialled">The dialled peer. For an accepted connection, whose peer is not known yet, the default value.</param>
+/// <param name="opening">Establishes the link.</param>
+/// <param name="table">The table that owns the connection.</param>
 [SuppressMessage(
     "Design",
     "CA1001",
     Justification = "The CancellationTokenSource has no timer and is not linked, so there is nothing to release. Disposing it would race with Close.")]
-internal sealed class StreamConnection : ITransportConnection
+internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOpening opening, ConnectionTable table) : ITransportConnection
 {
     /// <summary>The timestamp of an event that has not happened.</summary>
     private const long Never = long.MinValue;
@@ -29,14 +33,12 @@ internal sealed class StreamConnection : ITransportConnection
     /// <summary>The longest gap in a frame that still counts as arriving. It allows for two retransmissions by TCP, after 200 and 400 ms.</summary>
     private static readonly TimeSpan MaxReceiveGap = TimeSpan.FromMilliseconds(750);
 
-    private readonly ConnectionTable _table;
-    private readonly TransportOptions _options;
-    private readonly TransportCounters _counters;
-    private readonly ITransportSink _sink;
-    private readonly FrameQueue _queue;
+    private readonly TransportOptions _options = table.Options;
+    private readonly TransportCounters _counters = table.Counters;
+    private readonly ITransportSink _sink = table.Sink;
+    private readonly FrameQueue _queue = new(table.Options.SendQueueBytes, table.Options.BulkShareBytes) { Writer = new Strand(table.Options.Scheduler) };
     private readonly CancellationTokenSource _stop = new();
-    private readonly ILinkOpening _opening;
-    private object _peer;
+    private object _peer = dialled;
     private Exception? _error;
     private volatile bool _isStopped;
     private bool _established;
@@ -49,27 +51,10 @@ internal sealed class StreamConnection : ITransportConnection
     private long _shutDownAt = Never;
     private long _largeWriteAt = Never;
 
-    /// <param name="id">A number that is unique in the table.</param>
-    /// <param name="dialled">The dialled peer. For an accepted connection, whose peer is not known yet, the default value.</param>
-    /// <param name="opening">Establishes the link.</param>
-    /// <param name="table">The table that owns the connection.</param>
-    public StreamConnection(long id, in NodeEndpoint dialled, ILinkOpening opening, ConnectionTable table)
-    {
-        Id = id;
-        Dialled = dialled;
-        _peer = dialled;
-        _opening = opening;
-        _table = table;
-        _options = table.Options;
-        _counters = table.Counters;
-        _sink = table.Sink;
-        _queue = new FrameQueue(_options.SendQueueBytes, _options.BulkShareBytes) { Writer = new Strand(_options.Scheduler) };
-    }
-
-    public long Id { get; }
+    public long Id => id;
 
     /// <summary>The dialled endpoint, or the default value if the connection was accepted.</summary>
-    public NodeEndpoint Dialled { get; }
+    public NodeEndpoint Dialled { get; } = dialled;
 
     public NodeEndpoint Peer
     {
@@ -120,7 +105,7 @@ internal sealed class StreamConnection : ITransportConnection
     public void Close(Exception? error)
     {
         // Retire the connection first, so that a sender that finds the queue closed gets another connection on its next attempt.
-        _table.Retire(this);
+        table.Retire(this);
         if (error is null)
         {
             _queue.Close();
@@ -138,7 +123,7 @@ internal sealed class StreamConnection : ITransportConnection
         try
         {
             await RunLinkAsync().ConfigureAwait(false);
-            _table.Retire(this);
+            table.Retire(this);
             ReportUnsent();
             if (_established)
             {
@@ -147,7 +132,7 @@ internal sealed class StreamConnection : ITransportConnection
         }
         finally
         {
-            _table.Remove(this);
+            table.Remove(this);
             if (_established)
             {
                 _counters.ConnectionsClosed.Add(); // counted last, so that the table has room once the counter shows the close
@@ -211,7 +196,7 @@ internal sealed class StreamConnection : ITransportConnection
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stop.Token);
         try
         {
-            var link = await _opening.OpenAsync(linked.Token).ConfigureAwait(false);
+            var link = await opening.OpenAsync(linked.Token).ConfigureAwait(false);
             RemoteEndpoint = link.RemoteEndpoint;
             RemoteNode = link.RemoteNode;
             var now = _options.TimeProvider.GetTicks();

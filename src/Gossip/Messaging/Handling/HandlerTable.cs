@@ -18,7 +18,8 @@ internal delegate MessagePayload InlineRequestHandler(NodeInstance sender, ReadO
 internal delegate void MessageRouter(in RoutedMessage message, in MessagePayload payload, MessageBatch? batch);
 
 /// <summary>What the content of a wrapping message inherits from it.</summary>
-internal readonly record struct RoutedMessage(NodeInstance Sender, ulong Id, DateTimeOffset Created, IReadOnlyDictionary<string, string> Headers, Arrival Arrival);
+internal readonly record struct RoutedMessage(
+    NodeInstance Sender, ulong Id, DateTimeOffset Created, IReadOnlyDictionary<string, string> Headers, Arrival Arrival);
 
 /// <summary>The registered handlers. Each message type can have message handlers and one request handler. They can be added and removed at any time.</summary>
 internal sealed class HandlerTable(HandlerQueue queue, MessageTypeRegistry types)
