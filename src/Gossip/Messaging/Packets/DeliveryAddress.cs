@@ -39,7 +39,17 @@ internal partial struct DeliveryAddress(NodeInstance target, ulong sequence, ulo
     /// </summary>
     public readonly ulong Oldest => _ahead < _sequence ? _sequence - _ahead : 1;
 
-    public readonly void Write(ref WireWriter writer) => Write(ref writer, this);
+    public readonly void Write(ref WireWriter writer)
+    {
+        if (!_id.IsNone)
+        {
+            writer.Id(TargetField, _id);
+        }
+
+        writer.Number(GenerationField, _generation);
+        writer.Number(SequenceField, _sequence);
+        writer.Number(AheadField, _ahead);
+    }
 
     /// <summary>Reads the reader's current field if it belongs to the address. Returns false for any other field.</summary>
     public bool TryReadField(ref WireReader reader)
