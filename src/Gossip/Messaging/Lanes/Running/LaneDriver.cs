@@ -1,5 +1,3 @@
-using Gossip.Primitives;
-
 namespace Gossip.Messaging;
 
 /// <summary>Gives a <see cref="LaneEngine"/> a lock, the time and a timer, and performs the work that it asks for. Thread-safe.</summary>
