@@ -41,7 +41,7 @@ public sealed class MessageBatchTests
     [Fact]
     public async Task Inline_call_does_not_overtake_a_compressed_message_of_its_frame()
     {
-        var (a, b) = (_cluster.Add([], new MessagingOptions { Compressors = { new BrotliCompressor() }, CompressAbove = 100 }), _cluster.Add([]));
+        var (a, b) = (_cluster.Add([], new MessagingOptions { Compressors = { BrotliCompressor.Default }, CompressAbove = 100 }), _cluster.Add([]));
         ConcurrentQueue<int> handled = [];
         b.Messages.HandleInline(Type, (bytes, _) => handled.Enqueue(bytes.Length));
         a.Gathers = true;
