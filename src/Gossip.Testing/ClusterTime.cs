@@ -1,5 +1,3 @@
-using Gossip.Transport;
-
 namespace Gossip.Testing;
 
 /// <summary>

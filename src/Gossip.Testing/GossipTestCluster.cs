@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Net;
 using Gossip.Agreement;
 using Gossip.Primitives;
-using Gossip.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Testing;
