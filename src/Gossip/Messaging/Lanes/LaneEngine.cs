@@ -208,7 +208,7 @@ internal sealed class LaneEngine
     {
         if (Answers.TryEnd(mayDefer, now))
         {
-            RequestTransmission(mayDefer ? LaneUrgency.Deferred : LaneUrgency.Inline, now);
+            RequestTransmission(LaneUrgency.Inline, now); // waking another thread costs more than the write
         }
     }
 

@@ -19,7 +19,11 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
     /// <summary>Called after each input to the engine.</summary>
     public void Request(LaneUrgency urgency)
     {
-        if (urgency != LaneUrgency.None)
+        if (urgency == LaneUrgency.Inline && table.Callers is { IsInBurst: true, HasWaiting: true })
+        {
+            Transmit(LaneUrgency.Deferred); // otherwise the first message of each burst would travel alone
+        }
+        else if (urgency != LaneUrgency.None)
         {
             Transmit(urgency);
         }
