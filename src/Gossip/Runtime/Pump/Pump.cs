@@ -115,8 +115,8 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
 
     public void OnReceiveTimeout()
     {
-        _timer.OnReaderBusy();
-        Wake(inline: true);
+        _timer.OnReaderTimeout();
+        OnTimer();
     }
 
     public void OnReaderBusy() => _timer.OnReaderBusy();

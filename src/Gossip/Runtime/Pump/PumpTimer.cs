@@ -65,6 +65,16 @@ internal sealed class PumpTimer : IAsyncDisposable
     /// <summary>Reports that the reader is busy. It checks the deadline before it waits again.</summary>
     public void OnReaderBusy() => Volatile.Write(ref _isReaderBusy, Volatile.Read(ref _hasReader));
 
+    /// <summary>
+    /// Reports that the reader's wait has ended without a datagram. The caller must wake the pump, which sets the next deadline. Until then there is none,
+    /// or the reader would spin while another thread holds the pump.
+    /// </summary>
+    public void OnReaderTimeout()
+    {
+        OnReaderBusy();
+        Volatile.Write(ref _deadline, long.MaxValue);
+    }
+
     /// <summary>Reports that the reader is about to wait, and returns how long it may wait.</summary>
     public TimeSpan BeginReaderWait(TimeSpan maxWait)
     {

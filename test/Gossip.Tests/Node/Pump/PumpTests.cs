@@ -29,6 +29,29 @@ public sealed class PumpTests
     }
 
     [Fact]
+    public async Task Reader_waits_while_another_thread_holds_the_pump_past_its_deadline()
+    {
+        var longest = TimeSpan.FromHours(1);
+        await using var pump = new Pump(new KeptTransport(), TestNodes.Options('a'), TimeProvider.System);
+        pump.Start();
+        await pump.CallAsync((_, _) => { }, Cancellation);
+
+        var whileHeld = TimeSpan.Zero;
+        await pump.CallAsync(
+            (_, _) =>
+            {
+                pump.OnReceiveTimeout();
+                whileHeld = pump.GetReceiveTimeout(longest);
+            },
+            Cancellation);
+        var afterwards = longest;
+        await pump.CallAsync((_, _) => { afterwards = pump.GetReceiveTimeout(longest); }, Cancellation);
+
+        Assert.InRange(whileHeld, longest, TimeSpan.MaxValue);
+        Assert.InRange(afterwards, TimeSpan.Zero, TimeSpan.FromMinutes(1));
+    }
+
+    [Fact]
     public async Task Only_four_frames_with_large_broadcasts_queue_at_once()
     {
         const int Slots = 4;
