@@ -203,11 +203,13 @@ public sealed partial class DiagnosticsTests
         await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
         await cluster.RunAsync(cluster["a"].Store.IncrementAsync("count", 1, cancellationToken: Cancellation), Cancellation);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10), Cancellation);
-        Assert.Equal(0, Observe(cluster["a"])["gossip.table.voters.missing"]);
+        Assert.Equal(0, Missing());
 
         cluster.Cut("c");
 
-        await cluster.UntilAsync(() => Observe(cluster["a"])["gossip.table.voters.missing"] == 2, cancellationToken: Cancellation); // one in each register
+        await cluster.UntilAsync(() => Missing() == 2, cancellationToken: Cancellation); // one in each register
+
+        long Missing() => Observe(cluster["a"], only: "gossip.table.voters.missing").Single().Value;
     }
 
     private static async Task<GossipNode> StartAsync(GossipNode? seed = null, string? key = null)
@@ -239,14 +241,14 @@ public sealed partial class DiagnosticsTests
     }
 
     /// <summary>The sum of each instrument over its tags, and by message type or topic, of one node only: other tests run nodes of their own.</summary>
-    private static Dictionary<string, long> Observe(GossipNode node)
+    private static Dictionary<string, long> Observe(GossipNode node, string? only = null)
     {
         var values = new Dictionary<string, long>();
         using var listener = new MeterListener
         {
             InstrumentPublished = (instrument, listener) =>
             {
-                if (instrument.Meter.Name == "Gossip")
+                if (instrument.Meter.Name == "Gossip" && (only is null || instrument.Name == only))
                 {
                     listener.EnableMeasurementEvents(instrument);
                 }
