@@ -13,6 +13,7 @@ internal enum Shape
     Endpoint,
     Text,
     Bytes,
+    Headers,
     Message,
     Custom,
 }
@@ -139,6 +140,7 @@ internal sealed class Field
         nameof(Guid) => Shape.Guid,
         "NodeInstance" => Shape.Instance,
         "NodeEndpoint" => Shape.Endpoint,
+        "MessageHeaders" => Shape.Headers,
         nameof(String) => MaxBytes is not null ? Shape.Text : throw new NotSupportedException($"the text {Name} needs MaxBytes."),
         "ReadOnlyMemory" or "ReadOnlySpan" => Shape.Bytes,
         _ when type.TypeKind == TypeKind.Enum => Shape.Number,

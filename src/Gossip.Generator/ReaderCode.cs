@@ -78,6 +78,7 @@ internal static class ReaderCode
         { Repetition: not Repetition.None } => $"{field.Slot} ??= {NewCollection(field)}; "
             + (field.MaxCount is { } max ? $"if ({field.Slot}.Count == {max}) return false; " : "") + ReadItem(field),
         { Shape: Shape.Message or Shape.Custom } => $"if (!{Call(field, $"out {field.Slot}")}) return false;",
+        { Shape: Shape.Headers } => $"if (!{field.Slot}.TryAdd(bytes, {field.Number}, reader.Bytes)) return false;",
         { Shape: Shape.Text } => $"reader.{(field.Is("AllowsInvalidText") ? "Read" : "ReadExact")}(ref {field.Slot}, {field.MaxBytes});",
         { Shape: Shape.Bytes } when field.Is("SkipsOtherTypes") => $"if (reader.Type == WireType.Bytes) {field.Slot} = reader.Bytes;",
         { Shape: Shape.Bytes } when field.Is("IsOptional") => $"{field.Slot} = reader.Bytes;",

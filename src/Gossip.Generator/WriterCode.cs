@@ -98,6 +98,7 @@ internal static class WriterCode
         Shape.Number when field.Is("IsFixed") => $"writer.Fixed64({field.Number}, (ulong){value});",
         Shape.Number => $"writer.Number({field.Number}, (ulong){value}{(field.Item.Name == nameof(TimeSpan) ? ".Ticks" : "")});",
         Shape.Bytes => $"writer.Bytes({field.Number}, {value}{(field.Type.IsRefLikeType ? "" : ".Span")});",
+        Shape.Headers => $"{field.Item.FullName()}.Write(ref writer, {field.Number}, {value}.Outgoing);",
         Shape.Instance when field.Generation is { } second => $"{{ writer.Id({field.Number}, {value}.Id); writer.Number({second}, {value}.Generation); }}",
         Shape.Message or Shape.Custom => $"{field.Item.FullName()}.Write(ref writer, {field.Number}, {value});",
         _ => $"writer.{field.Shape}({field.Number}, {value});",

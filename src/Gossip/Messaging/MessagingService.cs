@@ -193,7 +193,7 @@ internal sealed class MessagingService : INodeService
                 return;
             }
 
-            if (reader.Field != (int)MessageKind.Envelope || !Envelope.TryRead(reader.Bytes, out var envelope))
+            if (reader.Field != (int)MessageKind.Envelope || !Envelope.TryReadLong(reader.Bytes, out var envelope))
             {
                 continue; // a lost acknowledgement is sent again when the other node retries; a lost reply lets its request time out
             }

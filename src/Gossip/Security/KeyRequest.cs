@@ -17,25 +17,13 @@ internal enum KeyAction
 /// <param name="Key">The key to install; null for all other actions.</param>
 internal readonly record struct KeyRequest(KeyAction Action, Bits128 Fingerprint, RingKey? Key = null)
 {
-    private const int ActionField = 1;
-    private const int FingerprintField = 2;
-    private const int CipherField = 3;
-    private const int KeyField = 4;
-
-    public byte[] Encode() => WireEncoding.Encode(this, static (ref WireWriter writer, KeyRequest request) =>
+    public byte[] Encode() => WireEncoding.Encode(this, static (ref WireWriter writer, KeyRequest request) => KeyRequestFields.Write(ref writer, new()
     {
-        writer.Number(ActionField, (int)request.Action);
-        if (request.Action != KeyAction.List)
-        {
-            writer.Bytes(FingerprintField, request.Fingerprint.ToArray());
-        }
-
-        if (request.Key is { } key)
-        {
-            writer.Number(CipherField, (int)key.Cipher);
-            writer.Bytes(KeyField, key.Bytes);
-        }
-    });
+        Action = request.Action,
+        Fingerprint = request.Action == KeyAction.List ? default : request.Fingerprint.ToArray(),
+        Cipher = request.Key?.Cipher ?? default,
+        Key = request.Key is { } key ? key.Bytes : default,
+    }));
 
     /// <summary>Reads a request from untrusted bytes. Returns false if they are malformed, or contain an action that this version does not know.</summary>
     /// <param name="source">The bytes.</param>
@@ -43,43 +31,38 @@ internal readonly record struct KeyRequest(KeyAction Action, Bits128 Fingerprint
     /// <param name="problem">The reason why this node cannot execute the request, to be sent in the reply. Null if there is no such reason.</param>
     public static bool TryRead(ReadOnlySpan<byte> source, out KeyRequest request, out string? problem)
     {
-        int action = 0, cipher = 0;
-        ReadOnlySpan<byte> bytes = default, fingerprint = default;
-        var reader = new WireReader(source);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case ActionField:
-                    reader.Read(ref action);
-                    break;
-                case FingerprintField:
-                    reader.Read(ref fingerprint);
-                    break;
-                case CipherField:
-                    reader.Read(ref cipher);
-                    break;
-                case KeyField:
-                    reader.Read(ref bytes);
-                    break;
-            }
-        }
-
         (request, problem) = (default, null);
-        if (reader.Malformed || (KeyAction)action is < KeyAction.List or > KeyAction.Remove
-            || fingerprint.Length != ((KeyAction)action == KeyAction.List ? 0 : RingKey.FingerprintSize)
-            || ((KeyAction)action == KeyAction.Install) != RingKey.IsValidSize(bytes.Length))
+        if (!KeyRequestFields.TryRead(source, out var read) || read.Action is < KeyAction.List or > KeyAction.Remove
+            || read.Fingerprint.Length != (read.Action == KeyAction.List ? 0 : RingKey.FingerprintSize)
+            || (read.Action == KeyAction.Install) != RingKey.IsValidSize(read.Key.Length))
         {
             return false;
         }
 
-        request = new KeyRequest((KeyAction)action, fingerprint.IsEmpty ? default : Bits128.Read(fingerprint));
+        request = new KeyRequest(read.Action, read.Fingerprint.IsEmpty ? default : Bits128.Read(read.Fingerprint));
         if (request.Action == KeyAction.Install)
         {
-            problem = SealCipher.FindProblem((GossipCipher)cipher);
-            request = problem is null ? request with { Key = new RingKey(bytes, (GossipCipher)cipher) } : request;
+            problem = SealCipher.FindProblem(read.Cipher);
+            request = problem is null ? request with { Key = new RingKey(read.Key, read.Cipher) } : request;
         }
 
         return request.Key is null || request.Key.Fingerprint == request.Fingerprint;
     }
+}
+
+/// <summary>A <see cref="KeyRequest"/> on the wire.</summary>
+[WireMessage(IsDescribed = true)]
+internal readonly ref partial struct KeyRequestFields
+{
+    [Field(1)]
+    public KeyAction Action { get; init; }
+
+    [Field(2, IsOptional = true)]
+    public ReadOnlySpan<byte> Fingerprint { get; init; }
+
+    [Field(3)]
+    public GossipCipher Cipher { get; init; }
+
+    [Field(4, IsOptional = true)]
+    public ReadOnlySpan<byte> Key { get; init; }
 }

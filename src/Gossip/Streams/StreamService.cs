@@ -252,7 +252,7 @@ internal sealed class StreamService : INodeService
             return;
         }
 
-        var parameters = new StreamParameters(open.Type, open.ReadHeaders(), (StreamCompression)open.Compression, _inputPipe, _outputPipe);
+        var parameters = new StreamParameters(open.Type, open.Headers.Read(), (StreamCompression)open.Compression, _inputPipe, _outputPipe);
         var slot = new StreamSlot(_quota, sender.Id, holders: 2);
         if (!handler!.TryBegin(slot))
         {

@@ -1,11 +1,12 @@
-using System.Text;
 using Gossip.Messaging;
 using Gossip.Wire;
 
 namespace Gossip.Topics;
 
 /// <summary>The node that was chosen for a queue group.</summary>
-internal readonly record struct GroupRecipient(string Group, NodeId Node);
+[WireMessage(IsDescribed = true)]
+internal readonly partial record struct GroupRecipient(
+    [Field(1, IsRequired = true, MaxBytes = TopicLimits.MaxGroupBytes, AllowsInvalidText = true)] string Group, [Field(2)] NodeId Node);
 
 /// <summary>
 /// The body of the message that carries a publication. It lists the node chosen for each queue group (<paramref name="GroupRecipients"/>). Each recipient picks
@@ -22,8 +23,6 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
     private const int OriginField = 7;
     private const int OriginGenerationField = 8;
     private const int NumberField = 9;
-    private const int GroupField = 1;
-    private const int NodeField = 2;
 
     /// <summary>An upper bound for the size of all fields except the topic, the payload and the <see cref="GroupRecipient"/> entries, in bytes.</summary>
     private const int MaxFraming = 96;
@@ -76,10 +75,7 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
 
         foreach (var recipient in GroupRecipients)
         {
-            var mark = writer.Begin(GroupRecipientField);
-            writer.Text(GroupField, recipient.Group);
-            writer.Id(NodeField, recipient.Node);
-            writer.End(mark);
+            GroupRecipient.Write(ref writer, GroupRecipientField, recipient);
         }
 
         writer.Number(NumberField, Number);
@@ -158,30 +154,14 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
 
     private static bool TryReadGroupRecipient(ReadOnlySpan<byte> source, NodeId self, List<GroupRecipient> recipients)
     {
-        ReadOnlySpan<byte> group = default;
-        NodeId node = default;
-        var reader = new WireReader(source);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case GroupField:
-                    reader.Read(ref group);
-                    break;
-                case NodeField:
-                    reader.Read(ref node);
-                    break;
-            }
-        }
-
-        if (reader.Malformed || group.Length is 0 or > TopicLimits.MaxGroupBytes || recipients.Count == TopicLimits.MaxSubscriptions)
+        if (!GroupRecipient.TryRead(source, out var recipient) || recipients.Count == TopicLimits.MaxSubscriptions)
         {
             return false; // malformed, or more groups than a node can subscribe to
         }
 
-        if (node == self)
+        if (recipient.Node == self)
         {
-            recipients.Add(new GroupRecipient(Encoding.UTF8.GetString(group), node));
+            recipients.Add(recipient);
         }
 
         return true;

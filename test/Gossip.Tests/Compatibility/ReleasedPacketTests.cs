@@ -84,8 +84,8 @@ public sealed class ReleasedPacketTests
         switch (kind)
         {
             case MessageKind.Envelope:
-                Assert.True(Envelope.TryRead(body, out var envelope));
-                return string.Create(CultureInfo.InvariantCulture, $"{envelope.Address} {envelope.Mode} {envelope.Type} {envelope.Codec} {envelope.Compression} {envelope.Created:O} {envelope.Timeout} {envelope.Parts} {Text(envelope.ReadHeaders())} {Convert.ToHexString(envelope.Payload)}");
+                Assert.True(Envelope.TryReadLong(body, out var envelope));
+                return string.Create(CultureInfo.InvariantCulture, $"{envelope.Address} {envelope.Mode} {envelope.Type} {envelope.Codec} {envelope.Compression} {envelope.Created:O} {envelope.Timeout} {envelope.Parts} {Text(envelope.Headers.Read())} {Convert.ToHexString(envelope.Payload)}");
             case MessageKind.Receipt or MessageKind.Reply:
                 Assert.True(AnswerFields.TryRead(body, out var fields));
                 var answer = fields.ToAnswer(kind, GoldenPackets.A, NoParts, Formats);
@@ -98,7 +98,7 @@ public sealed class ReleasedPacketTests
                 return $"{frame.Target} {frame.Header} {Convert.ToHexString(frame.Packet)}";
             case MessageKind.StreamOpen:
                 Assert.True(StreamOpen.TryRead(body, out var open));
-                return string.Create(CultureInfo.InvariantCulture, $"{open.Address} {open.Type} {open.Window} {open.Compression} {Text(open.ReadHeaders())}");
+                return string.Create(CultureInfo.InvariantCulture, $"{open.Address} {open.Type} {open.Window} {open.Compression} {Text(open.Headers.Read())}");
             case MessageKind.StreamAnswer:
                 Assert.True(StreamAnswer.TryRead(body, out var verdict));
                 return string.Create(CultureInfo.InvariantCulture, $"{verdict.Address} {verdict.Verdict} {verdict.Window} {verdict.Reason}");

@@ -110,9 +110,9 @@ public sealed class MessageParserFuzzTests
     public void Envelope_parser_reads_or_refuses_any_bytes() => Fuzz.Run(
         "envelope", Bodies(MessageKind.Envelope), MessageLimits.MaxHeaders * StringOverhead * TextFactor, TextFactor, static input =>
         {
-            if (Envelope.TryRead(input, out var envelope))
+            if (Envelope.TryReadLong(input, out var envelope))
             {
-                Assert.True(envelope.ReadHeaders().Count <= MessageLimits.MaxHeaders);
+                Assert.True(envelope.Headers.Read().Count <= MessageLimits.MaxHeaders);
                 Assert.True(envelope.Payload.Length <= input.Length);
                 Assert.True(envelope.Timeout > TimeSpan.Zero && envelope.Timeout <= MessageLimits.MaxTimeout);
                 Assert.True(envelope.Created.Offset == TimeSpan.Zero);

@@ -89,7 +89,7 @@ public class WireDocumentTests
             ("Interests", InterestFormat.Encode(new InterestPage(1, [new(new("a", "g"), IsWithdrawn: true)]) { IsChanges = true, Offset = 1, HasMore = true, Position = new(1, 2, 3) }).Encoded.ToArray()),
             ("Publication", new Publication("a", 200, MessagePayload.FromBytes(new byte[1]), GroupsOnly: true, [new("g", node)]) { Origin = new(node, 1), Number = 2 }.Encode().ToArray()),
             ("Answer", WireEncoding.Encode(reply, static (ref WireWriter writer, MessagePayload payload) =>
-                AnswerFields.Write(ref writer, MessageKind.Reply, default, new Answer(SendOutcome.Handled, Reply: payload), count: 1)).ToArray()),
+                AnswerFields.Write(ref writer, AnswerFields.Of(MessageKind.Reply, default, new Answer(SendOutcome.Handled, Reply: payload), count: 1))).ToArray()),
             ("Envelope", Envelope.EncodeBroadcast(1, MessageTypeNumber.FromName("price"), default, default, headers: null).ToArray()),
             ("CoordinationChange", OperationFormat.Encode(new EnlargeStore { Floor = 2 })),
             ("CoordinationResult", OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Full, 1) { Share = new(ShareKind.Leases, 2, 3, 4) })),

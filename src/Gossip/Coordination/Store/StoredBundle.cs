@@ -85,7 +85,7 @@ internal static class StoredBundle
                 writer.WriteRaw(stored.Span[(int)reader.Consumed..]);
                 writer.Flush();
                 return BinaryPrimitives.TryReadUInt32LittleEndian(rest.Span, out var checksum) && checksum == Crc32C.Append(0, common.WrittenSpan)
-                    && BundleFormat.TryRead(rest[sizeof(uint)..], out var bundle)
+                    && BundleFormat.TryDecode(rest[sizeof(uint)..], out var bundle)
                     ? bundle with { Common = new(PayloadKind.MessagePack, common.WrittenMemory), FirstObject = position }
                     : null;
             }

@@ -58,6 +58,6 @@ public abstract class MessageOrdering
     {
         internal override object? KeyOf(MessageContext context, object? boxedSender) => context.Headers.GetValueOrDefault(name);
 
-        internal override bool Orders(in Envelope envelope) => envelope.ReadHeaders().ContainsKey(name);
+        internal override bool Orders(in Envelope envelope) => envelope.Headers.Read().ContainsKey(name);
     }
 }

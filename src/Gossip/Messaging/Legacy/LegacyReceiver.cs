@@ -19,7 +19,7 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
     {
         switch (kind)
         {
-            case MessageKind.Envelope when Envelope.TryRead(source, out var envelope):
+            case MessageKind.Envelope when Envelope.TryReadLong(source, out var envelope):
                 OnEnvelope(origin, envelope, source);
                 return true;
             case MessageKind.Receipt or MessageKind.Reply when AnswerFields.TryRead(source, out var fields):
@@ -180,7 +180,7 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
         held.Timer.Dispose();
         intake.EndHold(held.Envelope.Length + HeldOverhead);
         answers.Add(held.Origin.Answers!);
-        _ = Envelope.TryRead(held.Envelope, out envelope);
+        _ = Envelope.TryReadLong(held.Envelope, out envelope);
         return held.Origin;
     }
 

@@ -13,7 +13,7 @@ internal static class DataPacket
         // The length is known before the body is written, so a large body need not be moved to make room for its length.
         Span<byte> prefix = stackalloc byte[DeliveryAddress.MaxSize];
         var prefixWriter = new WireWriter(prefix);
-        address.Write(ref prefixWriter);
+        DeliveryAddress.Write(ref prefixWriter, address);
 
         var writer = new WireWriter(packet[Begin(packet, header)..]);
         writer.Key((int)MessageKind.Envelope, WireType.Bytes);
@@ -43,9 +43,7 @@ internal static class DataPacket
     public static int AppendAnswer(Span<byte> destination, MessageKind kind, in DeliveryAddress address, in Answer answer, int count = 1)
     {
         var writer = new WireWriter(destination);
-        var mark = writer.Begin((int)kind);
-        AnswerFields.Write(ref writer, kind, address, answer, count);
-        writer.End(mark);
+        AnswerFields.Write(ref writer, (int)kind, AnswerFields.Of(kind, address, answer, count));
         return writer.Position;
     }
 
@@ -59,9 +57,7 @@ internal static class DataPacket
     public static int AppendCancel(Span<byte> destination, in DeliveryAddress address)
     {
         var writer = new WireWriter(destination);
-        var mark = writer.Begin((int)MessageKind.Cancel);
-        address.Write(ref writer);
-        writer.End(mark);
+        DeliveryAddress.Write(ref writer, (int)MessageKind.Cancel, address);
         return writer.Position;
     }
 }

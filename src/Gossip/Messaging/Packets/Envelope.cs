@@ -12,59 +12,66 @@ internal enum MessageMode
 }
 
 /// <summary>The wire format of a message or request. Reading it allocates nothing, because headers are decoded only after the message is accepted.</summary>
-internal ref struct Envelope
+[WireMessage(IsDescribed = true, Order = [1, 3, 12, ModeField, TypeField, NameField])]
+internal ref partial struct Envelope
 {
-    // Fields 1 to 3 belong to DeliveryAddress.
     private const int ModeField = 4;
     private const int TypeField = 5;
     private const int CodecField = 6;
     private const int CompressionField = 7;
     private const int CreatedField = 8;
-    private const int HeaderField = 9;
     private const int PayloadField = 10;
     private const int TimeoutField = 11;
-
-    // Field 12 belongs to DeliveryAddress.
-    private const int PartsIdField = 13;
-    private const int PartsCountField = 14;
     private const int NameField = 15;
 
     private const int MaxFixedSize = 80; // all fields except headers and payload bytes, with their keys and lengths
 
-    private ReadOnlySpan<byte> _source;
-    private ReadOnlySpan<byte> _payload;
-    private MessageHeaders _headers;
-    private int _mode;
-    private int _type;
-    private int _name;
-    private int _codec;
-    private int _compression;
-    private ulong _created;
-    private int _timeout;
-    private ulong _partsId;
-    private int _partsCount;
-    private DeliveryAddress _address;
+    [Inline]
+    public DeliveryAddress Address { get; private set; }
 
-    public readonly DeliveryAddress Address => _address;
+    [Field(ModeField)]
+    public MessageMode Mode { get; private set; }
 
-    public readonly MessageMode Mode => (MessageMode)_mode;
+    [Field(CodecField)]
+    public int Codec { get; private set; }
 
-    public readonly int Type => _name >= MessageTypeNames.First ? _name : _type;
+    [Field(CompressionField)]
+    public int Compression { get; private init; }
 
-    public readonly int Codec => _codec;
+    [Field(9)]
+    public MessageHeaders Headers { get; private init; }
 
-    public readonly int Compression => _compression;
+    [Field(PayloadField, SkipsOtherTypes = true, Max = MessageLimits.MaxPayloadSize)]
+    public ReadOnlySpan<byte> Payload { get; private set; }
 
-    public readonly DateTimeOffset Created => new((long)_created, TimeSpan.Zero);
+    [Field(TypeField)]
+    private int Number { get; set; }
 
-    public readonly ReadOnlySpan<byte> Payload => _payload;
+    [Field(NameField)]
+    private int Name { get; set; }
+
+    [Field(CreatedField, IsFixed = true)]
+    private ulong CreatedTicks { get; set; }
+
+    [Field(TimeoutField)]
+    private int Milliseconds { get; init; }
+
+    [Field(13)]
+    private ulong PartsId { get; init; }
+
+    [Field(14)]
+    private int PartsCount { get; init; }
+
+    public readonly int Type => Name >= MessageTypeNames.First ? Name : Number;
+
+    public readonly DateTimeOffset Created => new((long)CreatedTicks, TimeSpan.Zero);
 
     /// <summary>Identifies the parts of the payload that were sent before this message. Empty unless the payload is too large for one frame.</summary>
-    public readonly PartList Parts => new(_partsId, _partsCount);
+    public readonly PartList Parts => new(PartsId, PartsCount);
 
     /// <summary>The time for which the sender waits for an answer, capped at <see cref="MessageLimits.MaxTimeout"/>.</summary>
     public readonly TimeSpan Timeout =>
-        _timeout == 0 ? MessageLimits.DefaultTimeout : TimeSpan.FromMilliseconds(Math.Min(_timeout, MessageLimits.MaxTimeout.TotalMilliseconds));
+        Milliseconds == 0 ? MessageLimits.DefaultTimeout : TimeSpan.FromMilliseconds(Math.Min(Milliseconds, MessageLimits.MaxTimeout.TotalMilliseconds));
 
     /// <summary>Encodes the fields that are the same for all targets.</summary>
     public static ReadOnlyMemory<byte> EncodeBody(
@@ -78,9 +85,7 @@ internal ref struct Envelope
     {
         var body = new byte[BodySizeBound(payload, headers)];
         var writer = new WireWriter(body);
-        WriteBody(ref writer, mode, type, payload, created, headers, timeout);
-        writer.Number(PartsIdField, parts.Id);
-        writer.Number(PartsCountField, parts.Count);
+        WriteBody(ref writer, mode, type, payload, created, headers, timeout, parts);
         return body.AsMemory(0, writer.Position);
     }
 
@@ -90,7 +95,7 @@ internal ref struct Envelope
     {
         var envelope = new byte[DeliveryAddress.MaxSize + BodySizeBound(payload, headers)];
         var writer = new WireWriter(envelope);
-        new DeliveryAddress(default, sequence).Write(ref writer);
+        DeliveryAddress.Write(ref writer, new(default, sequence));
         WriteBody(ref writer, MessageMode.BestEffort, type, payload, created, headers, timeout: default);
         return envelope.AsMemory(0, writer.Position);
     }
@@ -107,19 +112,23 @@ internal ref struct Envelope
         in MessagePayload payload,
         DateTimeOffset created,
         IReadOnlyDictionary<string, string>? headers,
-        TimeSpan timeout)
+        TimeSpan timeout,
+        PartList parts = default)
     {
-        writer.Number(ModeField, (int)mode);
-        MessageTypeNames.Write(ref writer, TypeField, NameField, type);
-        writer.Number(CodecField, (int)payload.Kind);
-        writer.Number(CompressionField, payload.CompressorId);
-        writer.Fixed64(CreatedField, (ulong)created.UtcTicks);
-        MessageHeaders.Write(ref writer, HeaderField, headers);
-        writer.Bytes(PayloadField, payload.Encoded.Span);
-        if (mode != MessageMode.BestEffort)
+        var envelope = new Envelope
         {
-            writer.Number(TimeoutField, (int)Math.Max(1, timeout.TotalMilliseconds));
-        }
+            Mode = mode,
+            Codec = (int)payload.Kind,
+            Compression = payload.CompressorId,
+            CreatedTicks = (ulong)created.UtcTicks,
+            Headers = new(headers),
+            Payload = payload.Encoded.Span,
+            Milliseconds = mode == MessageMode.BestEffort ? 0 : (int)Math.Max(1, timeout.TotalMilliseconds),
+            PartsId = parts.Id,
+            PartsCount = parts.Count,
+        };
+        (envelope.Number, envelope.Name) = MessageTypeNames.Split(type);
+        Write(ref writer, envelope);
     }
 
     /// <summary>
@@ -129,12 +138,14 @@ internal ref struct Envelope
     public static void WriteShort(ref WireWriter writer, MessageMode mode, int type, in MessagePayload payload, ulong created, TimeSpan timeout)
     {
         var milliseconds = timeout == MessageLimits.DefaultTimeout ? 0 : (int)Math.Max(1, timeout.TotalMilliseconds);
+        var (number, name) = MessageTypeNames.Split(type);
         writer.Varint(
-            (ulong)(SizeOf(mode == MessageMode.Request ? (int)mode : 0) + SizeOf(type) + SizeOf((int)payload.Kind) + SizeOf(payload.CompressorId)
-                + SizeOf(milliseconds) + (type < MessageTypeNames.First ? 0 : SizeOf(MessageTypeNames.Placeholder))
+            (ulong)(SizeOf(mode == MessageMode.Request ? (int)mode : 0) + SizeOf(number) + SizeOf((int)payload.Kind) + SizeOf(payload.CompressorId)
+                + SizeOf(milliseconds) + SizeOf(name)
             + (created == 0 ? 0 : 1 + sizeof(ulong)) + 1 + WireWriter.SizeOfVarint((ulong)payload.Size) + payload.Size));
         writer.Number(ModeField, mode == MessageMode.Request ? (int)mode : 0);
-        MessageTypeNames.Write(ref writer, TypeField, NameField, type);
+        writer.Number(TypeField, number);
+        writer.Number(NameField, name);
         writer.Number(CodecField, (int)payload.Kind);
         writer.Number(CompressionField, payload.CompressorId);
         writer.Number(TimeoutField, milliseconds);
@@ -155,24 +166,23 @@ internal ref struct Envelope
     public static bool TryReadShort(ReadOnlySpan<byte> source, MessageMode mode, ulong sequence, ulong created, out Envelope envelope)
     {
         envelope = default;
-        envelope._mode = (int)mode;
-        envelope._created = created;
-        envelope._address = new DeliveryAddress(default, sequence);
-        return TryParseSimple(source, ref envelope) ? envelope.IsValid : TryParse(source, ref envelope) && envelope.Address.Sequence == sequence;
+        var isRead = TryParseSimple(source, ref envelope)
+            || (TryRead(source, out envelope) && envelope.Address.Sequence is var own && (own == 0 || own == sequence));
+        envelope.Address = new DeliveryAddress(default, sequence);
+        envelope.Mode = envelope.Mode == default ? mode : envelope.Mode;
+        envelope.CreatedTicks = envelope.CreatedTicks == 0 ? created : envelope.CreatedTicks;
+        return isRead && envelope.IsValid;
     }
 
     /// <summary>Whether a message begins with the given type. Only names, and numbers below 16 384, are recognised.</summary>
     public static bool StartsWithType(ReadOnlySpan<byte> source, int type) => TryReadSmallField(ref source, TypeField, WireType.Varint, out var found)
         && (found == MessageTypeNames.Placeholder ? ReadName(ref source) : found) == type;
 
-    public static bool TryRead(ReadOnlySpan<byte> source, out Envelope envelope)
-    {
-        envelope = default;
-        return TryParse(source, ref envelope);
-    }
+    /// <summary>Reads a message that has its own address.</summary>
+    public static bool TryReadLong(ReadOnlySpan<byte> source, out Envelope envelope) => TryRead(source, out envelope) && envelope.IsValid;
 
     /// <summary>
-    /// The fast path for the most common message, which has only a type, a codec and a payload. It takes a third of the time of <see cref="TryParse"/>.
+    /// The fast path for the most common message, which has only a type, a codec and a payload. It takes a third of the time of <see cref="TryRead"/>.
     /// </summary>
     private static bool TryParseSimple(ReadOnlySpan<byte> source, ref Envelope envelope)
     {
@@ -189,8 +199,8 @@ internal ref struct Envelope
             return false;
         }
 
-        (envelope._type, envelope._name, envelope._codec) = (type, name, codec);
-        envelope._payload = source;
+        (envelope.Number, envelope.Name, envelope.Codec) = (type, name, codec);
+        envelope.Payload = source;
         return true;
     }
 
@@ -223,66 +233,10 @@ internal ref struct Envelope
         return true;
     }
 
-    private static bool TryParse(ReadOnlySpan<byte> source, ref Envelope envelope)
-    {
-        envelope._source = source;
-        var reader = new WireReader(source);
-        while (reader.Next())
-        {
-            if (envelope._address.TryReadField(ref reader))
-            {
-                continue;
-            }
-
-            switch (reader.Field)
-            {
-                case ModeField:
-                    reader.Read(ref envelope._mode);
-                    break;
-                case TypeField:
-                    reader.Read(ref envelope._type);
-                    break;
-                case NameField:
-                    reader.Read(ref envelope._name);
-                    break;
-                case CodecField:
-                    reader.Read(ref envelope._codec);
-                    break;
-                case CompressionField:
-                    reader.Read(ref envelope._compression);
-                    break;
-                case CreatedField:
-                    reader.Read(ref envelope._created);
-                    break;
-                case HeaderField:
-                    envelope._headers.ValidateAndCount(reader.Bytes);
-                    break;
-                case PayloadField when reader.Type == WireType.Bytes:
-                    envelope._payload = reader.Bytes;
-                    break;
-                case TimeoutField:
-                    reader.Read(ref envelope._timeout);
-                    break;
-                case PartsIdField:
-                    reader.Read(ref envelope._partsId);
-                    break;
-                case PartsCountField:
-                    reader.Read(ref envelope._partsCount);
-                    break;
-            }
-        }
-
-        return !reader.Malformed && envelope.IsValid;
-    }
-
     private readonly bool IsValid =>
-        _address.Sequence != 0
-        && _mode is >= (int)MessageMode.BestEffort and <= (int)MessageMode.Request
-        && _type <= MessageTypeNumber.Max
-        && _created <= (ulong)DateTime.MaxValue.Ticks
-        && _payload.Length <= MessageLimits.MaxPayloadSize
-        && (_partsCount == 0 || _mode != (int)MessageMode.BestEffort)
-        && _headers.IsValid;
-
-    public readonly IReadOnlyDictionary<string, string> ReadHeaders() => _headers.Read(_source, HeaderField);
+        Address.Sequence != 0
+        && Mode <= MessageMode.Request
+        && Number <= MessageTypeNumber.Max
+        && CreatedTicks <= (ulong)DateTime.MaxValue.Ticks
+        && (PartsCount == 0 || Mode != MessageMode.BestEffort);
 }

@@ -6,20 +6,17 @@ namespace Gossip.Messaging;
 /// <summary>
 /// The headers of a message or a stream on the wire. Parsing a message only validates and counts its headers. They are decoded when the message is accepted.
 /// </summary>
-internal struct MessageHeaders
+/// <param name="outgoing">The headers to write.</param>
+internal ref struct MessageHeaders(IReadOnlyDictionary<string, string>? outgoing)
 {
-    private const int KeyField = 1;
-    private const int ValueField = 2;
     private const int MaxFraming = 12; // the keys and lengths of one header
 
+    private ReadOnlySpan<byte> _message;
+    private int _field;
     private int _count;
     private int _bytes;
-    private bool _isMalformed;
 
-    /// <summary>Whether the headers are well-formed and within the limits.</summary>
-    public readonly bool IsValid => !_isMalformed && _count <= MessageLimits.MaxHeaders && _bytes <= MessageLimits.MaxHeaderBytes;
-
-    public readonly bool IsEmpty => _count == 0;
+    public readonly IReadOnlyDictionary<string, string>? Outgoing => outgoing;
 
     /// <summary>An upper bound for the size of <see cref="Write"/>'s output, in bytes.</summary>
     public static int SizeBound(IReadOnlyDictionary<string, string>? headers) =>
@@ -36,22 +33,24 @@ internal struct MessageHeaders
         foreach (var (key, value) in headers)
         {
             var mark = writer.Begin(field);
-            writer.Text(KeyField, key);
-            writer.Text(ValueField, value);
+            writer.Text(MessageHeader.KeyField, key);
+            writer.Text(MessageHeader.ValueField, value);
             writer.End(mark);
         }
     }
 
-    /// <summary>Validates one header, and counts it towards the limits.</summary>
-    public void ValidateAndCount(ReadOnlySpan<byte> header)
+    /// <summary>Counts one header of a received message. Returns false if it is malformed, or exceeds a limit.</summary>
+    public bool TryAdd(ReadOnlySpan<byte> message, int field, scoped ReadOnlySpan<byte> encoded)
     {
-        _isMalformed |= !TryRead(header, out var key, out var value);
-        _count++;
-        _bytes += key.Length + value.Length;
+        _message = message;
+        _field = field;
+        return MessageHeader.TryRead(encoded, out var header)
+            && ++_count <= MessageLimits.MaxHeaders
+            && (_bytes += header.Key.Length + header.Value.Length) <= MessageLimits.MaxHeaderBytes;
     }
 
-    /// <summary>Decodes the headers of a message from its fields with the number <paramref name="field"/>.</summary>
-    public readonly IReadOnlyDictionary<string, string> Read(ReadOnlySpan<byte> message, int field)
+    /// <summary>Decodes the received headers.</summary>
+    public readonly IReadOnlyDictionary<string, string> Read()
     {
         if (_count == 0)
         {
@@ -59,36 +58,28 @@ internal struct MessageHeaders
         }
 
         var headers = new Dictionary<string, string>(_count, StringComparer.Ordinal);
-        var reader = new WireReader(message);
+        var reader = new WireReader(_message);
         while (reader.Next())
         {
-            if (reader.Field == field && TryRead(reader.Bytes, out var key, out var value))
+            if (reader.Field == _field && MessageHeader.TryRead(reader.Bytes, out var header))
             {
-                headers[Encoding.UTF8.GetString(key)] = Encoding.UTF8.GetString(value);
+                headers[Encoding.UTF8.GetString(header.Key)] = Encoding.UTF8.GetString(header.Value);
             }
         }
 
         return headers;
     }
+}
 
-    private static bool TryRead(ReadOnlySpan<byte> header, out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
-    {
-        key = default;
-        value = default;
-        var reader = new WireReader(header);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case KeyField when reader.Type == WireType.Bytes:
-                    key = reader.Bytes;
-                    break;
-                case ValueField when reader.Type == WireType.Bytes:
-                    value = reader.Bytes;
-                    break;
-            }
-        }
+[WireMessage(IsDescribed = true)]
+internal readonly ref partial struct MessageHeader
+{
+    public const int KeyField = 1;
+    public const int ValueField = 2;
 
-        return !reader.Malformed;
-    }
+    [Field(KeyField, SkipsOtherTypes = true)]
+    public ReadOnlySpan<byte> Key { get; init; }
+
+    [Field(ValueField, SkipsOtherTypes = true)]
+    public ReadOnlySpan<byte> Value { get; init; }
 }

@@ -71,12 +71,8 @@ internal static class MessageTypeNames
             : throw new MessageTypeException($"The message types '{known}' and '{name}' have the same hash. Give one of them another name or a number.");
     }
 
-    /// <summary>Writes a chosen number into one field, or the number of a name into another, which earlier versions skip.</summary>
-    public static void Write(ref WireWriter writer, int typeField, int nameField, int type)
-    {
-        writer.Number(typeField, type < First ? type : Placeholder);
-        writer.Number(nameField, type < First ? 0 : type);
-    }
+    /// <summary>Gets the two fields of a type: one for a chosen number, and one for the number of a name, which earlier versions skip.</summary>
+    public static (int Number, int Name) Split(int type) => type < First ? (type, 0) : (Placeholder, type);
 
     /// <summary>Gets the name of a type if this process knows it, and otherwise its number.</summary>
     public static string Describe(int type) => Known.TryGetValue(type, out var name) ? name : type.ToString(CultureInfo.InvariantCulture);

@@ -160,7 +160,7 @@ internal sealed class MessageIntake(
         if (handler.Router is { } route)
         {
             counters.CountReceived();
-            route(new RoutedMessage(origin.Sender, id, envelope.Created, envelope.ReadHeaders(), arrival), payload, batch);
+            route(new RoutedMessage(origin.Sender, id, envelope.Created, envelope.Headers.Read(), arrival), payload, batch);
             return;
         }
 
@@ -172,7 +172,7 @@ internal sealed class MessageIntake(
             Id = id,
             Created = envelope.Created,
             Delivery = needsAnswer ? Delivery.Reliable : Delivery.BestEffort,
-            Headers = envelope.ReadHeaders(),
+            Headers = envelope.Headers.Read(),
             Payload = payload,
         };
         if (batch is not null && found.Length == 1 && !isLibrary)

@@ -56,7 +56,7 @@ internal sealed class MessageReceiver(
     /// <summary>Handles a broadcast that arrived by gossip.</summary>
     public void OnBroadcast(NodeInstance origin, ReadOnlySpan<byte> source)
     {
-        if (!Envelope.TryRead(source, out var envelope) || envelope.Mode != MessageMode.BestEffort || !envelope.Address.Target.Id.IsNone)
+        if (!Envelope.TryReadLong(source, out var envelope) || envelope.Mode != MessageMode.BestEffort || !envelope.Address.Target.Id.IsNone)
         {
             intake.OnMalformed(MessageKind.Broadcast, origin);
             return;
@@ -79,7 +79,7 @@ internal sealed class MessageReceiver(
 
     private bool TryHandle(MessageKind kind, in MessageOrigin origin, ReadOnlySpan<byte> source)
     {
-        if (kind != MessageKind.Envelope || !Envelope.TryRead(source, out var envelope) || envelope.Mode != MessageMode.BestEffort)
+        if (kind != MessageKind.Envelope || !Envelope.TryReadLong(source, out var envelope) || envelope.Mode != MessageMode.BestEffort)
         {
             return fallback.TryHandle(kind, origin, source);
         }

@@ -124,7 +124,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
         return (MessageKind)reader.Field switch
         {
             MessageKind.Envelope =>
-                Envelope.TryRead(reader.Bytes, out var envelope) && envelope.Mode != MessageMode.BestEffort ? envelope.Address.Target : null,
+                Envelope.TryReadLong(reader.Bytes, out var envelope) && envelope.Mode != MessageMode.BestEffort ? envelope.Address.Target : null,
             MessageKind.Lane or MessageKind.Receipt or MessageKind.Reply or MessageKind.Cancel =>
                 DeliveryAddress.TryRead(reader.Bytes, out var address) ? address.Target : null,
             _ => null,

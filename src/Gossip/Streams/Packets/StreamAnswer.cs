@@ -16,37 +16,24 @@ internal enum StreamVerdict
 [WireMessage(IsDescribed = true)]
 internal readonly ref partial struct StreamAnswer
 {
-    // Fields 1 to 3 belong to the address.
-    private const int VerdictField = 4;
-    private const int WindowField = 5;
-    private const int ReasonField = 6;
-
     /// <summary>The node and generation that opened the stream, and the number of the stream.</summary>
     [Inline]
     public DeliveryAddress Address { get; init; }
 
-    [Field(VerdictField)]
+    [Field(4)]
     public StreamVerdict Verdict { get; init; }
 
     /// <summary>The initial flow-control credit: the number of bytes that the opening side may send before it is granted more.</summary>
-    [Field(WindowField)]
+    [Field(5)]
     public int Window { get; init; }
 
     public string Reason => UntrustedText.Clean(System.Text.Encoding.UTF8.GetString(ReasonBytes));
 
-    [Field(ReasonField, Max = MessageLimits.MaxErrorBytes, SkipsOtherTypes = true)]
+    [Field(6, IsOptional = true, Max = MessageLimits.MaxErrorBytes, SkipsOtherTypes = true)]
     private ReadOnlySpan<byte> ReasonBytes { get; init; }
 
-    public static void Write(ref WireWriter writer, in DeliveryAddress address, StreamVerdict verdict, int window, string? reason)
-    {
-        address.Write(ref writer);
-        writer.Number(VerdictField, (int)verdict);
-        writer.Number(WindowField, window);
-        if (reason is not null)
-        {
-            writer.Text(ReasonField, reason);
-        }
-    }
+    public static void Write(ref WireWriter writer, in DeliveryAddress address, StreamVerdict verdict, int window, string? reason) =>
+        Write(ref writer, new() { Address = address, Verdict = verdict, Window = window, ReasonBytes = System.Text.Encoding.UTF8.GetBytes(reason ?? "") });
 
     private bool IsWellFormed() => Address.Sequence != 0 && Enum.IsDefined(Verdict);
 }

@@ -25,9 +25,8 @@ internal static class StreamPacket
         var packet = new byte[size];
         header.Write(packet);
         var writer = new WireWriter(packet.AsSpan(PacketHeader.Size));
-        var mark = writer.Begin((int)MessageKind.StreamOpen);
-        StreamOpen.Write(ref writer, address, type, window, compression, headers);
-        writer.End(mark);
+        var open = new StreamOpen { Address = address, Type = type, Window = window, Compression = compression, Headers = new(headers) };
+        StreamOpen.Write(ref writer, (int)MessageKind.StreamOpen, open);
         return packet[..(PacketHeader.Size + writer.Position)];
     }
 

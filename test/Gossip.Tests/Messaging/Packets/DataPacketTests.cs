@@ -30,12 +30,12 @@ public class DataPacketTests
         const string Body = "2002" + "28C801" + "3002" + "410102030405060708" + "4A060A016B120176" + "52026869" + "588827";
         AssertBytes(HeaderBytes + "820236" + Address + Body, packet.AsSpan(0, size));
 
-        Assert.True(Gossip.Messaging.Envelope.TryRead(packet.AsSpan(PacketHeader.Size + 3, size - PacketHeader.Size - 3), out var read));
+        Assert.True(Gossip.Messaging.Envelope.TryReadLong(packet.AsSpan(PacketHeader.Size + 3, size - PacketHeader.Size - 3), out var read));
         Assert.Equal(To.Target, read.Address.Target);
         Assert.Equal(300UL, read.Address.Sequence);
         Assert.Equal(MessageMode.Request, read.Mode);
         Assert.Equal(200, read.Type);
-        Assert.Equal("v", read.ReadHeaders()["k"]);
+        Assert.Equal("v", read.Headers.Read()["k"]);
         Assert.Equal("hi"u8, read.Payload);
         Assert.Equal(TimeSpan.FromSeconds(5), read.Timeout);
         Assert.Equal(0x0807060504030201, read.Created.Ticks);
@@ -110,7 +110,7 @@ public class DataPacketTests
     {
         var headers = Enumerable.Range(0, count).ToDictionary(i => i.ToString(), _ => new string('x', size));
         var envelope = Gossip.Messaging.Envelope.EncodeBroadcast(1, 200, default, default, headers);
-        Assert.False(Gossip.Messaging.Envelope.TryRead(envelope.Span, out _));
+        Assert.False(Gossip.Messaging.Envelope.TryReadLong(envelope.Span, out _));
     }
 
     private static void AssertBytes(string expected, ReadOnlySpan<byte> actual) =>

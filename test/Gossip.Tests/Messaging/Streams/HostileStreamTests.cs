@@ -32,7 +32,7 @@ public sealed class HostileStreamTests
     {
         if (StreamOpen.TryRead(input, out var open))
         {
-            Assert.True(open.ReadHeaders().Count <= MessageLimits.MaxHeaders);
+            Assert.True(open.Headers.Read().Count <= MessageLimits.MaxHeaders);
             Assert.InRange(open.Type, 0, MessageTypeNumber.Max);
             Assert.True(open.Window >= 0 && open.Address.Sequence != 0);
         }

@@ -132,3 +132,14 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
         writer.Raw(kept.Body);
     }
 }
+
+/// <summary>A broadcast in an answer.</summary>
+[WireMessage(IsDescribed = true)]
+internal readonly ref partial struct BroadcastCopy
+{
+    [Field(BroadcastAnswers.AgeField)]
+    public ulong Age { get; init; }
+
+    [Field(BroadcastAnswers.BodyField)]
+    public ReadOnlySpan<byte> Body { get; init; }
+}

@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Engine;
@@ -26,11 +27,6 @@ internal enum BroadcastOutcome
 /// </remarks>
 internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, BroadcastRepair repair, BroadcastTiming timing)
 {
-    private const int OriginField = 1;
-    private const int GenerationField = 2;
-    private const int SequenceField = 3;
-    private const int PayloadField = 4;
-
     /// <summary>The bytes reserved for the fields around a payload: origin, generation, sequence number, field keys and lengths.</summary>
     private const int Overhead = 64;
 
@@ -68,14 +64,10 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
         }
 
         _sequence++;
-        Span<byte> header = stackalloc byte[Overhead];
-        var writer = new WireWriter(header);
-        writer.Id(OriginField, context.Self.Id);
-        writer.Number(GenerationField, context.Self.Instance.Generation);
-        writer.Number(SequenceField, _sequence);
-        writer.Key(PayloadField, WireType.Bytes);
-        writer.Varint((ulong)payload.Length);
-        byte[] body = [.. writer.Written, .. payload];
+        using var buffer = new RentedBuffer(Overhead + payload.Length);
+        var writer = new WireWriter(buffer.Bytes);
+        BroadcastBody.Write(ref writer, new BroadcastBody { Origin = context.Self.Instance, Sequence = _sequence, Payload = payload });
+        var body = writer.Written.ToArray();
         Store(context.Self.Instance, _sequence, body, age: 0);
         Spread(context.Self.Instance, _sequence, body);
         return BroadcastOutcome.Accepted;
@@ -87,56 +79,18 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
     /// <summary>Handles a broadcast that arrived in answer to a request from this node.</summary>
     public void OnCopy(ReadOnlySpan<byte> body)
     {
-        ulong age = 0;
-        ReadOnlySpan<byte> broadcast = default;
-        var reader = new WireReader(body);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case BroadcastAnswers.AgeField:
-                    reader.Read(ref age);
-                    break;
-                case BroadcastAnswers.BodyField:
-                    reader.Read(ref broadcast);
-                    break;
-            }
-        }
-
-        if (!reader.Malformed && window.IsEnabled)
+        if (BroadcastCopy.TryRead(body, out var copy) && window.IsEnabled)
         {
             var maxAge = (ulong)timing.Window.TotalMilliseconds;
-            Receive(broadcast, (long)Math.Min(age, maxAge) * TimeSpan.TicksPerMillisecond, isRumour: false);
+            Receive(copy.Body, (long)Math.Min(copy.Age, maxAge) * TimeSpan.TicksPerMillisecond, isRumour: false);
         }
     }
 
     private void Receive(ReadOnlySpan<byte> body, long age, bool isRumour)
     {
-        NodeId origin = default;
-        ulong generation = 0, sequence = 0;
-        ReadOnlySpan<byte> payload = default;
-        var reader = new WireReader(body);
-        while (reader.Next())
-        {
-            switch (reader.Field)
-            {
-                case OriginField:
-                    reader.Read(ref origin);
-                    break;
-                case GenerationField:
-                    reader.Read(ref generation);
-                    break;
-                case SequenceField:
-                    reader.Read(ref sequence);
-                    break;
-                case PayloadField:
-                    reader.Read(ref payload);
-                    break;
-            }
-        }
-
-        var instance = new NodeInstance(origin, generation);
-        if (reader.Malformed || sequence == 0 || body.Length > MaxBodySize || !IsGenerationKnown(context, instance) || !window.TryMark(instance, sequence))
+        var isRead = BroadcastBody.TryRead(body, out var read);
+        var (instance, sequence) = (read.Origin, read.Sequence);
+        if (!isRead || body.Length > MaxBodySize || !IsGenerationKnown(context, instance) || !window.TryMark(instance, sequence))
         {
             return;
         }
@@ -151,7 +105,7 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
             Spread(instance, sequence, kept);
         }
 
-        var userPayload = body.Overlaps(payload, out var offset) ? kept.AsMemory(offset, payload.Length) : default;
+        var userPayload = body.Overlaps(read.Payload, out var offset) ? kept.AsMemory(offset, read.Payload.Length) : default;
         context.Outbox.Events.Add(new EngineEvent(EngineEventKind.BroadcastReceived) { Subject = instance, Payload = userPayload });
     }
 
@@ -264,4 +218,18 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
         _spreadingBytes += bytes;
         return true;
     }
+}
+
+/// <summary>The body of a <see cref="MessageKind.Broadcast"/> message.</summary>
+[WireMessage(IsDescribed = true)]
+internal readonly ref partial struct BroadcastBody
+{
+    [Field(1, Generation = 2)]
+    public NodeInstance Origin { get; init; }
+
+    [Field(3, IsRequired = true)]
+    public ulong Sequence { get; init; }
+
+    [Field(4)]
+    public ReadOnlySpan<byte> Payload { get; init; }
 }
