@@ -200,7 +200,7 @@ internal sealed class MessagingService : INodeService
 
             if (envelope.Mode == MessageMode.BestEffort)
             {
-                Counters.CountDropped();
+                Counters.Dropped.Add();
             }
             else
             {

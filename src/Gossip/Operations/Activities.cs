@@ -31,9 +31,9 @@ internal sealed class Activities(NodeContext node, MessagingService messages, Go
         var (runtime, counters) = (node.Runtime, messages.Counters);
         return new NodeActivity
         {
-            MessagesSent = counters.Sent,
-            MessagesReceived = counters.Received,
-            HandlerErrors = counters.HandlerErrors,
+            MessagesSent = counters.Sent.Value,
+            MessagesReceived = counters.Received.Value,
+            HandlerErrors = counters.HandlerErrors.Value,
             MessagesWaiting = messages.WaitingMessages,
             HandlersRunning = messages.RunningHandlers,
             HealthScore = runtime.Pump.HealthScore,

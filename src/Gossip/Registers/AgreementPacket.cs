@@ -34,9 +34,7 @@ internal static class AgreementPacket
         inner.Number(GenerationField, generation);
         for (var i = 0; i < bodies.Length; i++)
         {
-            inner.Key(i == 0 ? BodyField : FurtherBodyField, WireType.Bytes);
-            inner.Varint((ulong)bodies[i].Length);
-            inner.Raw(bodies[i]);
+            inner.Bytes(i == 0 ? BodyField : FurtherBodyField, bodies[i]);
         }
 
         var start = new WireWriter(stackalloc byte[Framing]);

@@ -1,4 +1,4 @@
-using Gossip.Transport;
+using Gossip.Primitives;
 
 namespace Gossip.Security;
 

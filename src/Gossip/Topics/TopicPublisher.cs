@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Immutable;
 using Gossip.Messaging;
 using Gossip.Primitives;
@@ -67,7 +66,7 @@ internal sealed class TopicPublisher(
             publication = publication with { Number = Interlocked.Increment(ref _lastNumber) };
         }
 
-        counters.CountPublished();
+        counters.Published.Add();
         if (call.Options.Timeout <= TimeSpan.Zero)
         {
             return new(Unsent(route));
@@ -90,16 +89,9 @@ internal sealed class TopicPublisher(
         }
 
         publication = publication with { Payload = sender.Readers.For(route.Others.ItemRef(0), call.Payload) };
-        var buffer = ArrayPool<byte>.Shared.Rent(publication.SizeBound);
-        try
-        {
-            var payload = MessagePayload.FromBytes(buffer.AsMemory(0, publication.Write(buffer, route.HeadOf(publication))));
-            return sender.SendAsync(route.Others.AsSpan(), TopicMessage.Publication, payload, call.Options, route.ToResult, ref measurement, cancellationToken);
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
+        using var buffer = new RentedBuffer(publication.SizeBound);
+        var payload = MessagePayload.FromBytes(buffer.Bytes.AsMemory(0, publication.Write(buffer.Bytes, route.HeadOf(publication))));
+        return sender.SendAsync(route.Others.AsSpan(), TopicMessage.Publication, payload, call.Options, route.ToResult, ref measurement, cancellationToken);
     }
 
     /// <summary>Checks the messages for all other nodes before the first one is sent.</summary>
@@ -131,16 +123,9 @@ internal sealed class TopicPublisher(
         }
 
         publication = publication with { Payload = sender.Readers.For(recipients[0], publication.Payload) };
-        var buffer = ArrayPool<byte>.Shared.Rent(publication.SizeBound);
-        try
-        {
-            var payload = MessagePayload.FromBytes(buffer.AsMemory(0, publication.Write(buffer)));
-            return sender.SendAsync(recipients.AsSpan(), TopicMessage.Publication, payload, options, cancellationToken);
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
+        using var buffer = new RentedBuffer(publication.SizeBound);
+        var payload = MessagePayload.FromBytes(buffer.Bytes.AsMemory(0, publication.Write(buffer.Bytes)));
+        return sender.SendAsync(recipients.AsSpan(), TopicMessage.Publication, payload, options, cancellationToken);
     }
 
     private ValueTask<SendResult> SendEachAsync(
@@ -196,7 +181,7 @@ internal sealed class TopicPublisher(
                 return new PublishedTarget(outcome is SendOutcome.Handled or SendOutcome.Failed ? target : node, group.Name, outcome, error);
             }
 
-            counters.CountFailover();
+            counters.Failovers.Add();
             options = options with { Timeout = TimeSpan.FromTicks(left) };
         }
     }

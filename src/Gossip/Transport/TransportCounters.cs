@@ -1,14 +1,6 @@
+using Gossip.Primitives;
+
 namespace Gossip.Transport;
-
-/// <summary>A thread-safe counter.</summary>
-internal struct Counter
-{
-    private long _value;
-
-    public readonly long Value => Volatile.Read(in _value);
-
-    public void Add(long amount = 1) => Interlocked.Add(ref _value, amount);
-}
 
 /// <summary>Counts the packets, bytes, connections and errors of a transport, for the metrics.</summary>
 internal sealed class TransportCounters

@@ -15,24 +15,9 @@ internal static class NodeFields
 
     public static void Read(this ref WireReader reader, ref NodeInstance value)
     {
-        var (id, generation) = (default(NodeId), 0UL);
-        var inner = new WireReader(reader.Bytes);
-        while (inner.Next())
+        if (reader.Expect(InstanceFields.TryRead(reader.Bytes, out var read)))
         {
-            switch (inner.Field)
-            {
-                case WireEncoding.InstanceIdField:
-                    inner.Read(ref id);
-                    break;
-                case WireEncoding.InstanceGenerationField:
-                    inner.Read(ref generation);
-                    break;
-            }
-        }
-
-        if (reader.Expect(!inner.Malformed))
-        {
-            value = new NodeInstance(id, generation);
+            value = read.Instance;
         }
     }
 
@@ -55,13 +40,7 @@ internal static class NodeFields
         }
     }
 
-    public static void Instance(this ref WireWriter writer, int field, NodeInstance value)
-    {
-        var mark = writer.Begin(field);
-        writer.Id(WireEncoding.InstanceIdField, value.Id);
-        writer.Number(WireEncoding.InstanceGenerationField, value.Generation);
-        writer.End(mark);
-    }
+    public static void Instance(this ref WireWriter writer, int field, NodeInstance value) => InstanceFields.Write(ref writer, field, new(value));
 
     public static void Endpoint(this ref WireWriter writer, int field, in NodeEndpoint value)
     {
@@ -69,3 +48,6 @@ internal static class NodeFields
         writer.Bytes(field, bytes[..EndpointFormat.Write(value, bytes)]);
     }
 }
+
+[WireMessage(IsDescribed = true)]
+internal readonly partial record struct InstanceFields([Field(1, Generation = 2)] NodeInstance Instance);

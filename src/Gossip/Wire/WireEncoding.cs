@@ -9,8 +9,6 @@ internal delegate void WireBody<in T>(ref WireWriter writer, T item);
 internal static class WireEncoding
 {
     public const int GuidSize = 16;
-    public const int InstanceIdField = 1;
-    public const int InstanceGenerationField = 2;
 
     /// <summary>The size of the first buffer, unless the item is known to be larger. It is on the stack, so a small item costs one allocation.</summary>
     private const int InitialSize = 1024;

@@ -94,8 +94,8 @@ internal sealed class BroadcastRepairScenario(string name, int minNodes, int max
     {
         foreach (var node in world.Nodes)
         {
-            world.Counts.Count(Fault.BroadcastRepaired, node.Broadcasts.Repaired);
-            world.Counts.Count(Fault.BroadcastFetched, node.Broadcasts.Fetched);
+            world.Counts.Count(Fault.BroadcastRepaired, node.Broadcasts.Repaired.Value);
+            world.Counts.Count(Fault.BroadcastFetched, node.Broadcasts.Fetched.Value);
         }
     }
 

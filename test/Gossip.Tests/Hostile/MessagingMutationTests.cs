@@ -43,9 +43,9 @@ public sealed class MessagingMutationTests
         }, Fuzz.EngineRounds);
         await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 0);
 
-        Assert.Equal(ours, received.Received > 0);
+        Assert.Equal(ours, received.Received.Value > 0);
         Assert.Equal(ours, Volatile.Read(ref handled) > 0);
-        Assert.True(received.Dropped > 0);
+        Assert.True(received.Dropped.Value > 0);
     }
 
     private static byte[][] Golden(TestNode a, TestNode b)

@@ -26,7 +26,7 @@ public class ContainmentTests
 
         Assert.All(await cluster.Run(Task.WhenAll(sends)), result => Assert.True(result.Succeeded));
         Assert.Equal(0, a.Failures);
-        Assert.True(a.Messages.Service.Counters.Retries > 0);
+        Assert.True(a.Messages.Service.Counters.Retries.Value > 0);
     }
 
     [Fact]

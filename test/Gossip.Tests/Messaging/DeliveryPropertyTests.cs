@@ -72,8 +72,8 @@ public class DeliveryPropertyTests
         Assert.Equal(Messages, handled.Count);
         Assert.All(handled.Values, count => Assert.Equal(1, count));
         var (network, counters) = (cluster.Network, cluster.Nodes[0].Messages.Service.Counters);
-        Assert.True(network is { Dropped: > 0, Duplicated: > 0, Failed: > 0 } && counters.Retries > 0, "The faults did not happen.");
-        Assert.True(cluster.Nodes[1].Messages.Service.Counters.Duplicates > 0, "Nothing arrived twice.");
+        Assert.True(network is { Dropped: > 0, Duplicated: > 0, Failed: > 0 } && counters.Retries.Value > 0, "The faults did not happen.");
+        Assert.True(cluster.Nodes[1].Messages.Service.Counters.Duplicates.Value > 0, "Nothing arrived twice.");
     }
 
     [Theory]

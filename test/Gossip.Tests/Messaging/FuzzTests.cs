@@ -41,7 +41,7 @@ public class FuzzTests
 
         await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 0);
         var counters = b.Messages.Service.Counters;
-        Assert.True(counters is { Dropped: > 1000, Received: > 10, Refused: > 1000 }, $"{counters.Dropped} {counters.Received} {counters.Refused}");
+        Assert.True(counters is { Dropped.Value: > 1000, Received.Value: > 10, Refused.Value: > 1000 }, $"{counters.Dropped.Value} {counters.Received.Value} {counters.Refused.Value}");
         var result = await cluster.Run(pending);
         Assert.False(result.Succeeded);
     }

@@ -62,7 +62,7 @@ public sealed class BroadcastDeliveryTests
             await newcomer.StartAsync(Token);
             await Awaiting.UntilAsync(() => later.Count == Small + 2);
             Assert.All(later, one => Assert.Equal(1, one.Value));
-            Assert.NotEqual(0, newcomer.RuntimeOrNull!.BroadcastCounters.Repaired);
+            Assert.NotEqual(0, newcomer.RuntimeOrNull!.BroadcastCounters.Repaired.Value);
         }
 
         Assert.All(heard, each => Assert.All(each, one => Assert.Equal(1, one.Value)));

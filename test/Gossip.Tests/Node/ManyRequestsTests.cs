@@ -25,7 +25,7 @@ public sealed class ManyRequestsTests
         using var handler = b.Messages.HandleRequest(Type, static (context, _) => new(context.Payload), new HandlerOptions());
         var options = new RequestOptions { Timeout = TimeSpan.FromSeconds(30) };
         await Task.WhenAll(Enumerable.Range(0, AtOnce).Select(_ => Task.Run(AskAsync, Token)));
-        Assert.Equal(0, b.Messages.Service.Counters.Dropped);
+        Assert.Equal(0, b.Messages.Service.Counters.Dropped.Value);
 
         void Configure(GossipOptions options)
         {

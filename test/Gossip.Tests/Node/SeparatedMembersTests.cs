@@ -38,8 +38,8 @@ public sealed class SeparatedMembersTests
         Assert.All(results, result => Assert.True(result.Succeeded, $"{result.Targets[0]}"));
         Assert.Equal(Enumerable.Range(0, Messages), handled);
         Assert.Equal("re: there?", reply.ReadText());
-        Assert.True(middle.Messages.Service.Counters.Relayed > 0);
-        Assert.Equal(0, middle.Messages.Service.Counters.Received);
+        Assert.True(middle.Messages.Service.Counters.Relayed.Value > 0);
+        Assert.Equal(0, middle.Messages.Service.Counters.Received.Value);
     }
 
     [Fact]
@@ -52,8 +52,8 @@ public sealed class SeparatedMembersTests
         var result = await near.Messages.SendAsync(Target.Node(far.Id), Type, MessagePayload.Empty, new SendOptions { Timeout = TimeSpan.FromSeconds(1) }, Token).AsTask().InTime();
 
         Assert.False(result.Succeeded);
-        Assert.Equal(0, middle.Messages.Service.Counters.Relayed);
-        Assert.Equal(0, far.Messages.Service.Counters.Received);
+        Assert.Equal(0, middle.Messages.Service.Counters.Relayed.Value);
+        Assert.Equal(0, far.Messages.Service.Counters.Received.Value);
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class SeparatedMembersTests
         links.Cut(near.Id, far.Id);
 
         Assert.Equal("during", (await AskAsync("during")).ReadText());
-        Assert.True(middle.Messages.Service.Counters.Relayed > 0);
+        Assert.True(middle.Messages.Service.Counters.Relayed.Value > 0);
 
         Task<MessagePayload> AskAsync(string text) =>
             near.Messages.RequestAsync(far.Id, Type, MessagePayload.FromText(text), new RequestOptions { Timeout = Patient.Timeout }, Token).InTime();

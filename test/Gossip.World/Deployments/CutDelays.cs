@@ -21,7 +21,7 @@ internal sealed class CutDelays(Deployment cluster)
 
     private double Now => World.Time.Now.TotalSeconds;
 
-    private long Relayed => cluster.Instances.Sum(static instance => instance.Node.Messages.Service.Counters.Relayed);
+    private long Relayed => cluster.Instances.Sum(static instance => instance.Node.Messages.Service.Counters.Relayed.Value);
 
     public static async Task PlayAsync(Deployment cluster)
     {

@@ -85,9 +85,9 @@ internal sealed class MessagingRun
         await DemandAsync(() => _processes.All(process => IsEmpty(process.Node)), "the nodes do not release all messages and streams").ConfigureAwait(false);
         foreach (var life in _world.Processes.Select(static process => process.Node))
         {
-            _world.Counts.Count(Happening.Retry, life.Messages.Service.Counters.Retries);
-            _world.Counts.Count(Happening.Duplicate, life.Messages.Service.Counters.Duplicates);
-            _world.Counts.Count(Happening.Relayed, life.Messages.Service.Counters.Relayed);
+            _world.Counts.Count(Happening.Retry, life.Messages.Service.Counters.Retries.Value);
+            _world.Counts.Count(Happening.Duplicate, life.Messages.Service.Counters.Duplicates.Value);
+            _world.Counts.Count(Happening.Relayed, life.Messages.Service.Counters.Relayed.Value);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Gossip.Codecs;
@@ -186,7 +187,7 @@ internal sealed class ObjectConverter : MessagePackConverter
 
         var instance = constructor.Invoke(arguments.AsSpan());
         _info.OnDeserializing?.Invoke(instance);
-        foreach (var (property, value) in deferredValues ?? [])
+        foreach (var (property, value) in CollectionsMarshal.AsSpan(deferredValues))
         {
             property.Set(instance, value);
         }

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using Gossip.Coordination;
 using Gossip.Messaging;
+using Gossip.Primitives;
 using Gossip.Runtime;
-using Gossip.Transport;
 
 namespace Gossip;
 

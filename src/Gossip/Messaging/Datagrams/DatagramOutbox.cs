@@ -14,7 +14,7 @@ internal sealed class DatagramOutbox(INodeContext host, NodeInstance target, Mes
 
     // A target that leaves and rejoins gets a new outbox, but still remembers the datagram numbers that it has received. Numbering therefore starts above all
     // earlier numbers, so that the target does not drop new datagrams as duplicates.
-    private readonly DatagramPacker _packer = new(host, target, lastNumber: (ulong)counters.Packed);
+    private readonly DatagramPacker _packer = new(host, target, lastNumber: (ulong)counters.Packed.Value);
     private ClusterMember? _member;
     private bool _isCollecting; // another thread is about to send the batch
 
@@ -87,16 +87,16 @@ internal sealed class DatagramOutbox(INodeContext host, NodeInstance target, Mes
                 (batch, member) = (_packer.Take(), _member!);
             }
 
-            counters.CountPacked(batch.Messages);
+            counters.Packed.Add(batch.Messages);
             var isSent = host.Transport.TrySendDatagrams(member.Endpoint, batch.Buffer.AsSpan(0, batch.Length), batch.DatagramSize);
             ArrayPool<byte>.Shared.Return(batch.Buffer);
             if (isSent)
             {
-                counters.CountSent(batch.Messages);
+                counters.Sent.Add(batch.Messages);
             }
             else
             {
-                counters.CountDropped(batch.Messages);
+                counters.Dropped.Add(batch.Messages);
             }
 
             return isSent;

@@ -49,7 +49,7 @@ internal sealed class DatagramQueue(
             _isPacked = isPacked;
             if (_bytes + messages.Length + Overhead > MaxBytes)
             {
-                counters.CountDropped(Count(messages));
+                counters.Dropped.Add(Count(messages));
                 return;
             }
 

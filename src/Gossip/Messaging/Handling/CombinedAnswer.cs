@@ -47,7 +47,7 @@ internal sealed class CombinedAnswer(AnswerPath sender, int count, string noun, 
 
         if (failure.Outcome == SendOutcome.Refused && Outlet is not null)
         {
-            counters.CountRefused();
+            counters.Refused.Add();
         }
 
         sender.Add(MessageMode.Reliable, sequence, failure);

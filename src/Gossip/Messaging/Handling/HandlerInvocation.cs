@@ -71,7 +71,7 @@ internal sealed class HandlerInvocation(
     public void RunInline(HandlerEntry handler, in MessageOrigin origin, in Envelope envelope)
     {
         var executionContext = ExecutionContext.Capture();
-        counters.CountReceived();
+        counters.Received.Add();
         var measurement = instruments.Find(MessageOperation.Handle, envelope.Type, topic: null)?.Begin(envelope.Payload.Length, origin.Arrived) ?? default;
         Exception? error = null;
         try
@@ -145,7 +145,7 @@ internal sealed class HandlerInvocation(
 
         if (answer.Outcome == SendOutcome.Refused && answers.Outlet == answers)
         {
-            counters.CountRefused();
+            counters.Refused.Add();
         }
 
         answers.Add(mode, sequence, answer);
@@ -164,7 +164,7 @@ internal sealed class HandlerInvocation(
 
     private void OnInlineFailed(in MessageOrigin origin, in Envelope envelope, Exception error)
     {
-        counters.CountHandlerError();
+        counters.HandlerErrors.Add();
         var verb = envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message;
         host.Logger.HandlerFailed(MessageTypeNames.Describe(envelope.Type), verb, envelope.Address.Sequence, origin.Sender, error);
         if (envelope.Mode != MessageMode.BestEffort)
@@ -285,7 +285,7 @@ internal sealed class HandlerInvocation(
     {
         if (context.Topic is not null)
         {
-            counters.CountDelivered();
+            counters.Delivered.Add();
         }
     }
 
@@ -327,7 +327,7 @@ internal sealed class HandlerInvocation(
         }
         catch (Exception e)
         {
-            counters.CountHandlerError();
+            counters.HandlerErrors.Add();
             GossipTracing.Fail(activity, e);
             handler.LogFailure(host.Logger, context, e);
             return Answer.Failed(e, answers is CombinedAnswer ? handler.Name : null);

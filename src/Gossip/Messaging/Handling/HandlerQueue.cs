@@ -34,7 +34,7 @@ internal sealed class HandlerQueue(
                 uncounted += message.Context.Topic is null ? 1 : 0; // a publication counts when it is routed
             }
 
-            counters.CountReceived(uncounted);
+            counters.Received.Add(uncounted);
             if (messages[accepted..] is not [var refused, .. var rest])
             {
                 return;
@@ -82,7 +82,7 @@ internal sealed class HandlerQueue(
     {
         if (arrival.Answers is null)
         {
-            counters.CountDropped();
+            counters.Dropped.Add();
         }
 
         invocation.Finish(sender, id, arrival, answer);

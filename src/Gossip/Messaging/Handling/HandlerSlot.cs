@@ -174,15 +174,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     private async ValueTask AwaitHandlerAsync(ValueTask running)
     {
         dispatcher.Suspend(this);
-        try
-        {
-            await running.ConfigureAwait(false);
-        }
-        catch (Exception)
-        {
-            // Only a logging provider can throw here, so the exception cannot be reported.
-        }
-
+        await running.AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // only a logging provider can throw here
         dispatcher.Resume();
     }
 }

@@ -75,7 +75,7 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
 
         var (number, deadline) = (lane.Add(message, MessageMode.Reliable, time), time.Now + timeout.Ticks);
         window.OnSent();
-        context.Counters.CountSent();
+        context.Counters.Sent.Add();
         if (_started.Find(_lastPosted) is { Length: < CallRing.MaxLength } last && last.Number + (ulong)last.Length == number
             && lane.IsInLastFrame(last.Number) && deadline - last.Deadline is >= 0 and < SharedDeadlineTicks)
         {
@@ -216,7 +216,7 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
 
         if (!call.IsLibraryRequest)
         {
-            context.Counters.CountSent();
+            context.Counters.Sent.Add();
         }
 
         ScheduleTimeout(call);

@@ -171,7 +171,7 @@ internal sealed class LaneEngine
         var arrival = _in.Accept(header, size, now);
         if (arrival == LaneArrival.Duplicate)
         {
-            _context.Counters.CountDuplicate();
+            _context.Counters.Duplicates.Add();
         }
 
         return arrival == LaneArrival.Next;
@@ -246,7 +246,7 @@ internal sealed class LaneEngine
         packet = new LanePacket(frame?.Pack(headers.Span) ?? headers, frame, stamp);
         if (frame?.Attempts > 1)
         {
-            _context.Counters.CountRetry();
+            _context.Counters.Retries.Add();
         }
 
         if (frame is not null || _ackRequests.MustAsk)
@@ -351,7 +351,7 @@ internal sealed class LaneEngine
             return false;
         }
 
-        _context.Counters.CountRetry();
+        _context.Counters.Retries.Add();
         return _ackRequests.Ask(now);
     }
 

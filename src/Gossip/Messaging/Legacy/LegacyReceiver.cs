@@ -66,7 +66,7 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
         var isForThisNode = envelope.Address.Target == host.Self;
         if (origin.Connection is null || (isForThisNode && (origin.Sender.Id == host.Self.Id || origin.IsSenderGone)))
         {
-            counters.CountDropped(); // reliable messages and requests are never sent as datagrams
+            counters.Dropped.Add(); // reliable messages and requests are never sent as datagrams
             return;
         }
 
@@ -113,7 +113,7 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
         }
         else
         {
-            counters.CountDuplicate();
+            counters.Duplicates.Add();
             if (inbox.Recall(sequence) is { } known)
             {
                 WithAnswerPath(origin, inbox: null, answers).Answers!.Add(envelope.Mode, sequence, known);

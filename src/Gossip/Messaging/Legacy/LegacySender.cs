@@ -254,7 +254,7 @@ internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transm
     {
         while (peer.TryNumberNext(out var call))
         {
-            counters.CountSent(call.IsLibraryRequest ? 0 : 1);
+            counters.Sent.Add(call.IsLibraryRequest ? 0 : 1);
             Attempt(call);
         }
     }
@@ -274,7 +274,7 @@ internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transm
         }
         else if (call.IsRetryDue)
         {
-            counters.CountRetry();
+            counters.Retries.Add();
             Attempt(call);
         }
         else

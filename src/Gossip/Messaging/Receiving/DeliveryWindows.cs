@@ -34,11 +34,11 @@ internal sealed class DeliveryWindows(MessagingCounters counters, int capacity =
 
         if (window.IsTooOld(sequence))
         {
-            counters.CountDropped();
+            counters.Dropped.Add();
         }
         else
         {
-            counters.CountDuplicate();
+            counters.Duplicates.Add();
         }
 
         return false;

@@ -159,7 +159,7 @@ internal sealed class MessageIntake(
         var arrival = new Arrival(envelope.Mode, envelope.Timeout, origin.Arrived, needsAnswer ? origin.Answers : null, cancellation);
         if (handler.Router is { } route)
         {
-            counters.CountReceived();
+            counters.Received.Add();
             route(new RoutedMessage(origin.Sender, id, envelope.Created, envelope.Headers.Read(), arrival), payload, batch);
             return;
         }
@@ -191,7 +191,7 @@ internal sealed class MessageIntake(
         }
         else if (!isLibrary)
         {
-            counters.CountReceived(); // the metrics count only application messages
+            counters.Received.Add(); // the metrics count only application messages
         }
     }
 
@@ -211,7 +211,7 @@ internal sealed class MessageIntake(
 
     public void OnMalformed(Wire.MessageKind kind, NodeInstance sender)
     {
-        counters.CountDropped();
+        counters.Dropped.Add();
         host.Logger.Malformed(kind, sender);
     }
 
@@ -256,7 +256,7 @@ internal sealed class MessageIntake(
         parts.Drop(origin.Sender, envelope.Parts);
         if (envelope.Mode == MessageMode.BestEffort)
         {
-            counters.CountDropped();
+            counters.Dropped.Add();
         }
         else
         {

@@ -19,7 +19,7 @@ internal sealed class MessageReceiver(
     {
         if (header.Kind != PacketKind.Data || header.ClusterHash != host.ClusterHash || packet.Length < PacketHeader.Size)
         {
-            counters.CountDropped();
+            counters.Dropped.Add();
             return;
         }
 
@@ -69,7 +69,7 @@ internal sealed class MessageReceiver(
     {
         if (!DatagramHeader.TryRead(header, out var datagram) || datagram.Target != host.Self)
         {
-            counters.CountDropped();
+            counters.Dropped.Add();
         }
         else if (TryAdmit(origin, SequenceSpace.Datagram, datagram.Number))
         {
@@ -86,7 +86,7 @@ internal sealed class MessageReceiver(
 
         if (envelope.Address.Target != host.Self)
         {
-            counters.CountDropped();
+            counters.Dropped.Add();
         }
         else
         {
@@ -115,7 +115,7 @@ internal sealed class MessageReceiver(
         if (sender.Id == host.Self.Id || (space != SequenceSpace.Broadcast && origin.IsSenderGone)
             || (origin.Connection is null && host.View.Find(sender.Id) is null))
         {
-            counters.CountDropped();
+            counters.Dropped.Add();
             return false;
         }
 

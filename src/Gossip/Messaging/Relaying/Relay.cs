@@ -61,7 +61,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
         if (connection is null || !IsPresent(header.Sender) || !RelayFrame.TryRead(packet, out var kind, out var frame)
             || frame.Header.ClusterHash != host.ClusterHash)
         {
-            counters.CountDropped();
+            counters.Dropped.Add();
             return;
         }
 
@@ -84,7 +84,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
                 onLost(frame.Packet, wasReturned: true);
                 break;
             default:
-                counters.CountDropped();
+                counters.Dropped.Add();
                 break;
         }
     }
@@ -141,7 +141,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
             return false;
         }
 
-        counters.CountRelayed();
+        counters.Relayed.Add();
         return true;
     }
 

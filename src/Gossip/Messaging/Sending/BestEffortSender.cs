@@ -1,4 +1,3 @@
-using System.Buffers;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Wire;
@@ -27,18 +26,10 @@ internal sealed class BestEffortSender(
             return new(isSent ? outbox.SentResult : outbox.NotSentResult);
         }
 
-        var buffer = ArrayPool<byte>.Shared.Rent(Envelope.BodySizeBound(content, options.Headers));
-        try
-        {
-            var writer = new WireWriter(buffer);
-            Envelope.WriteBody(
-                ref writer, MessageMode.BestEffort, type, content, host.TimeProvider.GetUtcNow(), options.Headers, options.Timeout);
-            return SendAsync(recipient, buffer.AsMemory(0, writer.Position), options, cancellationToken);
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
+        using var buffer = new RentedBuffer(Envelope.BodySizeBound(content, options.Headers));
+        var writer = new WireWriter(buffer.Bytes);
+        Envelope.WriteBody(ref writer, MessageMode.BestEffort, type, content, host.TimeProvider.GetUtcNow(), options.Headers, options.Timeout);
+        return SendAsync(recipient, buffer.Bytes.AsMemory(0, writer.Position), options, cancellationToken);
     }
 
     /// <summary>
@@ -57,7 +48,7 @@ internal sealed class BestEffortSender(
                 return null;
             }
 
-            counters.CountSent();
+            counters.Sent.Add();
             return new Answer(SendOutcome.Sent);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -124,7 +115,7 @@ internal sealed class BestEffortSender(
                 : new Answer(SendOutcome.TimedOut);
         }
 
-        counters.CountSent();
+        counters.Sent.Add();
         return null;
     }
 
@@ -149,7 +140,7 @@ internal sealed class BestEffortSender(
         try
         {
             await transmitter.SendFrameAsync(recipient.Endpoint, address, body.Span, wait.Token).ConfigureAwait(false);
-            counters.CountSent();
+            counters.Sent.Add();
             return new TargetResult(recipient.Instance, SendOutcome.Sent, null);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

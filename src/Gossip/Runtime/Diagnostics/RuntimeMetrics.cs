@@ -74,12 +74,12 @@ internal static class RuntimeMetrics
             "Recent broadcasts that this node keeps, so that it can resend them to members that missed them.", () => broadcasts.Kept);
         meter.Gauge("gossip.broadcasts.kept.bytes", "By", "Total size of the recent broadcasts that this node keeps.", () => broadcasts.KeptBytes);
         meter.Counter("gossip.broadcasts.dropped", "{message}",
-            "Broadcasts that this node stopped keeping early, because its buffer for them was full.", () => broadcasts.Dropped);
+            "Broadcasts that this node stopped keeping early, because its buffer for them was full.", () => broadcasts.Dropped.Value);
         meter.Counter("gossip.broadcasts.repaired", "{message}",
-            "Broadcasts that this node missed at first, and later fetched from another member.", () => broadcasts.Repaired);
+            "Broadcasts that this node missed at first, and later fetched from another member.", () => broadcasts.Repaired.Value);
         meter.Counter("gossip.broadcasts.fetched", "{message}",
-            "Large broadcasts that this node fetched after another node announced them.", () => broadcasts.Fetched);
-        meter.Counter("gossip.broadcasts.served", "{message}", "Broadcasts that this node sent to members that requested them.", () => broadcasts.Served);
+            "Large broadcasts that this node fetched after another node announced them.", () => broadcasts.Fetched.Value);
+        meter.Counter("gossip.broadcasts.served", "{message}", "Broadcasts that this node sent to members that requested them.", () => broadcasts.Served.Value);
     }
 
     private static (long, KeyValuePair<string, object?>[]) Tagged(long value, string tag, object label) => (value, [new(tag, label.ToString())]);

@@ -72,7 +72,7 @@ internal sealed class TopicRequestPath(
 
             if (attempt > 0)
             {
-                counters.CountFailover();
+                counters.Failovers.Add();
             }
 
             var (target, answer) = node == host.Self

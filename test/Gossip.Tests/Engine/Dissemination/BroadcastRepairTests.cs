@@ -60,7 +60,7 @@ public sealed class BroadcastRepairTests
         Assert.Equal("content 3"u8, Assert.Single(Heard(a)).Payload.Span);
         Assert.Equal(TestNodes.Instance('c'), Heard(a)[0].Subject);
         Assert.Equal(1, a.Engine.BroadcastsWanted);
-        Assert.Equal((1, 0), (a.Options.BroadcastCounters.Repaired, a.Options.BroadcastCounters.Fetched));
+        Assert.Equal((1, 0), (a.Options.BroadcastCounters.Repaired.Value, a.Options.BroadcastCounters.Fetched.Value));
         a.Advance(Timing.ShortestInterval);
         Assert.DoesNotContain(a.Take(), packet => Messages(packet, MessageKind.Broadcast).Any()); // it is not spread again, only announced to others
     }
@@ -135,7 +135,7 @@ public sealed class BroadcastRepairTests
         Assert.Equal(TransmitPath.Connection, copy.Path);
         b.Receive(new PacketSource(TestNodes.Endpoint('a'), Connection), copy.Bytes);
         Assert.Equal(100_000, Assert.Single(Heard(b)).Payload.Length);
-        Assert.Equal((0, 1), (b.Options.BroadcastCounters.Repaired, b.Options.BroadcastCounters.Fetched));
+        Assert.Equal((0, 1), (b.Options.BroadcastCounters.Repaired.Value, b.Options.BroadcastCounters.Fetched.Value));
         b.Advance(Timing.ShortestInterval);
         Assert.NotEmpty(Of(b.Take(), MessageKind.BroadcastOffer));
     }
@@ -213,7 +213,7 @@ public sealed class BroadcastRepairTests
         a.Do((engine, now) => Assert.Equal(BroadcastOutcome.Busy, engine.TryBroadcast(now, new byte[Size])));
         a.Advance(Timing.SpreadTime(4));
         Broadcast(a, Size);
-        Assert.Equal(0, a.Options.BroadcastCounters.Dropped);
+        Assert.Equal(0, a.Options.BroadcastCounters.Dropped.Value);
         Assert.Equal(3, a.Engine.Broadcasts.Count);
     }
 

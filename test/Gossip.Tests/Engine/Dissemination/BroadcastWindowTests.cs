@@ -44,7 +44,7 @@ public sealed class BroadcastWindowTests
         Assert.False(_window.IsMissing(Origin, 1));
         Assert.False(_window.TryMark(Origin, 2));
         Assert.True(_window.IsMissing(Origin, 3));
-        Assert.Equal(0, _counters.Dropped); // their time was over
+        Assert.Equal(0, _counters.Dropped.Value); // their time was over
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class BroadcastWindowTests
         Assert.Null(Find(1));
         Assert.NotNull(Find(2));
         Assert.Equal((2, 700), (_window.Count, _window.Bytes));
-        Assert.Equal((2, 700, 1), (_counters.Kept, _counters.KeptBytes, _counters.Dropped));
+        Assert.Equal((2, 700, 1), (_counters.Kept, _counters.KeptBytes, _counters.Dropped.Value));
         Assert.False(_window.IsMissing(Origin, 1)); // it was handled, and is not asked for
     }
 
@@ -84,7 +84,7 @@ public sealed class BroadcastWindowTests
         Assert.Equal(BroadcastLimits.PerOrigin, _window.Count);
         Assert.Null(Find(100));
         Assert.NotNull(Find(101));
-        Assert.Equal(100, _counters.Dropped);
+        Assert.Equal(100, _counters.Dropped.Value);
 
         Take(Last + (2 * BroadcastLimits.PerOrigin), size: 1, at: 0);
         Assert.Equal(1, _window.Count);

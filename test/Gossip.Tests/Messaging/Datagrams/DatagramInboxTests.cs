@@ -37,11 +37,11 @@ public sealed class DatagramInboxTests
             await a.Messages.SendAsync(Target.Node(b.Id), i % 3 == 0 ? Inline : Queued, MessagePayload.FromBytes(BitConverter.GetBytes(i)), BestEffort, Token);
         }
 
-        await cluster.RunUntil(() => inline.Count + queued.Count >= Messages && b.Messages.Service.Counters.Duplicates == cluster.Network.Datagrams);
+        await cluster.RunUntil(() => inline.Count + queued.Count >= Messages && b.Messages.Service.Counters.Duplicates.Value == cluster.Network.Datagrams);
 
         Assert.Equal(Enumerable.Range(1, Messages), inline.Concat(queued.Select(static message => message.Number)).Order());
         Assert.All(queued, static message => Assert.Equal((ulong)message.Number, message.Id));
-        Assert.Equal(Messages, a.Messages.Service.Counters.Sent);
+        Assert.Equal(Messages, a.Messages.Service.Counters.Sent.Value);
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class DatagramInboxTests
         }
         while (b.DoDeferred());
 
-        Assert.Equal(0, b.Messages.Service.Counters.Dropped);
+        Assert.Equal(0, b.Messages.Service.Counters.Dropped.Value);
         await Awaiting.UntilAsync(() => Volatile.Read(ref handled) == Messages);
     }
 
@@ -118,7 +118,7 @@ public sealed class DatagramInboxTests
         await cluster.RunUntil(() => handled > 0);
 
         Assert.InRange(handled, 1500, 2100); // 2 MiB
-        Assert.Equal(Messages - handled, b.Messages.Service.Counters.Dropped);
+        Assert.Equal(Messages - handled, b.Messages.Service.Counters.Dropped.Value);
     }
 
     [Fact]

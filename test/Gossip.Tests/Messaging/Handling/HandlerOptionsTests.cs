@@ -41,7 +41,7 @@ public class HandlerOptionsTests
         using var other = b.Messages.Handle(Type + 1, (_, _) => default);
 
         var sends = Enumerable.Range(0, 10).Select(_ => Send(a, b, MessagePayload.Empty)).ToArray();
-        await cluster.RunUntil(() => running == limit && b.Messages.Service.Counters.Received == 10);
+        await cluster.RunUntil(() => running == limit && b.Messages.Service.Counters.Received.Value == 10);
         b.Hanging = limit;
         Assert.True((await cluster.Run(a.Messages.SendAsync(Target.All, Type + 1, MessagePayload.Empty, cancellationToken: Token).AsTask())).Succeeded);
         Assert.Equal(limit, b.Messages.Service.RunningHandlers);
@@ -166,7 +166,7 @@ public class HandlerOptionsTests
         var one = SendPatiently("1");
         await cluster.RunUntil(() => Volatile.Read(ref entered));
         var two = SendPatiently("2");
-        await cluster.RunUntil(() => b.Messages.Service.Counters.Received == 2);
+        await cluster.RunUntil(() => b.Messages.Service.Counters.Received.Value == 2);
         first.Dispose();
         using var second = b.Messages.Handle(Type, Note(handled), BySender);
         var three = SendPatiently("3");

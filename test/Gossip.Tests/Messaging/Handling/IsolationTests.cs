@@ -34,7 +34,7 @@ public class IsolationTests
         b.Hanging = 1;
         var options = new SendOptions { Delivery = delivery };
         var sends = Enumerable.Range(0, 3).Select(_ => a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, options, Token).AsTask()).ToArray();
-        await cluster.RunUntil(() => cluster.Network.IsEmpty && b.Messages.Service.Counters.Received == 3);
+        await cluster.RunUntil(() => cluster.Network.IsEmpty && b.Messages.Service.Counters.Received.Value == 3);
 
         release.Set();
         b.Hanging = 0;
@@ -66,7 +66,7 @@ public class IsolationTests
             Assert.True((await a.Messages.SendAsync(Target.Node(b.Id), Type, payload, BestEffort, Token)).Succeeded);
         }
 
-        await cluster.RunUntil(() => b.Messages.Service.Counters.Received == Messages && b.Messages.Service.RunningHandlers == 0);
+        await cluster.RunUntil(() => b.Messages.Service.Counters.Received.Value == Messages && b.Messages.Service.RunningHandlers == 0);
         foreach (var context in kept)
         {
             Assert.Equal(context.Id, (ulong)context.Size + 1); // numbered from one

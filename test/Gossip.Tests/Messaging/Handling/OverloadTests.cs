@@ -31,10 +31,10 @@ public class OverloadTests
         var refused = await cluster.Run(a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
         Assert.Equal(new TargetResult(b.Self, SendOutcome.Refused, Refusal.TargetQueueFull), Assert.Single(refused.Targets));
         await cluster.Run(a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token)); // its handler has a slot of its own
-        var dropped = b.Messages.Service.Counters.Dropped;
+        var dropped = b.Messages.Service.Counters.Dropped.Value;
         await a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, new SendOptions { Delivery = Delivery.BestEffort }, Token);
         await cluster.RunUntil(() => cluster.Network.IsEmpty);
-        Assert.Equal(dropped + 1, b.Messages.Service.Counters.Dropped);
+        Assert.Equal(dropped + 1, b.Messages.Service.Counters.Dropped.Value);
 
         release.SetResult();
         b.Hanging = 0;
@@ -95,7 +95,7 @@ public class OverloadTests
         b.Hanging = slots;
         var patient = new SendOptions { Timeout = TimeSpan.FromMinutes(1) };
         var sends = Enumerable.Range(0, waiting).SelectMany(_ => new[] { Type, Type + 1 }.Select(type => a.Messages.SendAsync(Target.All, type, MessagePayload.Empty, patient, Token).AsTask())).ToArray();
-        await cluster.RunUntil(() => b.Messages.Service.Counters.Received == sends.Length);
+        await cluster.RunUntil(() => b.Messages.Service.Counters.Received.Value == sends.Length);
         Assert.Equal(slots, b.Messages.Service.RunningHandlers);
 
         await cluster.Run(Task.WhenAll(Enumerable.Range(0, 20).Select(_ => a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token))));
@@ -135,7 +135,7 @@ public class OverloadTests
         });
         b.Hanging = messages;
         var sends = Send(a, b, messages);
-        await cluster.RunUntil(() => b.Messages.Service.Counters.Received == messages);
+        await cluster.RunUntil(() => b.Messages.Service.Counters.Received.Value == messages);
         var running = b.Messages.Service.RunningHandlers;
         b.Hanging = 0;
         release.Set();

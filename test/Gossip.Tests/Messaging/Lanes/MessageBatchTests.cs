@@ -29,7 +29,7 @@ public sealed class MessageBatchTests
         var outcomes = (await _cluster.Run(many).InTime()).Select(static result => result.Targets[0].Outcome);
         Assert.Equal(Enumerable.Range(0, 30).Select(static i => i < Accepted ? SendOutcome.Handled : SendOutcome.Refused), outcomes);
         Assert.Equal(Enumerable.Range(0, Accepted), handled);
-        Assert.Equal(Accepted + 1, b.Messages.Service.Counters.Received);
+        Assert.Equal(Accepted + 1, b.Messages.Service.Counters.Received.Value);
 
         ValueTask HoldAsync(MessageContext context, CancellationToken token)
         {

@@ -69,10 +69,10 @@ public sealed class LegacyReceiverTests
                 missing++;
             }
 
-            Assert.Equal(arrived.Count(number => number < missing), Receiver.Messages.Service.Counters.Received);
+            Assert.Equal(arrived.Count(number => number < missing), Receiver.Messages.Service.Counters.Received.Value);
         }
 
-        await _cluster.RunUntil(() => _handled.Count == Receiver.Messages.Service.Counters.Received);
+        await _cluster.RunUntil(() => _handled.Count == Receiver.Messages.Service.Counters.Received.Value);
         Assert.Equal(arrived.Take(_handled.Count), _handled);
     }
 
@@ -124,7 +124,7 @@ public sealed class LegacyReceiverTests
         Arrive(4, oldest: 1, size: Size); // has room again
 
         Assert.Equal([(3UL, SendOutcome.Refused, Refusal.TargetBufferFull), (2UL, SendOutcome.Refused, Refusal.Expired)], _receipts);
-        Assert.Equal(0, Receiver.Messages.Service.Counters.Received);
+        Assert.Equal(0, Receiver.Messages.Service.Counters.Received.Value);
     }
 
     [Fact]

@@ -110,7 +110,7 @@ public class OutboundMiddlewareTests
         await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 1);
         await Assert.ThrowsAsync<RequestRefusedException>(() => cluster.Run(a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token)));
         var again = AskAsync();
-        await cluster.RunUntil(() => b.Messages.Service.Counters.Refused >= 3);
+        await cluster.RunUntil(() => b.Messages.Service.Counters.Refused.Value >= 3);
         Assert.False(again.IsCompleted);
 
         b.Hanging = 0;

@@ -17,9 +17,9 @@ public class DeliveryWindowsTests
         Assert.True(windows.TryAdmit(A, SequenceSpace.Datagram, 2000));
         Assert.True(windows.TryAdmit(A, SequenceSpace.Frame, 2000 - DeliveryWindows.Size + 1));
         Assert.False(windows.TryAdmit(A, SequenceSpace.Frame, 2000));
-        Assert.Equal((1, 0), (_counters.Duplicates, _counters.Dropped));
+        Assert.Equal((1, 0), (_counters.Duplicates.Value, _counters.Dropped.Value));
         Assert.False(windows.TryAdmit(A, SequenceSpace.Frame, 2000 - DeliveryWindows.Size));
-        Assert.Equal((1, 1), (_counters.Duplicates, _counters.Dropped));
+        Assert.Equal((1, 1), (_counters.Duplicates.Value, _counters.Dropped.Value));
     }
 
     [Fact]
@@ -36,6 +36,6 @@ public class DeliveryWindowsTests
     {
         var windows = new DeliveryWindows(_counters);
         Parallel.For(0, 4000, i => windows.TryAdmit(A, SequenceSpace.Frame, 1 + (ulong)(i / 8)));
-        Assert.Equal(4000 - 500, _counters.Duplicates);
+        Assert.Equal(4000 - 500, _counters.Duplicates.Value);
     }
 }

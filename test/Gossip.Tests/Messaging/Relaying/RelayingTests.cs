@@ -36,8 +36,8 @@ public class RelayingTests
         Assert.True(RelayFrame.TryRead(Assert.Single(sent), out var kind, out var frame));
         Assert.Equal(MessageKind.Relayed, kind);
         Assert.Equal(Question(a.Self, c.Self), frame.Packet.ToArray());
-        Assert.Equal(1, b.Messages.Service.Counters.Relayed);
-        Assert.Equal(2, b.Messages.Service.Counters.Dropped);
+        Assert.Equal(1, b.Messages.Service.Counters.Relayed.Value);
+        Assert.Equal(2, b.Messages.Service.Counters.Dropped.Value);
         Assert.Empty(connection.Sent);
     }
 
@@ -51,7 +51,7 @@ public class RelayingTests
         b.Messages.Service.OnPacket(Header(c.Self), Wrap(c.Self, MessageKind.Relayed, b.Self, nested), new Connection());
 
         Assert.Equal(0, cluster.Network.Frames);
-        Assert.Equal(0, b.Messages.Service.Counters.Relayed);
+        Assert.Equal(0, b.Messages.Service.Counters.Relayed.Value);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public class RelayingTests
         Ask(b, a.Self, question, c.Self with { Generation = 1 }, connection);
 
         Assert.Equal(2, connection.Sent.Count);
-        Assert.Equal(2, b.Messages.Service.Counters.Relayed);
+        Assert.Equal(2, b.Messages.Service.Counters.Relayed.Value);
         Assert.All(connection.Sent, packet =>
         {
             Assert.True(RelayFrame.TryRead(packet, out var kind, out var frame));
@@ -92,7 +92,7 @@ public class RelayingTests
         var result = await cluster.Run(a.Messages.SendAsync(Target.Node(c.Id), Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
 
         Assert.Equal(SendOutcome.Unreachable, Assert.Single(result.Targets).Outcome);
-        Assert.Equal(0, b.Messages.Service.Counters.Relayed);
+        Assert.Equal(0, b.Messages.Service.Counters.Relayed.Value);
     }
 
     [Fact]
@@ -114,8 +114,8 @@ public class RelayingTests
 
         Assert.True(result.Succeeded, $"{result.Targets[0]}");
         Assert.Equal(1, handled);
-        Assert.Equal(1, c.Messages.Service.Counters.Duplicates);
-        Assert.True(b.Messages.Service.Counters.Relayed >= 2); // there, and the receipt back
+        Assert.Equal(1, c.Messages.Service.Counters.Duplicates.Value);
+        Assert.True(b.Messages.Service.Counters.Relayed.Value >= 2); // there, and the receipt back
     }
 
     /// <summary>A firewall turns away what one sends to the other.</summary>

@@ -27,7 +27,7 @@ public sealed class SilentLinkTests
 
     private TestNode Far => _cluster.Nodes[2];
 
-    private long Relayed => Middle.Messages.Service.Counters.Relayed;
+    private long Relayed => Middle.Messages.Service.Counters.Relayed.Value;
 
     [Theory]
     [MemberData(nameof(Directions))]

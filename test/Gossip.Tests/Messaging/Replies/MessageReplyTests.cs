@@ -146,7 +146,7 @@ public sealed class MessageReplyTests
             Assert.Equal(Headers, reply.Headers);
         }
 
-        Assert.NotEqual(0, cluster["relay"].Messages.Service.Counters.Relayed);
+        Assert.NotEqual(0, cluster["relay"].Messages.Service.Counters.Relayed.Value);
     }
 
     [Fact]

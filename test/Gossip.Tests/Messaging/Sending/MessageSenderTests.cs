@@ -95,7 +95,7 @@ public class MessageSenderTests
         using (b.Messages.Handle(Type, (_, _) => throw new InvalidOperationException("no stock")))
         {
             Assert.Equal(new TargetResult(b.Self, SendOutcome.Failed, "no stock"), await Send());
-            Assert.Equal(1, b.Messages.Service.Counters.HandlerErrors);
+            Assert.Equal(1, b.Messages.Service.Counters.HandlerErrors.Value);
         }
 
         using (b.Messages.Handle(Type, (_, _) => default))
@@ -256,7 +256,7 @@ public class MessageSenderTests
         result = await cluster.Run(a.Messages.SendAsync(Target.All, Type, squeezed, cancellationToken: Token).AsTask());
         Assert.StartsWith("unknown compression 99: add it", Assert.Single(result.Targets).Error, StringComparison.Ordinal);
         Assert.Contains("99", (await Assert.ThrowsAsync<UnknownEncodingException>(() => cluster.Run(a.Messages.RequestAsync(b.Id, Type, squeezed, cancellationToken: Token)))).Message, StringComparison.Ordinal);
-        Assert.True(b.Messages.Service.Counters.Refused >= 2);
+        Assert.True(b.Messages.Service.Counters.Refused.Value >= 2);
     }
 
     [Fact]

@@ -137,7 +137,7 @@ public class RequestTests
         await cluster.Run(cancelled.Task);
         Assert.Equal(0, a.Messages.Service.InFlight);
         await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 0);
-        Assert.Equal(0, b.Messages.Service.Counters.HandlerErrors);
+        Assert.Equal(0, b.Messages.Service.Counters.HandlerErrors.Value);
     }
 
     [Fact]

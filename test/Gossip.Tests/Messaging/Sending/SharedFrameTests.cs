@@ -68,7 +68,7 @@ public class SharedFrameTests
         Assert.All(await cluster.Run(Task.WhenAll(sends)), result => Assert.True(result.Succeeded));
 
         Assert.Equal(Enumerable.Range(0, Messages), handled);
-        Assert.True(cluster.Network is { Dropped: > 0, Failed: > 0 } && a.Messages.Service.Counters.Retries > 0, "The faults did not happen.");
+        Assert.True(cluster.Network is { Dropped: > 0, Failed: > 0 } && a.Messages.Service.Counters.Retries.Value > 0, "The faults did not happen.");
         Assert.Equal(0, a.Messages.Service.InFlight);
     }
 
@@ -79,7 +79,7 @@ public class SharedFrameTests
         var handled = RecordHandled(b);
         cluster.Network.Cut = (from, _, _) => from == b;
         var sends = Send(a, b);
-        await cluster.RunUntil(() => handled.Count == Messages && a.Messages.Service.Counters.Retries > 0);
+        await cluster.RunUntil(() => handled.Count == Messages && a.Messages.Service.Counters.Retries.Value > 0);
         Assert.All(sends, send => Assert.False(send.IsCompleted));
         cluster.Network.Cut = (_, _, _) => false;
 

@@ -75,7 +75,7 @@ public class QueueGroupTests
         }
 
         Assert.Equal((1, 3), (inboxes.Count, heard.Count));
-        Assert.Equal(1, a.Topics.Counters.Failovers);
+        Assert.Equal(1, a.Topics.Counters.Failovers.Value);
 
         var calls = 0;
         var failing = new SubscribeOptions { QueueGroup = "failing" };

@@ -72,7 +72,7 @@ public class TopicOrderTests
             a.Messages.SendAsync(Target.Node(b.Id), TestCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask(),
             .. new[] { a, b, a, b }.Select(static node => node.Topics.PublishAsync("t.0", 0, cancellationToken: Token).AsTask()),
         ];
-        await _cluster.RunUntil(() => b.Messages.Service.Counters.Received == 3 && Volatile.Read(ref running) >= expected);
+        await _cluster.RunUntil(() => b.Messages.Service.Counters.Received.Value == 3 && Volatile.Read(ref running) >= expected);
 
         Assert.Equal(expected, b.Messages.Service.RunningHandlers);
         release.SetResult();
@@ -106,7 +106,7 @@ public class TopicOrderTests
         }
 
         var publishing = StartPublishing(a, 3000);
-        await _cluster.RunUntil(() => b.Messages.Service.Counters.Received == 1024);
+        await _cluster.RunUntil(() => b.Messages.Service.Counters.Received.Value == 1024);
         release.SetResult();
 
         Assert.All(await _cluster.Run(publishing), static result => Assert.True(result.Succeeded, result.ToString()));
@@ -121,10 +121,10 @@ public class TopicOrderTests
         var (a, b) = (_cluster.Add([]), _cluster.Add([], new MessagingOptions { HandlerQueue = 14 }));
         await _cluster.Run(b.Topics.SubscribeAsync("t.*", static (_, _) => new(new TaskCompletionSource().Task), new SubscribeOptions { MaxConcurrency = 1 }, Token));
         await _cluster.Run(b.Topics.SubscribeAsync(">", static (_, _) => default, cancellationToken: Token));
-        for (var count = 1; b.Messages.Service.Counters.Refused == 0; count++)
+        for (var count = 1; b.Messages.Service.Counters.Refused.Value == 0; count++)
         {
             _ = StartPublishing(a, 1);
-            await _cluster.RunUntil(() => b.Messages.Service.Counters.Received == count && b.Messages.Service.RunningHandlers == 1 && !b.Messages.Service.IsBusy);
+            await _cluster.RunUntil(() => b.Messages.Service.Counters.Received.Value == count && b.Messages.Service.RunningHandlers == 1 && !b.Messages.Service.IsBusy);
         }
 
         var result = await _cluster.Run(a.Topics.PublishAsync("other", 0, cancellationToken: Token).AsTask());

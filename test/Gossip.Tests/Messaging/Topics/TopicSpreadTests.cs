@@ -192,7 +192,7 @@ public class TopicSpreadTests
         }
 
         Assert.Equal([c.Id, c.Id, c.Id, c.Id], heard);
-        Assert.Equal(2, a.Topics.Counters.Failovers);
+        Assert.Equal(2, a.Topics.Counters.Failovers.Value);
 
         Task<IAsyncDisposable> SubscribeAsync(TestNode node, string? group) => cluster.Run(node.Topics.SubscribeAsync(
             "t",

@@ -34,7 +34,7 @@ public sealed class PumpTests
         var longest = TimeSpan.FromHours(1);
         await using var pump = new Pump(new KeptTransport(), TestNodes.Options('a'), TimeProvider.System);
         pump.Start();
-        await pump.CallAsync((_, _) => { }, Cancellation);
+        await pump.CallAsync((engine, now) => engine.Start(now, joining: false), Cancellation);
 
         var whileHeld = TimeSpan.Zero;
         await pump.CallAsync(

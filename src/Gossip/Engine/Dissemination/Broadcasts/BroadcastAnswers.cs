@@ -69,7 +69,7 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
         {
             Flush(ref writer, source, sender);
             SendInOwnFrame(kept, source, sender);
-            context.Options.BroadcastCounters.CountServed();
+            context.Options.BroadcastCounters.Served.Add();
             writer = Begin(source.IsStream);
             return true;
         }
@@ -89,7 +89,7 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
             Write(ref writer, kept);
         }
 
-        context.Options.BroadcastCounters.CountServed();
+        context.Options.BroadcastCounters.Served.Add();
         return true;
     }
 

@@ -86,7 +86,7 @@ internal sealed class BroadcastWindow(long retentionTicks, int maxBytes, Broadca
 
     private void Evict(KeptBroadcast kept)
     {
-        counters.CountDropped();
+        counters.Dropped.Add();
         Remove(kept);
     }
 

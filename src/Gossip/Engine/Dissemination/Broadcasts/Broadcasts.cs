@@ -124,11 +124,11 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
 
         if (wanted.IsOffered)
         {
-            context.Options.BroadcastCounters.CountFetched();
+            context.Options.BroadcastCounters.Fetched.Add();
         }
         else
         {
-            context.Options.BroadcastCounters.CountRepaired();
+            context.Options.BroadcastCounters.Repaired.Add();
         }
     }
 

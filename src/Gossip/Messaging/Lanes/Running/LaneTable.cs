@@ -80,7 +80,7 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
     {
         if (!LaneHeader.TryRead(header, out var lane) || origin.Connection is null || origin.Sender.Id == host.Self.Id)
         {
-            Context.Counters.CountDropped();
+            Context.Counters.Dropped.Add();
         }
         else if (lane.Target != host.Self)
         {
@@ -104,7 +104,7 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
         }
         else
         {
-            Context.Counters.CountDropped();
+            Context.Counters.Dropped.Add();
         }
     }
 
