@@ -8,6 +8,9 @@ internal sealed class LanePeer : AnswerPath
     /// <summary>The number of messages at which a burst is sent in part, so that the other node can begin. Smaller batches cost more than they gain.</summary>
     private const int CallsPerBatch = 128;
 
+    /// <summary>The same for requests. Each takes both nodes about four times as long as a message.</summary>
+    private const int RequestsPerBatch = 32;
+
     private readonly LaneTable _table;
     private readonly LaneEngine _engine;
     private readonly SendResult _handled;
@@ -61,7 +64,7 @@ internal sealed class LanePeer : AnswerPath
             _engine.Begin(call, message, whenFull, Lane.TimeAt(now));
         }
 
-        if (_engine.UnsentCalls >= CallsPerBatch) // without the lock, the count is a hint
+        if (_engine.UnsentCalls >= (call.Mode == MessageMode.Request ? RequestsPerBatch : CallsPerBatch)) // without the lock, the count is a hint
         {
             Lane.Writer.TakeOver(LaneUrgency.Inline);
         }
