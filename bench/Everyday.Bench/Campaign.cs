@@ -79,7 +79,7 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
         Console.WriteLine("| Call | with | | microseconds a call | ratio to the peer |\n|---|---|---:|---:|---:|");
         foreach (var row in rows)
         {
-            SystemName[] systems = [.. Row.Steps, row.Peer];
+            SystemName[] systems = [.. Row.Steps.Union([row.Peer])];
             var rates = await MeasureInTurnsAsync(row, systems);
             foreach (var (system, rate) in systems.Zip(rates))
             {
@@ -188,7 +188,9 @@ internal sealed class Campaign(int runs, Suite suite, CancellationToken token) :
 
         await Servers.WaitAsync(system, ports[0], token).WaitAsync(Patience, token);
         var key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
-        var count = system == SystemName.Etcd ? 1 : suite is Suite.Messages or Suite.Floors ? 4 : 3;
+        var count = system == SystemName.Etcd ? 1
+            : suite == Suite.Floors && Row.Steps.Contains(system) ? 5
+            : suite is Suite.Messages or Suite.Floors ? 4 : 3;
         Process[] agents =
         [
             .. Enumerable.Range(0, count).Select(number => Start(

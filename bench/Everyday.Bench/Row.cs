@@ -40,6 +40,7 @@ internal enum Work
 {
     Publish,
     PublishToThree,
+    PublishToFour,
     PublishBestEffort,
     PublishToGroup,
     PublishRecord,
@@ -80,6 +81,13 @@ internal sealed record Row(string Name, Work Work, int AtATime, SystemName Peer,
         new("`TryPost` to `HandleInline`, one loop", Work.Post, 1, SystemName.Nats, 0),
     ];
 
+    /// <summary>The packets of a message to five silos, of which one is the sender. The peer for that is in Orleans.Bench.</summary>
+    public static Row[] LikeSilos { get; } =
+    [
+        new("to four nodes, one at a time", Work.PublishToFour, 1, SystemName.Gossip, 0),
+        new("to four nodes, 64 at a time", Work.PublishToFour, 64, SystemName.Gossip, 0),
+    ];
+
     public static Row[] Store { get; } =
     [
         new("`SetAsync`, one at a time", Work.Set, 1, SystemName.Etcd, 1.5),
@@ -107,7 +115,7 @@ internal sealed record Row(string Name, Work Work, int AtATime, SystemName Peer,
     {
         Suite.Store => Store,
         Suite.Farm => Farm,
-        Suite.Floors => [.. Messages.Where(static row => row.Work is Work.Publish or Work.PublishToThree)],
+        Suite.Floors => [.. Messages.Where(static row => row.Work is Work.Publish or Work.PublishToThree), .. LikeSilos],
         Suite.Writes => [.. Store.Where(static row => row is { Work: Work.Set, AtATime: > 1, Peer: SystemName.Etcd })],
         _ => Messages,
     };
@@ -120,6 +128,7 @@ internal sealed record Row(string Name, Work Work, int AtATime, SystemName Peer,
         Work.Request or Work.RequestRecord or Work.Set or Work.Get or Work.CacheGet or Work.CacheSet or Work.HybridRemove => 0,
         Work.ToGroup => 2,
         Work.PublishToThree => 3,
+        Work.PublishToFour => 4,
         _ => 1,
     };
 }

@@ -37,7 +37,7 @@ internal sealed class FloorSide : Side
     }
 
     public override Call Prepare(Work work) =>
-        _calls[work] = _calls.GetValueOrDefault(work) ?? Connect(receivers: work switch { Work.PublishToThree => 3, Work.Set => 2, _ => 1 });
+        _calls[work] = _calls.GetValueOrDefault(work) ?? Connect(receivers: work switch { Work.PublishToFour => 4, Work.PublishToThree => 3, Work.Set => 2, _ => 1 });
 
     private static Socket Tcp() => new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
 

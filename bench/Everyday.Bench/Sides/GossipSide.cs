@@ -44,6 +44,7 @@ internal sealed class GossipSide : Side
         return work switch
         {
             Work.Publish => async _ => (await topics.PublishAsync(One, Note, body)).Succeeded,
+            Work.PublishToFour => async _ => (await topics.PublishAsync(Four, Note, body)).Succeeded,
             Work.PublishToThree => async _ => (await topics.PublishAsync(Three, Note, body)).Succeeded,
             Work.PublishToGroup => async _ => (await topics.PublishAsync(Grouped, Note, body)).Succeeded,
             Work.PublishBestEffort => async _ => (await topics.PublishAsync(One, Note, body, bestEffort)).Succeeded,
@@ -90,7 +91,12 @@ internal sealed class GossipSide : Side
 
     private async Task ReceiveAsync(int number)
     {
-        await _node.Topics.SubscribeAsync(PatternOf(Three), (_, _) => Handled());
+        await _node.Topics.SubscribeAsync(PatternOf(Four), (_, _) => Handled());
+        if (number <= 3)
+        {
+            await _node.Topics.SubscribeAsync(PatternOf(Three), (_, _) => Handled());
+        }
+
         if (number > 1)
         {
             return;

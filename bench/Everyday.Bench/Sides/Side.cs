@@ -9,7 +9,7 @@ internal sealed record Order(long Id, string Customer, string Item, int Count, d
 /// <summary>One process of one system. It lives until the process ends.</summary>
 internal abstract class Side
 {
-    protected const string One = "orders.eu.created", Three = "prices.eu.changed", Grouped = "jobs.eu.queued", Typed = "records.eu.created";
+    protected const string One = "orders.eu.created", Three = "prices.eu.changed", Four = "stocks.eu.changed", Grouped = "jobs.eu.queued", Typed = "records.eu.created";
 
     protected static readonly byte[] Body = new byte[128];
     protected static readonly Order Record = new(4711, "customer-0815", "green tea, 250 g", 3, 7.95m);
@@ -21,7 +21,7 @@ internal abstract class Side
     /// <summary>The messages that this process has handled, and the replies that it has got.</summary>
     public long Counted => Interlocked.Read(ref _counted);
 
-    /// <summary>Connects. Receiver 1 handles everything, and the other receivers only the topic <see cref="Three"/>.</summary>
+    /// <summary>Connects. Receiver 1 handles everything, and the other receivers only the topics for several.</summary>
     public abstract Task StartAsync(AgentSettings settings);
 
     public abstract Call Prepare(Work work);

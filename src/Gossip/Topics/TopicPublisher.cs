@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
@@ -9,6 +10,7 @@ namespace Gossip.Topics;
 /// Sends a publication as ordinary messages: one for all nodes that subscribe without a queue group, and one for each queue group. A message has one outcome at
 /// a node, so only a message of its own tells whether a group may try its next node.
 /// </summary>
+[SuppressMessage("Usage", "MA0100", Justification = "A send has copied the borrowed buffer when it returns its task.")]
 internal sealed class TopicPublisher(
     INodeContext host, MessageSender sender, LocalSubscriptions local, TopicDelivery delivery, InterestTracker tracker, TopicCounters counters)
 {

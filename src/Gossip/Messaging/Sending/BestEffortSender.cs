@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Wire;
@@ -5,6 +6,7 @@ using Gossip.Wire;
 namespace Gossip.Messaging;
 
 /// <summary>Sends best-effort messages: once, without retries. A message is encoded in pooled memory, so that it creates no garbage.</summary>
+[SuppressMessage("Usage", "MA0100", Justification = "A send has copied the borrowed buffer when it returns its task.")]
 internal sealed class BestEffortSender(
     INodeContext host,
     LaneTable lanes,

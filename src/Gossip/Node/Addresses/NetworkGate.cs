@@ -1,6 +1,5 @@
 using Gossip.Primitives;
 using Gossip.Runtime;
-using Gossip.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node;
