@@ -49,10 +49,6 @@ internal sealed class DatabaseCluster(string kind) : IAsyncDisposable
         {
             await host.StopAsync(Token);
         }
-        else if (host.Services.GetService<ISiloLifecycleSubject>() is { } refused)
-        {
-            await refused.OnStop(new CancellationToken(canceled: true)); // Orleans' grain directory spins for ever if it is disposed without a stop
-        }
     }
 
     public async ValueTask DisposeAsync()
