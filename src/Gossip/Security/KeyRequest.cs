@@ -20,7 +20,7 @@ internal readonly record struct KeyRequest(KeyAction Action, Bits128 Fingerprint
     public byte[] Encode() => WireEncoding.Encode(this, static (ref WireWriter writer, KeyRequest request) => KeyRequestFields.Write(ref writer, new()
     {
         Action = request.Action,
-        Fingerprint = request.Action == KeyAction.List ? default : request.Fingerprint.ToArray(),
+        Fingerprint = request.Fingerprint.ToArray(),
         Cipher = request.Key?.Cipher ?? default,
         Key = request.Key is { } key ? key.Bytes : default,
     }));
@@ -57,12 +57,16 @@ internal readonly ref partial struct KeyRequestFields
     [Field(1)]
     public KeyAction Action { get; init; }
 
-    [Field(2, IsOptional = true)]
+    [Field(2, When = nameof(HasFingerprint))]
     public ReadOnlySpan<byte> Fingerprint { get; init; }
 
     [Field(3)]
     public GossipCipher Cipher { get; init; }
 
-    [Field(4, IsOptional = true)]
+    [Field(4, When = nameof(HasKey))]
     public ReadOnlySpan<byte> Key { get; init; }
+
+    private bool HasFingerprint => Action != KeyAction.List;
+
+    private bool HasKey => !Key.IsEmpty;
 }

@@ -36,18 +36,19 @@ public sealed class PumpTests
         pump.Start();
         await pump.CallAsync((engine, now) => engine.Start(now, joining: false), Cancellation);
 
-        var whileHeld = TimeSpan.Zero;
+        var (whileHeld, queued) = (TimeSpan.Zero, 0);
         await pump.CallAsync(
             (_, _) =>
             {
                 pump.OnReceiveTimeout();
-                whileHeld = pump.GetReceiveTimeout(longest);
+                (whileHeld, queued) = (pump.GetReceiveTimeout(longest), pump.QueueLength);
             },
             Cancellation);
         var afterwards = longest;
         await pump.CallAsync((_, _) => { afterwards = pump.GetReceiveTimeout(longest); }, Cancellation);
 
         Assert.InRange(whileHeld, longest, TimeSpan.MaxValue);
+        Assert.NotEqual(0, queued); // a pump that has just set its deadline must run again
         Assert.InRange(afterwards, TimeSpan.Zero, TimeSpan.FromMinutes(1));
     }
 

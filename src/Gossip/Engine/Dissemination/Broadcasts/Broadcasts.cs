@@ -1,4 +1,3 @@
-using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Engine;
@@ -64,10 +63,11 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
         }
 
         _sequence++;
-        using var buffer = new RentedBuffer(Overhead + payload.Length);
-        var writer = new WireWriter(buffer.Bytes);
-        BroadcastBody.Write(ref writer, new BroadcastBody { Origin = context.Self.Instance, Sequence = _sequence, Payload = payload });
-        var body = writer.Written.ToArray();
+        var writer = new WireWriter(stackalloc byte[Overhead]);
+        BroadcastBody.Write(ref writer, new BroadcastBody { Origin = context.Self.Instance, Sequence = _sequence });
+        writer.Key(BroadcastBody.PayloadField, WireType.Bytes); // by hand, so that a large payload is copied only once
+        writer.Varint((ulong)payload.Length);
+        byte[] body = [.. writer.Written, .. payload];
         Store(context.Self.Instance, _sequence, body, age: 0);
         Spread(context.Self.Instance, _sequence, body);
         return BroadcastOutcome.Accepted;
@@ -224,12 +224,16 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
 [WireMessage(IsDescribed = true)]
 internal readonly ref partial struct BroadcastBody
 {
+    public const int PayloadField = 4;
+
     [Field(1, Generation = 2)]
     public NodeInstance Origin { get; init; }
 
     [Field(3, IsRequired = true)]
     public ulong Sequence { get; init; }
 
-    [Field(4)]
+    [Field(PayloadField, When = nameof(HasPayload))]
     public ReadOnlySpan<byte> Payload { get; init; }
+
+    private bool HasPayload => !Payload.IsEmpty;
 }
