@@ -16,7 +16,7 @@ if (args is not ([] or ["messages" or "floors" or "writes" or "store" or "farm",
     await Console.Error.WriteLineAsync("""
         messages [RUNS [TEXT]]   topics, messages and requests, beside NATS and Redis (needs nats-server and redis-server)
         floors [RUNS [TEXT]]     publications in a minimal program on bare sockets, to which the library's steps are added one by one
-        writes [RUNS]            the same for a batch of writes (needs etcd)
+        writes [RUNS [TEXT]]     the same for a batch of writes, and for a read (needs etcd)
         store [RUNS [TEXT]]      the store, beside etcd (needs etcd)
         farm [RUNS [TEXT]]       the cache and SignalR, beside Microsoft's providers for Redis (needs redis-server)
 

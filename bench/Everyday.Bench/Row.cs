@@ -115,8 +115,8 @@ internal sealed record Row(string Name, Work Work, int AtATime, SystemName Peer,
     {
         Suite.Store => Store,
         Suite.Farm => Farm,
-        Suite.Floors => [.. Messages.Where(static row => row.Work is Work.Publish or Work.PublishToThree), .. LikeSilos],
-        Suite.Writes => [.. Store.Where(static row => row is { Work: Work.Set, AtATime: > 1, Peer: SystemName.Etcd })],
+        Suite.Floors => [.. Messages.Where(static row => row.Work is Work.Publish or Work.PublishToThree or Work.PublishRecord), .. LikeSilos],
+        Suite.Writes => [.. Store.Where(static row => row is { Work: Work.Set, AtATime: > 1, Peer: SystemName.Etcd } or { Work: Work.Get, AtATime: 1 })],
         _ => Messages,
     };
 

@@ -1,3 +1,4 @@
+using Everyday.Bench.Sides;
 using Gossip;
 using Gossip.Messaging;
 using Gossip.Primitives;
@@ -6,19 +7,19 @@ using Gossip.Wire;
 
 namespace Everyday.Bench.Floors;
 
-/// <summary>Publications. <paramref name="node"/> has no peers, and lends its queue of handlers and its metrics.</summary>
-internal sealed class FloorMessages(SystemName step, GossipNode node, string topic, byte[] body, Func<bool> count) : IFloorWork
+/// <summary>
+/// Publications. <paramref name="node"/> has no peers, and lends its queue of handlers and its metrics. With a <paramref name="record"/>, framing includes
+/// its codec.
+/// </summary>
+internal sealed class FloorMessages(SystemName step, GossipNode node, string topic, byte[] body, Order? record, Func<bool> count) : IFloorWork
 {
     private const int Type = MessageTypeNumber.FirstUser;
 
     private readonly MessagingService _service = node.Messages.Service;
-    private readonly Publication _publication = new(topic, Type, MessagePayload.FromBytes(body), GroupsOnly: false, []);
     private readonly TopicConsumer _handler = new(topic, (_, _) => count() ? default : throw new OverflowException(), TopicConsumer.InOrder);
     private readonly byte[] _encoded = new byte[FloorLink.MaxContent];
     private Publication.Head? _head;
     private ulong _number;
-
-    private Publication.Head Head => Publication.Head.Of(_publication, ref _head);
 
     public CallMeasurement Measure() => _service.Instruments.Find(MessageOperation.Publish, Type, topic)?.Begin(body.Length, roughStart: 0) ?? default;
 
@@ -45,6 +46,7 @@ internal sealed class FloorMessages(SystemName step, GossipNode node, string top
             return new(Enumerable.Range(0, frame.Length / body.Length).Count(_ => count()));
         }
 
+        var head = _head ?? Publication.Head.Of(CreatePublication(), ref _head);
         var receipts = new Receipts();
         var arrival = new Arrival(MessageMode.Reliable, MessageLimits.DefaultTimeout, _service.Time.GetTicks(), receipts);
         using var postponed = new PostponedWork(runsHere: true);
@@ -53,7 +55,8 @@ internal sealed class FloorMessages(SystemName step, GossipNode node, string top
         for (var reader = new WireReader(frame); reader.Next(); calls++)
         {
             if (!Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, ++_number, created: 0, out var envelope)
-                || !Publication.TryRead(envelope.Payload.ToArray(), self: default, out var publication, Head))
+                || !Publication.TryRead(envelope.Payload.ToArray(), self: default, out var publication, head)
+                || (record is not null && _service.Types.Decode<Order>(publication.Payload).Id != record.Id))
             {
                 throw new InvalidDataException("A publication is malformed.");
             }
@@ -79,9 +82,13 @@ internal sealed class FloorMessages(SystemName step, GossipNode node, string top
 
     private int WriteFramed(Span<byte> destination)
     {
-        var payload = MessagePayload.FromBytes(_encoded.AsMemory(0, (_publication with { Number = ++_number }).Write(_encoded, Head)));
+        var publication = CreatePublication();
+        var payload = MessagePayload.FromBytes(_encoded.AsMemory(0, publication.Write(_encoded, Publication.Head.Of(publication, ref _head))));
         return new LaneMessage(MessageMode.Reliable, TopicMessage.Publication, payload, MessageLimits.DefaultTimeout).Write(destination, created: 0);
     }
+
+    private Publication CreatePublication() =>
+        new(topic, Type, record is null ? MessagePayload.FromBytes(body) : _service.Types.EncodeValue(record).Payload, GroupsOnly: false, []) { Number = ++_number };
 
     private MessageContext ContextOf(in Publication publication) => new(_service.Types)
     {

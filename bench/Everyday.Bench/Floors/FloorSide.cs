@@ -17,9 +17,9 @@ namespace Everyday.Bench.Floors;
 internal sealed class FloorSide : Side
 {
     private readonly Dictionary<Work, Call> _calls = []; // the collector would close the sockets of a forgotten one
+    private readonly Dictionary<Work, IFloorWork> _works = [];
     private readonly WorkChain _callers = new();
     private AgentSettings _settings = null!;
-    private IFloorWork _work = null!;
 
     /// <summary>Collects for as long as the process runs.</summary>
     public MeterProvider? Meters { get; private set; }
@@ -27,9 +27,18 @@ internal sealed class FloorSide : Side
     public override async Task StartAsync(AgentSettings settings)
     {
         (_settings, Meters) = (settings, settings.System >= SystemName.Metrics ? GossipSide.CollectMetrics() : null);
-        _work = settings.Home.Length > 0
-            ? new FloorWrites(settings.System, Path.Combine(settings.Home, $"{settings.Number}"), Keys, new byte[Value.Length])
-            : new FloorMessages(settings.System, await GossipNode.StartAsync(new GossipOptions { BindAddress = "127.0.0.1:0" }), One, Body, Count);
+        if (settings.Home.Length > 0)
+        {
+            _works[Work.Set] = new FloorWrites(settings.System, Path.Combine(settings.Home, $"{settings.Number}"), Keys, new byte[Value.Length]);
+            _works[Work.Get] = new FloorReads(_works[Work.Set].Measure);
+        }
+        else
+        {
+            var node = await GossipNode.StartAsync(new GossipOptions { BindAddress = "127.0.0.1:0" });
+            _works[Work.Publish] = _works[Work.PublishToThree] = _works[Work.PublishToFour] = new FloorMessages(settings.System, node, One, Body, record: null, Count);
+            _works[Work.PublishRecord] = new FloorMessages(settings.System, node, Typed, Body, Record, Count);
+        }
+
         var listener = Tcp();
         listener.Bind(AddressOf(settings.Number));
         listener.Listen();
@@ -37,7 +46,7 @@ internal sealed class FloorSide : Side
     }
 
     public override Call Prepare(Work work) =>
-        _calls[work] = _calls.GetValueOrDefault(work) ?? Connect(receivers: work switch { Work.PublishToFour => 4, Work.PublishToThree => 3, Work.Set => 2, _ => 1 });
+        _calls[work] = _calls.GetValueOrDefault(work) ?? Connect(work, receivers: work switch { Work.PublishToFour => 4, Work.PublishToThree => 3, Work.Set or Work.Get => 2, _ => 1 });
 
     private static Socket Tcp() => new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
 
@@ -54,10 +63,11 @@ internal sealed class FloorSide : Side
         }
     }
 
-    private Call Connect(int receivers)
+    private Call Connect(Work kind, int receivers)
     {
+        var work = _works[kind];
         var queue = Channel.CreateUnbounded<object>(new UnboundedChannelOptions { SingleReader = true });
-        _ = ExitOnFailureAsync(SendAsync(queue.Reader, [.. Enumerable.Range(1, receivers).Select(Dial)]));
+        _ = ExitOnFailureAsync(SendAsync(work, queue.Reader, [.. Enumerable.Range(1, receivers).Select(number => Dial(number, kind))]));
         return _settings.System < SystemName.PendingCall ? CallBare : CallJoint;
 
         ValueTask<bool> CallBare(int turn)
@@ -70,14 +80,14 @@ internal sealed class FloorSide : Side
         async ValueTask<bool> CallJoint(int turn)
         {
             var call = new JointSend<SendResult>(_callers, parts: 1, static result => result);
-            var measurement = _work.Measure();
+            var measurement = work.Measure();
             queue.Writer.TryWrite(call);
             return (await call.WaitAsync(measurement, CancellationToken.None)).Succeeded;
         }
     }
 
     /// <summary>Sends what is queued as one frame, and completes its calls when each receiver has acknowledged it.</summary>
-    private async Task SendAsync(ChannelReader<object> queue, FloorLink[] links)
+    private async Task SendAsync(IFloorWork work, ChannelReader<object> queue, FloorLink[] links)
     {
         var (content, calls) = (new byte[FloorLink.MaxContent], new List<object>());
         var handled = new SendResult(new TargetResult(default, SendOutcome.Handled, null));
@@ -88,13 +98,13 @@ internal sealed class FloorSide : Side
                 calls.Add(call);
             }
 
-            var size = _work.Write(content, calls.Count);
+            var size = work.Write(content, calls.Count);
             foreach (var link in links)
             {
                 await link.SendAsync(content.AsSpan(0, size));
             }
 
-            _work.OnSent(content.AsSpan(0, size));
+            work.OnSent(content.AsSpan(0, size));
             foreach (var link in links)
             {
                 var count = BinaryPrimitives.ReadInt32LittleEndian((await link.ReceiveAsync()).Span);
@@ -126,19 +136,22 @@ internal sealed class FloorSide : Side
     private async Task ReceiveAsync(Socket socket)
     {
         using var link = LinkOn(socket);
-        var acknowledgement = new byte[sizeof(int)];
+        var (kind, acknowledgement) = (new byte[1], new byte[sizeof(int)]);
+        await socket.ReceiveAsync(kind);
+        var work = _works[(Work)kind[0]];
         while (true)
         {
-            var count = await _work.HandleAsync((await link.ReceiveAsync()).Span);
+            var count = await work.HandleAsync((await link.ReceiveAsync()).Span);
             BinaryPrimitives.WriteInt32LittleEndian(acknowledgement, count);
             await link.SendAsync(acknowledgement);
         }
     }
 
-    private FloorLink Dial(int number)
+    private FloorLink Dial(int number, Work kind)
     {
         var socket = Tcp();
         socket.Connect(AddressOf(number));
+        socket.Send([(byte)kind]);
         return LinkOn(socket);
     }
 
