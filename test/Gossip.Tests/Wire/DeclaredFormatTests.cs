@@ -36,7 +36,10 @@ public class DeclaredFormatTests
         Assert.Equal((samples, mutants), (DeclaredFormat.Hash(format.Samples(200)), DeclaredFormat.Hash(format.Mutants(2000))));
     }
 
-    /// <summary>The hashes come from the hand-written readers and writers of commit c780abad, and from "Lane" on, of commit 8224ebd1.</summary>
+    /// <summary>
+    /// The hashes come from the hand-written readers and writers of commit c780abad, from "Lane" on of 8224ebd1, and from "StreamOpen" on of 79934bd6.
+    /// The last two come from the declared readers. They ignore what no version writes: an explicit zero, a needless address, a number in place of bytes.
+    /// </summary>
     [Theory]
     [InlineData("Probe", "6e9f6e2bc1e2")]
     [InlineData("Member", "6fbde5114ab8")]
@@ -51,6 +54,13 @@ public class DeclaredFormatTests
     [InlineData("Address", "7e18eacfc3f0")]
     [InlineData("StreamAnswer", "ddc6ac06f9a6")]
     [InlineData("StreamFrame", "277cda8f079e")]
+    [InlineData("StreamOpen", "aa02a4657961")]
+    [InlineData("Envelope", "8f6d4e82b76c")]
+    [InlineData("Answer", "1409f3742980")]
+    [InlineData("KeyRequest", "73b3f574c8f4")]
+    [InlineData("Publication", "16d69ba5f7e4")]
+    [InlineData("ShortEnvelope", "37b88a3c03a6")]
+    [InlineData("Bundle", "4d1c4b6f01b6")]
     public void Mutants_of_a_described_format_give_the_recorded_bytes(string name, string mutants) =>
         Assert.Equal(mutants, DescribedFormats.HashMutants(name, 2000));
 

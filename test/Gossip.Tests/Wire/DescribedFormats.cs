@@ -33,6 +33,9 @@ internal static class DescribedFormats
         Features = NodeFeatures.Lanes,
     };
 
+    private static readonly ReadOnlyMemory<byte> Request = Envelope.EncodeBody(
+        MessageMode.Request, 128, MessagePayload.FromBytes(new byte[3]), DateTimeOffset.UnixEpoch, new Dictionary<string, string> { ["a"] = "b" }, TimeSpan.FromSeconds(1), new(1, 2));
+
     private static readonly Dictionary<string, (byte[] Sample, Func<byte[], byte[]?> Reread)> All = new()
     {
         ["Probe"] = (
@@ -66,6 +69,25 @@ internal static class DescribedFormats
         ["StreamFrame"] = (
             Convert.FromHexString("0807100118032201612801320162"),
             b => StreamFrame.TryRead(b, out var v) ? [.. v.Payload, .. Frame(v.Key, v.Offset, v.Ending)] : null),
+        ["StreamOpen"] = (
+            [.. Addressed(6), .. Convert.FromHexString("3a060a0161120162")],
+            b => StreamOpen.TryRead(b, out var v) ? Text(v.Address.Sequence, v.Type, v.Window, v.Compression, string.Concat(v.Headers.Read())) : null),
+        ["Envelope"] = ([.. Addressed(3), .. Request.Span], b => Envelope.TryReadLong(b, out var v) ? Encode(v) : null),
+        ["ShortEnvelope"] = (Request.ToArray(), b => Envelope.TryReadShort(b, MessageMode.Reliable, 3, 4, out var v) ? Encode(v) : null),
+        ["Answer"] = (
+            [.. Addressed(3), .. Convert.FromHexString("20032a0161300138014201624a016350015801680270057a060a0161120162")],
+            b => AnswerFields.TryRead(b, out var v) && v.ToAnswer(MessageKind.Receipt, Node, null!, null!) is var answer
+                ? Text(v.Address.Sequence, v.Count, answer.Outcome, answer.Error, answer.ErrorType)
+                : null),
+        ["Bundle"] = (
+            BundleFormat.Encode(new(new(PayloadKind.Json, "{}"u8.ToArray()), new byte[5], new byte[4]) { FirstObject = 1, WasOrleansOnly = true }).ToArray(),
+            b => BundleFormat.TryDecode(b, out var v) ? BundleFormat.Encode(v).ToArray() : null),
+        ["KeyRequest"] = (
+            new KeyRequest(KeyAction.Install, new RingKey(new byte[16]).Fingerprint, new(new byte[16])).Encode(),
+            b => KeyRequest.TryRead(b, out var v, out _) ? Text(v.Action, Convert.ToHexString(v.Fingerprint.ToArray())) : null),
+        ["Publication"] = (
+            new Publication("a.b", 128, MessagePayload.FromBytes(new byte[3]), GroupsOnly: true, [new("g", Node.Id)]) { Origin = Node, Number = 1 }.Encode().ToArray(),
+            b => Publication.TryRead(b, Node.Id, out var v) ? v.Encode().ToArray() : null),
     };
 
     /// <summary>Hashes mutants of a format's message, and what the reader makes of each.</summary>
@@ -90,6 +112,14 @@ internal static class DescribedFormats
     private static byte[] Encode(SyncEntry entry) => Body(entry.Write);
 
     private static byte[] Encode(InterestPage page) => InterestFormat.Encode(page).Encoded.ToArray();
+
+    private static byte[] Encode(Envelope read) =>
+    [
+        .. Text(read.Address.Target, read.Address.Sequence, read.Codec, read.Compression),
+        .. Envelope.EncodeBody(read.Mode, read.Type, MessagePayload.FromBytes(read.Payload.ToArray()), read.Created, read.Headers.Read(), read.Timeout, read.Parts).Span,
+    ];
+
+    private static byte[] Text(params object?[] values) => Encoding.UTF8.GetBytes(string.Join(' ', values));
 
     private static byte[] Join(long token, JoinStatus status, ulong generation, ProtocolVersions versions, string application, MemberStatement? self, ClusterNames? names) =>
         Body((ref writer, field) => JoinMessage.Write(ref writer, (MessageKind)field, (ulong)token, status, generation, versions, application, self, names));
