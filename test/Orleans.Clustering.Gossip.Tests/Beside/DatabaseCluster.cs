@@ -14,6 +14,8 @@ namespace Orleans.Clustering.Gossip.Tests;
 /// <summary>Silos and clients in this process, with real sockets, whose membership table is in a <see cref="Tests.Database"/>.</summary>
 internal sealed class DatabaseCluster(string kind) : IAsyncDisposable
 {
+    private static readonly Type GrainDirectory = Type.GetType("Orleans.Runtime.GrainDirectory.ILocalGrainDirectory, Orleans.Runtime", throwOnError: true)!;
+
     private readonly List<IHost> _hosts = [];
 
     public Database Database { get; } = new(kind);
@@ -48,6 +50,11 @@ internal sealed class DatabaseCluster(string kind) : IAsyncDisposable
         if (host.Get<IHostApplicationLifetime>().ApplicationStarted.IsCancellationRequested)
         {
             await host.StopAsync(Token);
+        }
+        else if (host.Services.GetService(GrainDirectory) is { } directory)
+        {
+            // The stop of a refused silo hangs. Without any, its directory would spin on the disposed membership until the process ends.
+            _ = GrainDirectory.GetMethod("StopAsync")!.Invoke(directory, null);
         }
     }
 
