@@ -72,8 +72,9 @@ internal sealed class Diagnosis(AgreementContext context, Creation creation)
                 + $"{creation.WaitReason}.";
         }
 
-        // Ignore this node's failed store when deciding whether to advise a restart of voters. The description of that failure has its own remedy.
-        var ownFailedStoreCount = context.IsVoter && context.HasStoreFailed ? 1 : 0;
+        // This node's failed store and a running voter without a notice are no reasons for a restart or a recovery. Their descriptions have their own remedy.
+        var excused = (context.IsVoter && context.HasStoreFailed ? 1 : 0)
+            + configuration.Acceptors.Count(voter => now >= _newUntil && context.Peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Notice: null });
         List<string> missing = [];
         foreach (var voter in configuration.Acceptors)
         {
@@ -88,7 +89,7 @@ internal sealed class Diagnosis(AgreementContext context, Creation creation)
             $"{configuration.Majority} of {configuration.Acceptors.Length} voters must answer "
             + $"({string.Join(", ", configuration.Acceptors.Select(Describe))}); ")
             + (missing.Count == 0 ? "none of them is known to be down, so they are slow or disconnected from this node." : $"{string.Join("; ", missing)}.")
-            + (configuration.Acceptors.Length - missing.Count + ownFailedStoreCount < configuration.Majority
+            + (configuration.Acceptors.Length - missing.Count + excused < configuration.Majority
                 ? $"{context.Setup.MissingVotersHint}{DescribeListOutlook(configuration)} {AdviseOnMissingMajority(context.Setup.Name)}"
                 : configuration.Acceptors.Any(voter => DiagnoseVoter(voter, now).State == TableVoterState.Missing && !context.IsPresent(voter.Node))
                 ? " Start the missing voter again, or add a node that replaces it. "

@@ -43,6 +43,8 @@ internal static class AnnouncedStatus
             Diagnosis = seats.Count == 0 ? "No reachable member is a voter."
                 : string.Join(' ', seats.Where(static seat => seat.Trouble.Length > 0).Select(static seat => $"{seat.Trouble}.")),
         };
-        return status.HasQuorum ? status : status with { Diagnosis = $"{status.Diagnosis} {Diagnosis.AdviseOnMissingMajority(role.Name)}" };
+        var mayServe = status.Voters.Count(voter =>
+            voter.State == TableVoterState.Serving || peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Notice: null });
+        return mayServe > seats.Count / 2 ? status : status with { Diagnosis = $"{status.Diagnosis} {Diagnosis.AdviseOnMissingMajority(role.Name)}" };
     }
 }

@@ -29,8 +29,9 @@ internal static class TableStatusReport
     {
         const string addresses = "A client must reach the addresses that the members advertise. "
             + "Behind published ports or NAT, set AdvertiseAddress on each member to its published address and port.";
+        var isRejoining = engine.Configuration is not null && engine.Peers.Values.All(static peer => peer is { Notice: null, TableNotice: null });
         return !setup.IsClient ? engine.DescribeUnavailability(now)
-            : !engine.Peers.Values.Any(static peer => peer.IsPresent)
+            : isRejoining || !engine.Peers.Values.Any(static peer => peer.IsPresent)
                 ? $"This client reaches no member, so it cannot tell whether the {setup.Name} works. Check its Seeds, and that the members run. {addresses}"
             : engine.Configuration?.Acceptors.All(voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving) == true
                 ? $"{engine.DescribeUnavailability(now)} {addresses}"

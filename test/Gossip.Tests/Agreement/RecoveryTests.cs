@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Registers;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
@@ -232,6 +233,35 @@ public sealed class RecoveryTests
         engine.Outbox.Clear();
         engine.Converse(5);
         Assert.Equal(LonelyEngine.Lineage.Incarnation, engine.Engine.Lineage.Parent);
+    }
+
+    /// <summary>A node that joins hears of a member before it gets that member's notice.</summary>
+    [Fact]
+    public void Recovery_is_not_advised_while_a_running_voter_may_complete_the_majority()
+    {
+        var engine = new LonelyEngine(2);
+        engine.Wait(60);
+
+        engine.Hears(LonelyEngine.Here(0) with { Notice = null }, LonelyEngine.Gone(1));
+        Assert.Contains("has not opened its store yet", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
+        Assert.DoesNotContain("recover", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
+
+        engine.Hears(LonelyEngine.Gone(0) with { Notice = null }, LonelyEngine.Gone(1));
+        Assert.Contains("recover the table", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
+    }
+
+    /// <summary>The answer of a seed names only that seed, so the other voters seem to be gone.</summary>
+    [Fact]
+    public void Client_that_joins_again_does_not_advise_a_recovery()
+    {
+        Found();
+        var client = _cluster.Start(4, BootstrapPlan.Never, offersSeat: false, isClient: true);
+        _cluster.Run(5);
+        Assert.NotNull(_cluster.Read(4));
+
+        client.Engine.OnPeers(_cluster.Now, [client.Heard[0] with { Notice = null }]);
+
+        Assert.Contains("reaches no member", TableStatusReport.DescribeUnavailability(client.Engine, client.Setup, _cluster.Now), StringComparison.Ordinal);
     }
 
     [Fact]
