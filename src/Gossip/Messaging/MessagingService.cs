@@ -124,6 +124,9 @@ internal sealed class MessagingService : INodeService
     /// <summary>Whether a thread is handling or sending a message. A simulation's virtual clock does not advance while this is true.</summary>
     public bool IsBusy => _dispatcher.IsBusy || _libraryDispatcher.IsBusy || !_backgroundWork.WhenIdle().IsCompleted;
 
+    /// <summary>Whether an ended call is resuming its caller. Not part of <see cref="IsBusy"/>, because a caller may block until the clock advances.</summary>
+    public bool IsResumingCallers => _lanes.Callers.IsBusy;
+
     /// <summary>The number of received messages that are waiting for their handler.</summary>
     public int WaitingMessages => _dispatcher.Waiting;
 

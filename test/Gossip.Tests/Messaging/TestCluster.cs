@@ -116,7 +116,8 @@ internal sealed class TestCluster
         {
             // First, so that the checks below see all that another thread did before it ended.
             var hasHandlers = Nodes.Any(static node => node.Messages.Service.RunningHandlers > node.Hanging);
-            var isBusy = Network.IsEmpty && (_threads.HasOtherWork || Nodes.Any(static node => node.Messages.Service.IsBusy));
+            var isBusy = Network.IsEmpty
+                && (Nodes.Any(static node => node.Messages.Service.IsBusy || node.Messages.Service.IsResumingCallers) || _threads.HasOtherWork);
             if (condition())
             {
                 return;

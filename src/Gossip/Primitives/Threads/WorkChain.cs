@@ -32,6 +32,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
     private readonly Action? _afterBurst;
     private readonly ITimer _watchdog;
     private int _runner; // the thread that began last, while it runs; earlier ones may be blocked
+    private int _threads;
     private bool _isThreadRequested;
     private bool _isWatched;
     private volatile int _trust; // above zero while calls are quick
@@ -46,6 +47,8 @@ internal sealed class WorkChain : IThreadPoolWorkItem
     }
 
     public bool HasWaiting => !_queue.IsEmpty;
+
+    public bool IsBusy => HasWaiting || Volatile.Read(ref _threads) > 0; // in this order, because a thread is counted before it takes work
 
     /// <summary>Whether the calling thread is making quick calls, so that it reaches work that is added now sooner than another thread would.</summary>
     public bool IsInBurst => _trust > 0 && _runner == Environment.CurrentManagedThreadId;
@@ -99,6 +102,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
         var (thread, started, calls) = (Environment.CurrentManagedThreadId, TimeProvider.System.GetTicks(), 0L);
         var (context, synchronization) = (ExecutionContext.Capture()!, SynchronizationContext.Current);
         _runner = thread;
+        Interlocked.Increment(ref _threads);
         while (_queue.TryDequeue(out var work))
         {
             _hasMoved = true;
@@ -116,6 +120,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
         Interlocked.CompareExchange(ref _runner, 0, thread);
         ProvideThread(); // for work that was added while this thread still counted as running
         _afterBurst?.Invoke();
+        Interlocked.Decrement(ref _threads);
     }
 
     private void RequestThread()
