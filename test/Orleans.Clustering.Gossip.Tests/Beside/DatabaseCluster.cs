@@ -53,7 +53,7 @@ internal sealed class DatabaseCluster(string kind) : IAsyncDisposable
         }
         else if (host.Services.GetService(GrainDirectory) is { } directory)
         {
-            // The stop of a refused silo hangs. Without any, its directory would spin on the disposed membership until the process ends.
+            // With any provider, Orleans refuses to stop a silo that has not started. Its directory would then spin on the disposed membership.
             _ = GrainDirectory.GetMethod("StopAsync")!.Invoke(directory, null);
         }
     }
