@@ -114,6 +114,26 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Page_advises_no_recovery_that_the_node_does_not_advise()
+    {
+        await LaunchAsync();
+        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await using var application = await DashboardTests.StartAsync(cluster["a"]);
+        var page = await OpenAsync(application.Urls.First());
+        await Expect(page, "#quorum").ToHaveTextAsync("available");
+
+        // A real node is in this state only for a moment.
+        var shown = await page.EvaluateAsync<string>("""
+            () => {
+              showRegisters({ ...latest.table, hasQuorum: false, diagnosis: 'b has not opened its store yet.' });
+              return at('troubles').textContent;
+            }
+            """);
+
+        Assert.Equal("The table has no majority.b has not opened its store yet.", shown);
+    }
+
+    [Fact]
     public async Task Page_reconnects_after_502_and_after_silence()
     {
         await LaunchAsync();

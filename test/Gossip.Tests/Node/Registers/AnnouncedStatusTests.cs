@@ -1,0 +1,38 @@
+using System.Net;
+using Gossip.Agreement;
+using Gossip.Coordination;
+using Gossip.Engine;
+using Gossip.Primitives;
+using Gossip.Registers;
+using Gossip.Tests.Agreement;
+using Xunit;
+
+namespace Gossip.Tests.Node.Registers;
+
+public sealed class AnnouncedStatusTests
+{
+    [Theory]
+    [InlineData(MemberState.Alive, false)]
+    [InlineData(MemberState.Dead, true)]
+    public void Recovery_is_advised_only_when_no_running_voter_may_complete_the_majority(MemberState silentVoter, bool isAdvised)
+    {
+        var local = Member(3, MemberState.Alive, isLocal: true);
+        var serving = Member(0, MemberState.Alive, LonelyEngine.Here(0, tells: LonelyEngine.Seats).Notice);
+        var view = new ClusterView(1, local, [serving, Member(1, silentVoter), Member(2, MemberState.Dead), local]);
+
+        var status = AnnouncedStatus.Read(NodeCoordination.Role, view, expected: null)!;
+
+        Assert.False(status.HasQuorum);
+        Assert.Equal(isAdvised, status.Diagnosis.Contains("`gossip table recover`", StringComparison.Ordinal));
+    }
+
+    private static ClusterMember Member(int node, MemberState state, AgreementNotice? notice = null, bool isLocal = false) => new()
+    {
+        Instance = new NodeInstance(LonelyEngine.Here(node).Id, 1),
+        Address = new IPEndPoint(IPAddress.Loopback, 1 + node),
+        State = state,
+        Incarnation = 0,
+        IsLocal = isLocal,
+        SystemFacts = MetadataMap.Empty.With(notice is null ? [] : [Fact.Create(FactKind.System, NodeCoordination.Role.Facts.Notice, notice.Encode(), 1)]),
+    };
+}
