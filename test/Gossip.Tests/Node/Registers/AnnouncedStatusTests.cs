@@ -2,7 +2,6 @@ using System.Net;
 using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Engine;
-using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Tests.Agreement;
 using Xunit;
