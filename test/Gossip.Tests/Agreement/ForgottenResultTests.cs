@@ -133,5 +133,5 @@ public sealed class ForgottenResultTests
     private static Batch Reread(Batch batch) => Batch.TryRead(batch.Encoded.Span, out var read) ? read : throw new InvalidDataException();
 
     private static RegisterValue Reread(RegisterValue value) =>
-        new ValueFormat(TableFormat.Instance).TryRead(value.Encoded.Span, out var read) ? read : throw new InvalidDataException();
+        RegisterValue.TryRead(value.Encoded.Span, TableFormat.Instance, out var read) ? read : throw new InvalidDataException();
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Gossip.Hosting;
 using Gossip.Tests.Coordination;
 using Gossip.Tests.Messaging;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

@@ -26,7 +26,7 @@ internal sealed record DeclaredFormat(Func<RandomValues, byte[]> Encode, Func<by
         ["StoreIdentity"] = new(r => r.Identity().Encode(), b => StoreIdentity.TryRead(b, out var v) ? v.Encode() : null),
         ["AgreementNotice"] = new(r => r.Notice().Encode(), b => AgreementNotice.Read(b)?.Encode()),
         ["Batch"] = new(r => r.Batch().Encoded.ToArray(), b => Batch.TryRead(b, out var v) ? With(v.Encoded, v.Inherited?.Bytes, v.Forgotten) : null),
-        ["RegisterValue"] = new(r => r.Value().Encoded.ToArray(), b => Values.TryRead(b, out var v) ? With(v.Encoded, v.Sessions.Bytes) : null),
+        ["RegisterValue"] = new(r => r.Value().Encoded.ToArray(), b => RegisterValue.TryRead(b, Values.States, out var v) ? With(v.Encoded, v.Sessions.Bytes) : null),
         ["TableState"] = new(r => TableFormat.Encode(r.Table()), b => TableFormat.Instance.TryRead(b, out var v) ? With(v.Save(), ((TableState)v).SizeInBytes) : null),
         ["EncodedTableChange"] = new(r => TableFormat.Encode(r.TableChange()), b => TableFormat.TryReadChange(b, out var v) ? TableFormat.Encode(v) : null),
         ["TableResult"] = new(r => TableFormat.Encode(r.TableResult()), b => TableFormat.TryReadResult(b, out var v) ? TableFormat.Encode(v) : null),

@@ -21,6 +21,4 @@ internal sealed class ValueFormat(IRegisterFormat states)
         return WireEncoding.Encode(
             (value, state), static (ref writer, item) => RegisterValue.Write(ref writer, item.value, item.state), state.Length + Overhead);
     }
-
-    public bool TryRead(ReadOnlySpan<byte> bytes, out RegisterValue value) => RegisterValue.TryRead(bytes, states, out value);
 }

@@ -166,12 +166,6 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
         }
     }
 
-    /// <summary>Reads the whole state, to inspect it. A node that does not vote must fetch it, so no public call does this.</summary>
-    public async ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken) =>
-        await GetHostAsync(createIfMissing: false, cancellationToken).ConfigureAwait(false) is { } host
-            ? await host.ReadAsync(cancellationToken).ConfigureAwait(false)
-            : CoordinationState.Empty;
-
     public ValueTask<ReadAnswer> ReadAsync(ReadQuestion question, CancellationToken cancellationToken) =>
         Host is { } host ? host.Reads.ReadAsync(question, cancellationToken) : OpenAndReadAsync(question, cancellationToken);
 

@@ -31,7 +31,7 @@ public sealed class AgreementFormatTests
     public void Fields_of_a_later_version_survive_a_new_epoch_and_a_change(params int[] path)
     {
         var later = LaterVersion.Extend(Value.Encoded.Span, path);
-        Assert.True(new ValueFormat(TableFormat.Instance).TryRead(later, out var read));
+        Assert.True(RegisterValue.TryRead(later, TableFormat.Instance, out var read));
 
         var insert = TableFormat.Encode(new InsertRow(((TableState)read.State).Version, "c", default, IsTerminal: false, Floor: 0));
         var after = read.OpenNextEpoch().Apply(new Batch { Changes = [new Change(new ChangeId(AgreementCluster.Life(9), 4), 4, insert)] })!;
@@ -102,13 +102,13 @@ public sealed class AgreementFormatTests
     public void Values_batches_and_tables_are_read_back_and_damage_does_not_throw()
     {
         var values = new ValueFormat(TableFormat.Instance);
-        Assert.True(values.TryRead(Value.Encoded.Span, out var value));
+        Assert.True(RegisterValue.TryRead(Value.Encoded.Span, values.States, out var value));
         Assert.Equal(Value.Encoded.ToArray(), ValueFormat.Encode(value));
         Assert.Equal(Value.Position, value.Position);
         Assert.Equal(((TableState)Value.State).Rows, ((TableState)value.State).Rows);
         Assert.True(Batch.TryRead(ABatch().Encoded.Span, out var batch));
         Assert.Equal(ABatch().Encoded.ToArray(), batch.Encoded.ToArray());
-        Fuzz(Value.Encoded.ToArray(), damaged => values.TryRead(damaged, out _));
+        Fuzz(Value.Encoded.ToArray(), damaged => RegisterValue.TryRead(damaged, values.States, out _));
         Fuzz(ABatch().Encoded.ToArray(), damaged => Batch.TryRead(damaged, out _));
         Assert.True(Batch.TryRead(AnHeirsBatch().Encoded.Span, out var heir));
         Assert.Equal(AnHeirsBatch().Encoded.ToArray(), heir.Encoded.ToArray());
