@@ -30,6 +30,7 @@ public sealed class GossipTestCluster : IAsyncDisposable
     private readonly Action<GossipOptions>? _configure;
     private readonly ILoggerFactory? _loggerFactory;
     private readonly ConcurrentDictionary<string, GossipNode> _nodes = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<GossipNode, bool> _stopping = [];
     private readonly ConcurrentDictionary<string, NodeEndpoint> _endpoints = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, NodeId> _ids = new(StringComparer.Ordinal);
     private readonly string[] _initialNames;
@@ -41,7 +42,7 @@ public sealed class GossipTestCluster : IAsyncDisposable
     private GossipTestCluster(string[] names, Action<GossipOptions>? configure, ILoggerFactory? loggerFactory)
     {
         (_initialNames, _configure, _loggerFactory) = (names, configure, loggerFactory);
-        _time = new ClusterTime(_network, _nodes.Select(static pair => pair.Value));
+        _time = new ClusterTime(_network, _nodes.Select(static pair => pair.Value).Concat(_stopping.Select(static pair => pair.Key)));
     }
 
     /// <summary>Gets the clock of the cluster, for code under test that takes a <see cref="TimeProvider"/>.</summary>
@@ -150,14 +151,14 @@ public sealed class GossipTestCluster : IAsyncDisposable
     {
         var node = Remove(name);
         _network.SimulateCrash(_endpoints[name]);
-        return RunAsync(node.StopAsync(new CancellationToken(canceled: true)));
+        return RunStopAsync(node, new CancellationToken(canceled: true));
     }
 
     /// <summary>Shuts a node down gracefully, as <see cref="GossipNode.StopAsync"/> does.</summary>
     /// <param name="name">The name of the node.</param>
     /// <returns>A task that completes when the node has stopped.</returns>
     /// <exception cref="ArgumentException">No node with this name is running.</exception>
-    public Task StopAsync(string name) => RunAsync(Remove(name).StopAsync());
+    public Task StopAsync(string name) => RunStopAsync(Remove(name), CancellationToken.None);
 
     /// <summary>Cuts a node off from all other nodes until <see cref="Heal"/> is called. Nodes that are added later can still reach it.</summary>
     /// <param name="name">The name of the node.</param>
@@ -331,6 +332,20 @@ public sealed class GossipTestCluster : IAsyncDisposable
     }
 
     private NodeEndpoint EndpointOf(string name) => _endpoints.TryGetValue(name, out var endpoint) ? endpoint : throw UnknownNodeError(name);
+
+    /// <summary>Stops a node that is no longer listed. The clock still waits for its work, such as a last write to its disk.</summary>
+    private async Task RunStopAsync(GossipNode node, CancellationToken deadline)
+    {
+        _stopping[node] = true;
+        try
+        {
+            await RunAsync(node.StopAsync(deadline), CancellationToken.None).ConfigureAwait(false);
+        }
+        finally
+        {
+            _stopping.TryRemove(node, out _);
+        }
+    }
 
     private GossipNode Remove(string name) => _nodes.TryRemove(name, out var node) ? node : throw UnknownNodeError(name);
 

@@ -98,7 +98,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 
     public PacketKind? Packets => PacketKind.Agreement;
 
-    public bool IsBusy => Pump.IsBusy;
+    public bool IsBusy => Pump.IsBusy || !_writer.Closing.IsCompleted; // a virtual clock would use up the time that a stop gives the real disk
 
     public void Start()
     {

@@ -46,6 +46,8 @@ internal sealed class StoreWriter(IAcceptorStore store, Action<DiskCondition> on
     /// <summary>Saves the copies that a write would drop. Null for a store in memory.</summary>
     public SupersededCopies? Superseded { get; init; }
 
+    public Task Closing { get; private set; } = Task.CompletedTask;
+
     /// <summary>Whether so many replies wait for the disk that the acceptor should get no further requests.</summary>
     public bool IsFull => Volatile.Read(ref _waiting) >= MaxWaiting || Volatile.Read(ref _waitingBytes) >= MaxWaitingBytes;
 
@@ -84,8 +86,8 @@ internal sealed class StoreWriter(IAcceptorStore store, Action<DiskCondition> on
         }
 
         await _closing.CancelAsync().ConfigureAwait(false);
-        var closed = CloseAsync();
-        await Task.WhenAny(closed, Task.Delay(CloseTimeout, _scheduler.Time)).ConfigureAwait(false);
+        Closing = CloseAsync();
+        await Task.WhenAny(Closing, Task.Delay(CloseTimeout, _scheduler.Time)).ConfigureAwait(false);
     }
 
     private async Task CloseAsync()

@@ -155,6 +155,36 @@ public sealed class DamagedVoterTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Killed_voter_frees_its_directory_although_the_disk_is_slower_than_the_virtual_clock()
+    {
+        var (disk, isSlow, isWriting) = (new TaskCompletionSource(), false, false);
+        await KillAsync("c");
+        await _cluster.AddAsync("c", options => options.Machine = new(_cluster.Time, RandomSeed: 1, DelayAsync), Token);
+        await _cluster.UntilHealthyAsync();
+        isSlow = true;
+        while (!Volatile.Read(ref isWriting))
+        {
+            await _cluster.CountAsync("a");
+        }
+
+        using var timer = new Timer(_ => disk.SetResult(), null, TimeSpan.FromSeconds(0.5), Timeout.InfiniteTimeSpan);
+        await KillAsync("c");
+
+        Assert.Null(Record.Exception(() => DirectoryLock.Acquire(PathOf("c", Store)).Dispose()));
+
+        Task DelayAsync(string directory, bool isOpening)
+        {
+            if (!isSlow || directory != PathOf("c", Store))
+            {
+                return Task.CompletedTask;
+            }
+
+            isWriting = true;
+            return disk.Task;
+        }
+    }
+
+    [Fact]
     public async Task Rolling_restart_paced_by_readiness_keeps_all_voters()
     {
         var before = await _cluster.StatusAsync("a");
