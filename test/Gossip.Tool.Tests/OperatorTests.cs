@@ -53,7 +53,7 @@ public sealed class OperatorTests(ToolCluster cluster) : IClassFixture<ToolClust
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Token);
         var candidate = cluster.Second.Locks.LeadAsync("billing", static (_, token) => Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, token), end.Token);
-        await Awaiting.UntilAsync(async () => (await cluster.First.Coordination.ReadAsync(Token)).FindLock("billing")?.Waiting.Count == 1);
+        await Awaiting.UntilAsync(async () => (await cluster.First.ReadCoordinationAsync(Token)).FindLock("billing")?.Waiting.Count == 1);
         var next = await cluster.RunAsync("handover", "billing", "--to", cluster.Second.View.Local.Name);
         Assert.True(next.ExitCode == ExitCode.Success && next.Output.StartsWith(cluster.Second.View.Local.Name, StringComparison.Ordinal), next.ToString());
 

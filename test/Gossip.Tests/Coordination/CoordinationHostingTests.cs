@@ -54,7 +54,7 @@ public sealed class CoordinationHostingTests
         await CoordinationNodes.LockAsync(voter, "a");
 
         await Awaiting.UntilAsync(async () =>
-            (await voter.Coordination.ReadAsync(Token)).Locks.Leases.Values.Select(static lease => lease.Duration).Order().SequenceEqual(times));
+            (await voter.ReadCoordinationAsync(Token)).Locks.Leases.Values.Select(static lease => lease.Duration).Order().SequenceEqual(times));
     }
 
     [Theory]

@@ -32,7 +32,7 @@ public sealed class LeaderServiceTests
         var locks = second.Services.GetRequiredService<GossipLocks>();
         var leader = await locks.FindAsync("job", Token);
         Assert.Equal(first.Services.GetRequiredService<GossipNode>().Instance, leader?.Node);
-        await Awaiting.UntilAsync(async () => (await second.Services.GetRequiredService<GossipNode>().Coordination.ReadAsync(Token)).FindLock("job")!.Waiting.Count == 1);
+        await Awaiting.UntilAsync(async () => (await second.Services.GetRequiredService<GossipNode>().ReadCoordinationAsync(Token)).FindLock("job")!.Waiting.Count == 1);
 
         await first.StopAsync(Token);
         await Awaiting.UntilAsync(() => _log.Count == 3);

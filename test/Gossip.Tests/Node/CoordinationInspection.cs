@@ -5,6 +5,8 @@ namespace Gossip.Tests.Node;
 internal static class CoordinationInspection
 {
     /// <summary>Reads the whole state. A node that does not vote must fetch it, so no public call does this.</summary>
-    public static async ValueTask<CoordinationState> ReadAsync(this NodeCoordination coordination, CancellationToken cancellationToken) =>
-        await coordination.FindHostAsync(cancellationToken) is { } host ? await host.ReadAsync(cancellationToken) : CoordinationState.Empty;
+    public static async ValueTask<CoordinationState> ReadCoordinationAsync(this GossipNode node, CancellationToken cancellationToken) =>
+        await node.Coordination.FindHostAsync(cancellationToken) is { } host
+            ? (CoordinationState)(await host.Agreement.ReadAsync(node.Options.Table!.OperationTimeout, cancellationToken)).State
+            : CoordinationState.Empty;
 }

@@ -216,5 +216,5 @@ public sealed class OperatorRequestTests
 
     /// <summary>Counts the leader and those that wait.</summary>
     private static async Task<int> CountCandidatesAsync(GossipTestCluster cluster) =>
-        (await cluster.RunAsync(cluster["a"].Coordination.ReadAsync(Token).AsTask(), Token)).FindLock(Election)?.Waiting.Count + 1 ?? 0;
+        (await cluster.RunAsync(cluster["a"].ReadCoordinationAsync(Token).AsTask(), Token)).FindLock(Election)?.Waiting.Count + 1 ?? 0;
 }

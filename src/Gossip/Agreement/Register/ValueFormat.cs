@@ -3,7 +3,7 @@ using Gossip.Wire;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Encodes and decodes complete register values. A complete value is stored in each checkpoint. It is also sent to acceptors that are new, or too far behind to
+/// Encodes complete register values. A complete value is stored in each checkpoint. It is also sent to acceptors that are new, or too far behind to
 /// catch up from recent changes.
 /// </summary>
 internal sealed class ValueFormat(IRegisterFormat states)

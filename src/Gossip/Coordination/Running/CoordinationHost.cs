@@ -40,9 +40,6 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
 
     public NodeReads Reads { get; }
 
-    public async ValueTask<CoordinationState> ReadAsync(CancellationToken cancellationToken) =>
-        (CoordinationState)(await Agreement.ReadAsync(_operationTimeout, cancellationToken).ConfigureAwait(false)).State;
-
     public async ValueTask<CoordinationResult> WriteAsync(CoordinationChange write, CancellationToken cancellationToken)
     {
         var answer = await Agreement.ChangeAsync(Encode(write), _operationTimeout, cancellationToken).ConfigureAwait(false);
