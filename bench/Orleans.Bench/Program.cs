@@ -36,7 +36,7 @@ switch (args)
         return await Starts.MeasureAsync(count, ended.Token);
     default:
         await Console.Error.WriteLineAsync("""
-            compare RUNS [kill] [host] [tuned] [beside-kill] [beside-host] [start] [tag]
+            compare RUNS [kill] [host] [tuned] [beside-kill] [beside-host] [beside-tuned] [start] [tag]
                              failures and starts beside Redis clustering, and messages beside a grain service; needs root
             deaths [KILLS]   the time until all other silos see a killed one as dead (target 16)
             calls [RUNS]     grain calls between two processes, with 1, 64 and 512 under way (target 11)

@@ -18,6 +18,7 @@ public sealed class GossipClusteringOptions : GossipOptions
     internal const int DefaultInitializationSeconds = 180;
     internal const int DefaultReportSeconds = 6;
 
+    private readonly Choice<DeathVotes> _deathVotes = new();
     private readonly Choice<bool> _reportDeaths = new();
     private readonly Choice<TimeSpan> _reportDeathsAfter = new();
 
@@ -34,18 +35,30 @@ public sealed class GossipClusteringOptions : GossipOptions
     public TimeSpan InitializationTimeout { get; set; } = TimeSpan.FromSeconds(DefaultInitializationSeconds);
 
     /// <summary>
-    /// Whether silent silos are reported to Orleans. By default, a silo is reported if none of its ports answers for the time that Orleans gives it:
-    /// <c>NumMissedProbesLimit</c> times <c>ProbeTimeout</c>. A paused silo is left to Orleans' own probes. If you set false, so is any silent silo. If you set
-    /// true, the word of one silo declares a silent or paused silo dead after <see cref="ReportDeathsAfter"/>.
+    /// When this silo votes to declare another silo dead, ahead of Orleans' own probes. If you set it, <see cref="ReportDeaths"/> and
+    /// <see cref="ReportDeathsAfter"/> have no effect. Default: <see cref="DeathVotes.OnProof"/>, which leaves a frozen or cut-off silo to Orleans.
     /// </summary>
     /// <remarks>
-    /// A silo whose process has ended is always reported. With a debugger attached, a silo neither reports silence nor is reported for it. The default is false
-    /// with <see cref="GossipOptions.WebOnly"/> or a <see cref="GossipOptions.Dialer"/>, because a busy thread pool silences such links. It is also false if
-    /// you set a <see cref="ReportDeathsAfter"/> within which <see cref="StopWithoutMajorityAfter"/> cannot end a silo.
+    /// Silence never counts while either silo has a debugger. Nor does it with <see cref="GossipOptions.WebOnly"/> or a <see cref="GossipOptions.Dialer"/>,
+    /// because a busy thread pool silences such links.
+    /// </remarks>
+    public DeathVotes DeathVotes
+    {
+        get => _deathVotes.Or(DeathVotes.OnProof);
+        set => _deathVotes.Set(value);
+    }
+
+    /// <summary>
+    /// Whether silent silos may be reported to Orleans. Prefer <see cref="DeathVotes"/>. If you set false, only a silo whose process has ended is reported. If
+    /// you set true, the word of one silo declares a silent or paused silo dead after <see cref="ReportDeathsAfter"/>.
+    /// </summary>
+    /// <remarks>
+    /// Unless you set it, it reads as false with <see cref="GossipOptions.WebOnly"/> or a <see cref="GossipOptions.Dialer"/>. It also does if you set a
+    /// <see cref="ReportDeathsAfter"/> within which <see cref="StopWithoutMajorityAfter"/> cannot end a silo.
     /// </remarks>
     public bool ReportDeaths
     {
-        get => _reportDeaths.Or(!WebOnly && Dialer is null && !(ConfiguredReportDeathsAfter - MajorityWatch.LogFlushTime < StopWithoutMajorityAfter));
+        get => _reportDeaths.Or(MayReportSilenceByDefault);
         set => _reportDeaths.Set(value);
     }
 
@@ -66,11 +79,17 @@ public sealed class GossipClusteringOptions : GossipOptions
     /// </summary>
     public TimeSpan? StopWithoutMajorityAfter { get; set; }
 
-    /// <summary>The value that the application gave <see cref="ReportDeaths"/>, or null.</summary>
-    internal bool? ConfiguredReportDeaths => _reportDeaths.Value;
+    /// <summary>The value that the application gave <see cref="ReportDeaths"/>, or null if none counts.</summary>
+    internal bool? ConfiguredReportDeaths => _deathVotes.Value is null ? _reportDeaths.Value : null;
 
-    /// <summary>The value that the application gave <see cref="ReportDeathsAfter"/>, or null.</summary>
-    internal TimeSpan? ConfiguredReportDeathsAfter => _reportDeathsAfter.Value;
+    /// <summary>The value that the application gave <see cref="ReportDeathsAfter"/>, or null if none counts.</summary>
+    internal TimeSpan? ConfiguredReportDeathsAfter => _deathVotes.Value is null ? _reportDeathsAfter.Value : null;
+
+    /// <summary>Whether the silence of another silo can count against it at all.</summary>
+    internal bool MayReportSilence => ConfiguredReportDeaths ?? MayReportSilenceByDefault;
+
+    private bool MayReportSilenceByDefault =>
+        !WebOnly && Dialer is null && !(ConfiguredReportDeathsAfter - MajorityWatch.LogFlushTime < StopWithoutMajorityAfter);
 
     /// <summary>
     /// Whether a client fails to start if none of the seeds' host names can be resolved. The gateway list provider makes this check, so that it is repeated

@@ -59,7 +59,7 @@ static async Task<int> ExplainAsync()
           laptops FIRST COUNT          two nodes on one machine, which are killed and started again
           messages FIRST COUNT [BUG]   heavy messaging. Bugs to plant: {string.Join(", ", Plant.All.Keys)}
           silos FIRST COUNT [BUG]      messages by tag through rollouts, hiccups and crashes. Bugs to plant: {string.Join(", ", SiloStory.Bugs)}
-          deaths FIRST COUNT [BUG]     silos that report each other through crashes, pauses and cuts. Bugs to plant: {string.Join(", ", DeathStory.Rules.Keys.Skip(1))}
+          deaths FIRST COUNT [RULE]    silos that report each other through crashes, pauses and cuts. Rules: silence, and the bugs {string.Join(", ", DeathStory.Rules.Keys.Skip(2))}
           caches FIRST COUNT [NAME]    the cache under overlapping faults, or in one story. Bugs to plant: {string.Join(", ", CacheBugs.All.Keys)}
           caches                       all stories of the cache: {string.Join(", ", CacheStories.All.Keys)}
           pods                         the scripts whose names begin with "pods-"

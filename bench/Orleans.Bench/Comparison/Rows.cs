@@ -16,7 +16,7 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
     /// <summary>The time before a failure. It lets the cluster settle, and Orleans adapt the timeout of its probes.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(30);
 
-    public static string[] Names { get; } = ["kill", "host", "tuned", "beside-kill", "beside-host", "start", "tag"];
+    public static string[] Names { get; } = ["kill", "host", "tuned", "beside-kill", "beside-host", "beside-tuned", "start", "tag"];
 
     public async Task<int> MeasureAsync(IEnumerable<string> names)
     {
@@ -27,9 +27,10 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
             {
                 "kill" => CompareAsync("silo killed, until all grains answer, s", isRate: false, (isPeer, run) => FailAsync(isPeer, run, losesHost: false)),
                 "host" => CompareAsync("host lost, until all grains answer, s", isRate: false, (isPeer, run) => FailAsync(isPeer, run, losesHost: true)),
-                "tuned" => CompareAsync("the same, Redis without EnableConnectionLivenessCheck, s", isRate: false, (isPeer, run) => FailAsync(isPeer, run, losesHost: true, isTuned: isPeer)),
+                "tuned" => CompareAsync("host lost, both without EnableConnectionLivenessCheck, s", isRate: false, (isPeer, run) => FailAsync(isPeer, run, losesHost: true, isTuned: true)),
                 "beside-kill" => CompareAsync("silo killed, Redis with and without AddGossip, s", isRate: false, (isPeer, run) => FailAsync(usesRedis: true, run, losesHost: false, addsGossip: !isPeer)),
                 "beside-host" => CompareAsync("host lost, Redis with and without AddGossip, s", isRate: false, (isPeer, run) => FailAsync(usesRedis: true, run, losesHost: true, addsGossip: !isPeer)),
+                "beside-tuned" => CompareAsync("host lost, Redis with and without AddGossip, both without EnableConnectionLivenessCheck, s", isRate: false, (isPeer, run) => FailAsync(usesRedis: true, run, losesHost: true, isTuned: true, addsGossip: !isPeer)),
                 "start" => CompareAsync("ten silos start, until each sees all as active, s", isRate: false, (isPeer, _) => StartAsync(isPeer)),
                 _ => CompareMessagesAsync(),
             });

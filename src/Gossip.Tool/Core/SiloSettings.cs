@@ -1,3 +1,4 @@
+using Gossip.Hosting;
 using Microsoft.Extensions.Configuration;
 
 namespace Gossip.Tool;
@@ -12,8 +13,7 @@ internal static class SiloSettings
 
     /// <summary>The keys of <c>Orleans:Clustering</c> that are not options of a node.</summary>
     public static readonly IReadOnlyList<string> SiloOnlyKeys =
-        ["ProviderType", "ConnectionString", "ConnectionName", "ServiceKey", "Leases", "InitializationTimeout", "ReportDeaths",
-            "ReportDeathsAfter", "StopWithoutMajorityAfter"];
+        ["ProviderType", "ConnectionString", "ConnectionName", "ServiceKey", "Leases", .. SiloOptionKeys.All];
 
     /// <summary>Gets the section of the clustering provider. Returns null if the application is no silo, or uses another provider.</summary>
     public static IConfigurationSection? FindSection(IConfiguration application) =>

@@ -234,6 +234,38 @@ internal sealed class GossipEngine
         TryProbe(now, endpoint);
     }
 
+    /// <summary>Handles an answer on the lifeline to a member. The end of that connection counts only if datagrams arrive, so they are checked.</summary>
+    public void OnLifelineAnswered(in Moment now, NodeInstance instance)
+    {
+        _context.Now = now;
+        if (Find(instance) is { } member)
+        {
+            Verdicts.OnLifelineAnswered(member);
+            _paths.Check(member);
+        }
+    }
+
+    /// <summary>Handles a lifeline that the member's host has closed, and probes the member at once.</summary>
+    public void OnLifelineClosed(in Moment now, NodeInstance instance)
+    {
+        _context.Now = now;
+        if (Find(instance) is { } member)
+        {
+            Verdicts.OnLifelineClosed(member);
+            TryProbe(now, member.Endpoint);
+        }
+    }
+
+    /// <summary>Pings a suspected or dead member out of turn. If it is reachable again, both nodes refute what they hold against each other.</summary>
+    public void Contact(in Moment now, NodeInstance instance)
+    {
+        _context.Now = now;
+        if (Find(instance) is { State: MemberState.Suspect or MemberState.Dead } member)
+        {
+            _detector.SendPing(member);
+        }
+    }
+
     /// <summary>
     /// Asks the node at <paramref name="endpoint"/> to let this node join. An event with the same <paramref name="token"/> reports the outcome.
     /// </summary>
@@ -380,4 +412,6 @@ internal sealed class GossipEngine
 
         return false;
     }
+
+    private Member? Find(NodeInstance instance) => Table.TryFind(instance.Id, out var member) && member.Instance == instance ? member : null;
 }

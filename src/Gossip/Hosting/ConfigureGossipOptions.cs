@@ -19,10 +19,23 @@ internal sealed class ConfigureGossipOptions(IConfiguration? configuration, Func
                 options,
                 section,
                 Interlocked.Exchange(ref _isLogged, true) ? static () => null : getLoggerFactory,
-                GossipConfiguration.WarnOfUnknownListenerKeys);
+                reader => MarkOtherKeys(reader, options));
 
             // Picks up seeds that a configuration reload adds.
             options.SeedProviders.Add(new ConfigurationSeeds(section.GetSection(nameof(GossipOptions.Seeds)), isAddedByHost: true));
+        }
+    }
+
+    private static void MarkOtherKeys(OptionSection reader, GossipOptions options)
+    {
+        GossipConfiguration.WarnOfUnknownListenerKeys(reader);
+        var isOfProvider = options.GetType() != typeof(GossipOptions);
+        if (isOfProvider)
+        {
+            foreach (var key in SiloOptionKeys.All)
+            {
+                reader.MarkKnown(key);
+            }
         }
     }
 }

@@ -272,7 +272,7 @@ public sealed partial class GossipNode
         var plan = await AddressPlan.OpenAsync(_options, seedResolver, Gate, tlsLinks, Time, cancellationToken).ConfigureAwait(false);
         var random = new SeededRandom(RandomSeed);
         var runtime = NodeSetup.CreateRuntime(_options, directory?.Own, plan, Keys, random, _context, StopInBackground);
-        runtime.Add(Messages.Service, Topics, Streams.Service);
+        runtime.Add(Messages.Service, Topics, Streams.Service, new LifelineService(_context));
         _context.Attach(runtime);
         TablePresence? presence = null;
         if (_options.Table is { } table)

@@ -52,6 +52,10 @@ internal sealed class PacketSwitch(
         {
             return pump.OnFrameAsync(connection, packet, cancellationToken);
         }
+        else if (header.Kind == PacketKind.Lifeline)
+        {
+            Pass(header, packet.Span, connection); // the connection stays unknown to all other senders
+        }
         else
         {
             if (pump.Links.Add(connection, header.Sender) && connection.Peer.IsNone && IsReadable(header) && views.Current.Find(header.Sender.Id) is null)
@@ -59,6 +63,7 @@ internal sealed class PacketSwitch(
                 connection.TrySend(ClientDirectory.CreateQuery(header with { Sender = identity.Instance }, header.Sender)); // it may be a client
             }
 
+            Bind(header, connection);
             Pass(header, packet.Span, connection);
         }
 
@@ -94,22 +99,30 @@ internal sealed class PacketSwitch(
 
     public void OnAcceptFailed(Exception error) => report.OnAcceptFailed(transport.LocalEndpoint, error);
 
-    private static bool IsForPump(PacketKind kind) => kind is not (PacketKind.Data or PacketKind.Agreement or PacketKind.Stream);
+    private static bool IsForPump(PacketKind kind) => kind is not (PacketKind.Data or PacketKind.Agreement or PacketKind.Stream or PacketKind.Lifeline);
 
     private bool IsReadable(in PacketHeader header) =>
         header.ClusterHash == identity.ClusterHash && header.KeyId == 0 && identity.Versions.Contains(header.Version);
+
+    /// <summary>Gives a connection whose peer is still unknown to the member that sent a packet on it. Frames to that member then use the connection.</summary>
+    private void Bind(in PacketHeader header, ITransportConnection connection)
+    {
+        if (!connection.Peer.IsNone || !IsReadable(header))
+        {
+            return;
+        }
+
+        if (views.Current.Find(header.Sender.Id) is { } member && member.Instance == header.Sender)
+        {
+            transport.BindConnection(connection, member.Endpoint);
+        }
+    }
 
     private void Pass(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
     {
         if (!IsReadable(header))
         {
             return;
-        }
-
-        // A connection whose peer is still unknown now belongs to the member that sent this packet. Frames to that member then use the connection.
-        if (connection is { Peer.IsNone: true } && views.Current.Find(header.Sender.Id) is { } member && member.Instance == header.Sender)
-        {
-            transport.BindConnection(connection, member.Endpoint);
         }
 
         foreach (var service in _byKind[(int)header.Kind])

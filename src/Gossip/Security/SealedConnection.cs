@@ -28,6 +28,10 @@ internal sealed class SealedConnection(SealedTransport owner, ITransportConnecti
 
     public NodeId RemoteNode => inner.RemoteNode;
 
+    public int LocalPort => inner.LocalPort;
+
+    public RemoteEnding Ending => inner.Ending;
+
     public bool TrySend(ReadOnlySpan<byte> packet) => TryQueue(new(packet));
 
     public bool TryQueue(in OutgoingFrame frame) => inner.TryQueue(frame with { Seal = owner.FrameSeal });

@@ -115,7 +115,8 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
     void IFrameSeal.Seal(ReadOnlySpan<byte> packet, Span<byte> destination)
     {
         Counters.Sealed.Add();
-        var sealer = PacketHeader.HasKind(packet, PacketKind.Bypass) ? _datagramSealer : _streamSealer;
+        var overtakes = PacketHeader.HasKind(packet, PacketKind.Bypass) || PacketHeader.HasKind(packet, PacketKind.Lifeline);
+        var sealer = overtakes ? _datagramSealer : _streamSealer;
         sealer.Seal(_keys.Ring.Primary!, packet, destination);
     }
 
@@ -137,6 +138,8 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
 
     // Wrap would keep an entry for ever if the dial fails.
     public ITransportConnection? GetBypass(in NodeEndpoint peer) => _inner.GetBypass(peer) is { } bypass ? new SealedConnection(this, bypass) : null;
+
+    public ITransportConnection? DialPrivate(in NodeEndpoint peer) => _inner.DialPrivate(peer) is { } dialled ? new SealedConnection(this, dialled) : null;
 
     public void Disconnect(in NodeEndpoint peer, Func<ITransportConnection, bool> keep, Exception reason) =>
         _inner.Disconnect(peer, keep, reason);
@@ -191,7 +194,8 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
         }
 
         using var buffer = new RentedBuffer(packet.Length);
-        var verdict = Open(header.Kind == PacketKind.Bypass ? _datagramOpener : _streamOpener, ring, header, packet.Span, buffer.Bytes);
+        var overtakes = header.Kind is PacketKind.Bypass or PacketKind.Lifeline;
+        var verdict = Open(overtakes ? _datagramOpener : _streamOpener, ring, header, packet.Span, buffer.Bytes);
         if (verdict == SealVerdict.Opened)
         {
             sealedConnection.IsTrusted = true;

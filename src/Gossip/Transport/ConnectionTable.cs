@@ -72,15 +72,22 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
 
             foreach (var (other, _) in _running)
             {
-                if (other.IsBypass && other.IsOpen && other.Dialled == peer)
+                if (other.Use == ConnectionUse.Bypass && other.IsOpen && other.Dialled == peer)
                 {
                     return other;
                 }
             }
 
-            var bypass = new StreamConnection(++_lastId, peer, options.Dialer(peer), this) { IsBypass = true, Peer = default };
-            _ = Run(bypass);
-            return bypass;
+            return DialApart(peer, ConnectionUse.Bypass);
+        }
+    }
+
+    /// <inheritdoc cref="ITransport.DialPrivate"/>
+    public StreamConnection? DialPrivate(in NodeEndpoint peer)
+    {
+        lock (_gate)
+        {
+            return _closed ? null : DialApart(peer, ConnectionUse.Private);
         }
     }
 
@@ -172,7 +179,8 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     {
         foreach (var connection in Snapshot())
         {
-            if ((connection.Peer == peer || connection.Dialled == peer) && !keep(connection))
+            var leadsToPeer = connection.Peer == peer || connection.Dialled == peer;
+            if (leadsToPeer && connection.Use != ConnectionUse.Private && !keep(connection))
             {
                 connection.Close(reason);
             }
@@ -213,7 +221,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     {
         foreach (var connection in Snapshot())
         {
-            connection.CheckTimeouts(connection.IsBypass || IsRedundant(connection));
+            connection.CheckTimeouts(connection.Use == ConnectionUse.Bypass || IsRedundant(connection));
         }
     }
 
@@ -241,6 +249,13 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
             CloseEach(new ObjectDisposedException(nameof(SocketTransport), "The node stopped."));
             await all.ConfigureAwait(false);
         }
+    }
+
+    private StreamConnection DialApart(in NodeEndpoint peer, ConnectionUse use)
+    {
+        var connection = new StreamConnection(++_lastId, peer, options.Dialer(peer), this) { Use = use, Peer = default };
+        _ = Run(connection);
+        return connection;
     }
 
     /// <summary>Runs a connection on a strand of its own, so that neither a sender nor the accept loop runs its dial or its reader.</summary>
@@ -289,7 +304,8 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         _selected.Remove(peer);
         foreach (var other in _running.Keys)
         {
-            if (other != connection && other.IsOpen && !other.IsBypass && (other.Peer == peer || other.Dialled == peer))
+            var leadsToPeer = other.Peer == peer || other.Dialled == peer;
+            if (leadsToPeer && other != connection && other is { IsOpen: true, Use: ConnectionUse.Shared })
             {
                 _selected.Add(peer, other);
                 return;

@@ -18,6 +18,9 @@ internal interface IByteLink : IDisposable
     /// </summary>
     NodeId RemoteNode => default;
 
+    /// <summary>The port of this side's TCP socket, or 0 if the link has no socket of its own.</summary>
+    int LocalPort => 0;
+
     /// <summary>Receives bytes. Returns 0 when the peer will send no more.</summary>
     ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken);
 

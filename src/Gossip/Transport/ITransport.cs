@@ -79,6 +79,12 @@ internal interface ITransportConnection
     /// <summary>The only node that may send packets on this connection, or the default value if any node may.</summary>
     NodeId RemoteNode => default;
 
+    /// <inheritdoc cref="IByteLink.LocalPort"/>
+    int LocalPort => 0;
+
+    /// <summary>How the other side has ended the connection. Read it after <see cref="ITransportSink.OnDisconnected"/>.</summary>
+    RemoteEnding Ending => RemoteEnding.None;
+
     /// <summary>Queues a frame on this connection. Returns false when the connection is closed or its queue is full.</summary>
     bool TrySend(ReadOnlySpan<byte> packet);
 
@@ -154,6 +160,12 @@ internal interface ITransport : IAsyncDisposable
     /// frames are not reported: a peer that accepts no new connection may still be running. It has no <see cref="ITransportConnection.Peer"/>.
     /// </summary>
     ITransportConnection? GetBypass(in NodeEndpoint peer) => null;
+
+    /// <summary>
+    /// Dials a connection that only the caller uses. It has no <see cref="ITransportConnection.Peer"/>, and outlasts <see cref="Disconnect"/>. Neither a
+    /// failed dial nor lost frames are reported. Returns null if the transport has stopped, or has no such connections.
+    /// </summary>
+    ITransportConnection? DialPrivate(in NodeEndpoint peer) => null;
 
     /// <summary>Sets the peer of an accepted connection, so that frames to <paramref name="peer"/> use it.</summary>
     void BindConnection(ITransportConnection connection, in NodeEndpoint peer);

@@ -10,6 +10,8 @@ internal sealed class SocketLink(WatchedSocket socket) : IByteLink
 
     public NodeEndpoint RemoteEndpoint => socket.Remote;
 
+    public int LocalPort => socket.LocalPort;
+
     /// <summary>Dials a TCP connection.</summary>
     public static async ValueTask<IByteLink> ConnectAsync(NodeEndpoint target, CancellationToken cancellationToken) =>
         new SocketLink(await WatchedSocket.ConnectAsync(target, cancellationToken).ConfigureAwait(false));

@@ -150,6 +150,8 @@ internal sealed class SocketTransport : ITransport
 
     public ITransportConnection? GetBypass(in NodeEndpoint peer) => Table.GetBypass(peer);
 
+    public ITransportConnection? DialPrivate(in NodeEndpoint peer) => Table.DialPrivate(peer);
+
     public void BindConnection(ITransportConnection connection, in NodeEndpoint peer) => Table.Bind((StreamConnection)connection, peer);
 
     public void Disconnect(in NodeEndpoint peer, Func<ITransportConnection, bool> keep, Exception reason) => Table.Disconnect(peer, keep, reason);

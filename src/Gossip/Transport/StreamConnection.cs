@@ -67,6 +67,10 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     public NodeId RemoteNode { get; private set; }
 
+    public int LocalPort { get; private set; }
+
+    public RemoteEnding Ending { get; private set; }
+
     private bool IsAccepted => Dialled.IsNone;
 
     /// <summary>Whether the link has ever been established.</summary>
@@ -81,8 +85,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
     /// <summary>Whether a frame or its answer may have to wait behind many bytes.</summary>
     public bool IsLoaded => HasExpired(ref _writingSince, SlowWrite) || IsRecentLoad(ref _largeWriteAt) || IsRecentLoad(ref _partReceivedAt);
 
-    /// <summary>Whether <see cref="ITransport.GetBypass"/> dialled this connection.</summary>
-    public bool IsBypass { get; init; }
+    public ConnectionUse Use { get; init; }
 
     /// <summary>Whether the connection accepts frames. Guarded by the lock of the table.</summary>
     public bool IsOpen { get; set; } = true;
@@ -199,6 +202,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
             var link = await opening.OpenAsync(linked.Token).ConfigureAwait(false);
             RemoteEndpoint = link.RemoteEndpoint;
             RemoteNode = link.RemoteNode;
+            LocalPort = link.LocalPort;
             var now = _options.TimeProvider.GetTicks();
             Volatile.Write(ref _openedAt, now);
             Volatile.Write(ref _lastActivityAt, now);
@@ -224,6 +228,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
                 var count = await link.ReceiveAsync(decoder.GetMemory(), _stop.Token).ConfigureAwait(false);
                 if (count == 0)
                 {
+                    Ending = RemoteEnding.Closed;
                     Close(decoder.IsEmpty ? null : new EndOfStreamException("The peer closed the connection in the middle of a frame."));
                     return;
                 }
@@ -243,6 +248,11 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
             if (error is InvalidDataException)
             {
                 _counters.Oversize.Add();
+            }
+
+            if (error.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionReset })
+            {
+                Ending = RemoteEnding.Reset;
             }
 
             Fail(error);
@@ -342,7 +352,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
     {
         var error = _error ?? new IOException("The connection was closed.");
         var frames = _queue.TakeUnsent().Span;
-        while (!frames.IsEmpty && !IsBypass)
+        while (!frames.IsEmpty && Use == ConnectionUse.Shared)
         {
             _counters.FramesUndeliverable.Add();
             _sink.OnFrameUndeliverable(Peer, FrameFormat.TakeFirst(ref frames), error);

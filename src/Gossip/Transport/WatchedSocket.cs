@@ -47,6 +47,7 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
         {
             (socket.NoDelay, socket.Blocking) = (true, false);
             Remote = NodeEndpoint.From((IPEndPoint)socket.RemoteEndPoint!);
+            LocalPort = ((IPEndPoint)socket.LocalEndPoint!).Port;
             Watcher.Guard(socket, OnReadable);
         }
         catch
@@ -57,6 +58,8 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
     }
 
     public NodeEndpoint Remote { get; }
+
+    public int LocalPort { get; }
 
     /// <summary>Connects a socket to <paramref name="target"/>.</summary>
     /// <exception cref="SocketException">The target does not answer.</exception>

@@ -30,6 +30,9 @@ internal enum PacketKind : byte
     /// frames that it overtakes stay within their replay window.
     /// </summary>
     Bypass = 5,
+
+    /// <summary>A packet between two silos, on a connection that carries no other kind. It is sealed like <see cref="Bypass"/>.</summary>
+    Lifeline = 6,
 }
 
 /// <summary>

@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -46,12 +47,18 @@ internal static class GossipClusteringServices
         services.Configure<TypeManifestOptions>(static types => types.AllowedTypes.UnionWith([typeof(SendOutcome).FullName!, typeof(PayloadKind).FullName!]));
     }
 
-    private sealed class ConfigureFromHost(IEnumerable<IConfigureOptions<GossipOptions>> hostSetups, OrleansCodec codec)
+    private sealed class ConfigureFromHost(IEnumerable<IConfigureOptions<GossipOptions>> hostSetups, OrleansCodec codec, IServiceProvider services)
         : IConfigureOptions<GossipClusteringOptions>
     {
         public void Configure(GossipClusteringOptions options)
         {
             options.MessageTypes.AddCodec(codec); // before the application registers types that need it
+            if (services.GetService<IConfiguration>()?.GetSection(GossipOptions.SectionName) is { } section)
+            {
+                // No logger, because the host's setup reads the other keys, and warns of unknown ones.
+                GossipConfiguration.Bind(options.GetType(), section, static () => null, reader => GossipProviderBuilder.ReadOwnOptions(reader, options));
+            }
+
             foreach (var setup in hostSetups)
             {
                 setup.Configure(options);

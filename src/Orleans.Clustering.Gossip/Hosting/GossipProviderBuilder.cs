@@ -42,15 +42,22 @@ internal sealed class GossipProviderBuilder : IProviderBuilder<ISiloBuilder>, IP
             reader.MarkKnown(ProviderSection.ProviderType);
             GossipConfiguration.WarnOfUnknownListenerKeys(reader);
             reader.Flag(Leases, static _ => { }); // only marks the key as known; UsesLeases reads it
-            reader.Duration(nameof(target.InitializationTimeout), value => target.InitializationTimeout = value);
-            reader.Flag(nameof(target.ReportDeaths), value => target.ReportDeaths = value);
-            reader.Duration(nameof(target.ReportDeathsAfter), value => target.ReportDeathsAfter = value);
-            reader.Duration(nameof(target.StopWithoutMajorityAfter), value => target.StopWithoutMajorityAfter = value);
+            ReadOwnOptions(reader, target);
             foreach (var seed in TextValue.SplitList(ReadConnectionString(reader, target, configuration)).Except(target.Seeds, StringComparer.Ordinal).ToList())
             {
                 target.Seeds.Add(seed);
             }
         });
+
+    /// <summary>Reads the options that a node without Orleans lacks. <see cref="SiloOptionKeys"/> lists them.</summary>
+    public static void ReadOwnOptions(OptionSection reader, GossipClusteringOptions target)
+    {
+        reader.Duration(nameof(target.InitializationTimeout), value => target.InitializationTimeout = value);
+        reader.Value<DeathVotes>(nameof(target.DeathVotes), DeathVotesConverter.TryParse, value => target.DeathVotes = value, DeathVotesConverter.Choices);
+        reader.Flag(nameof(target.ReportDeaths), value => target.ReportDeaths = value);
+        reader.Duration(nameof(target.ReportDeathsAfter), value => target.ReportDeathsAfter = value);
+        reader.Duration(nameof(target.StopWithoutMajorityAfter), value => target.StopWithoutMajorityAfter = value);
+    }
 
     /// <summary>
     /// Gets the connection string, which is either given directly or referenced by name. A name that refers to no connection string is an error,

@@ -44,10 +44,11 @@ public static class GossipSiloBuilderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<SiloNode>());
         services.AddSingleton<IHealthCheckParticipant>(static provider => provider.GetRequiredService<SiloNode>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MembershipFeed>();
-        services.AddSingleton<DeathVotes>();
+        services.AddSingleton<VoteWriter>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, DeathReporter>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, DebuggerWatch>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, TableWatch>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, DeathNoticeWatch>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MajorityWatch>();
         services.AddSingleton<SiloHealthCheck>(); // it keeps state between runs
         services.AddHealthChecks().AddCheck<SiloHealthCheck>(SiloHealthCheck.Name, tags: [SiloHealthCheck.Tag]);

@@ -1,22 +1,33 @@
+using Gossip;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Member = Gossip.ClusterMember;
 
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Reports dead silos to Orleans: gives each silo that gossip suspects a <see cref="SuspectWatch"/>.</summary>
 internal sealed partial class DeathReporter(
-    SiloNode silo, DeathVotes votes, IServiceProvider services, IOptions<GossipClusteringOptions> options, ILogger<DeathReporter> logger) : SiloTask
+    SiloNode silo, VoteWriter votes, TableChoice table, IServiceProvider services, IOptions<GossipClusteringOptions> options, ILogger<DeathReporter> logger)
+    : SiloTask
 {
     private Patience Patience => field ??= OrleansPatience.Of(options.Value, services);
+
+    private bool MayVote =>
+        options.Value.DeathVotes != DeathVotes.None && services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value.LivenessEnabled;
 
     /// <inheritdoc cref="SuspectWatch.RunAsync"/>
     internal async Task ReportAsync(IClusterMembershipService membership, Member suspect, SiloAddress address)
     {
+        if (!MayVote)
+        {
+            return;
+        }
+
         try
         {
-            await new Watch(this, silo, votes, membership, suspect, address).RunAsync(Stopping).ConfigureAwait(false);
+            await new Watch(this, silo, membership, suspect, address).RunAsync(Stopping).ConfigureAwait(false);
         }
         catch (Exception e) when (!Stopping.IsCancellationRequested)
         {
@@ -29,9 +40,16 @@ internal sealed partial class DeathReporter(
     }
 
     /// <summary>Whether a member's silence is enough to report it. A member without a gossip port is also silent while its thread pool is busy.</summary>
-    internal bool MayReportSilence(Member suspect) =>
-        options.Value.ReportDeaths && (suspect.Address.Port != 0 || options.Value.ConfiguredReportDeaths == true)
-        && !DebuggerWatch.IsDebugged(silo.Node.View.Find(suspect.Id) ?? suspect) && !DebuggerWatch.IsDebugged(silo.Node.View.Local);
+    internal bool MayReportSilence(Member suspect)
+    {
+        var view = silo.Node.View;
+        if (DebuggerWatch.IsDebugged(view.Find(suspect.Id) ?? suspect) || DebuggerWatch.IsDebugged(view.Local))
+        {
+            return false;
+        }
+
+        return suspect.Address.Port == 0 ? options.Value.ConfiguredReportDeaths == true : options.Value.MayReportSilence;
+    }
 
     protected override Task RunAsync()
     {
@@ -42,12 +60,31 @@ internal sealed partial class DeathReporter(
             SiloAddressMetadata.SiloOf(suspect) is { } address ? ReportAsync(membership, suspect, address) : Task.CompletedTask;
     }
 
-    private async Task TellOrleansAsync(IClusterMembershipService membership, SiloAddress address, bool isVote)
+    /// <summary>
+    /// Whether a silence is not this silo's own. A read of this package's table shows that. Another provider's table also answers a silo that is cut off from
+    /// the other silos, so there gossip must reach most of the active ones.
+    /// </summary>
+    internal async Task<bool> HasMajorityAsync(ClusterMembershipSnapshot view)
+    {
+        if (table.IsOurs)
+        {
+            return await silo.HasMajorityAsync(DeathRule.Step, Stopping).ConfigureAwait(false);
+        }
+
+        var active = view.Members.Values.Where(static member => member.Status == SiloStatus.Active).Select(static member => member.SiloAddress).ToList();
+        var reached = silo.Node.View.InState(MemberState.Alive).Select(SiloAddressMetadata.SiloOf).Intersect(active).Count();
+        return 2 * reached > active.Count;
+    }
+
+    private async Task TellOrleansAsync(IClusterMembershipService membership, SiloAddress address, Member suspect, Func<DeathReport> decide)
     {
         try
         {
-            LogReport(address);
-            await (isVote ? votes.AddAsync(membership, address, Stopping) : membership.TryKill(address)).ConfigureAwait(false);
+            if (await votes.TryCastAsync(membership, address, decide, Stopping).ConfigureAwait(false))
+            {
+                var cause = DescribeCause(suspect);
+                LogReport(address, cause);
+            }
         }
         catch (Exception e) when (!Stopping.IsCancellationRequested)
         {
@@ -55,8 +92,16 @@ internal sealed partial class DeathReporter(
         }
     }
 
-    [LoggerMessage(EventId = 4, Level = LogLevel.Information, Message = "Gossip detected that silo {Silo} is dead. Asking Orleans to declare it dead.")]
-    private partial void LogReport(SiloAddress silo);
+    private string DescribeCause(Member suspect) => suspect switch
+    {
+        { IsEndProven: true } => "Its process has ended.",
+        { Verdict: MemberVerdict.Unlisted or MemberVerdict.Ended } => "It is silent, and the platform no longer lists it.",
+        _ when silo.Node.View.Find(suspect.Id) is { } latest && latest.Instance != suspect.Instance => "A newer process of its node has replaced it.",
+        _ => "It was silent for longer than DeathVotes or ReportDeathsAfter allows.",
+    };
+
+    [LoggerMessage(EventId = 4, Level = LogLevel.Information, Message = "Gossip detected that silo {Silo} is dead. Asking Orleans to declare it dead. {Cause}")]
+    private partial void LogReport(SiloAddress silo, string cause);
 
     [LoggerMessage(
         EventId = 5,
@@ -64,26 +109,23 @@ internal sealed partial class DeathReporter(
         Message = "Could not report to Orleans that silo {Silo} is dead. If no later report succeeds, Orleans' own probes will detect the death.")]
     private partial void LogFailed(Exception error, SiloAddress silo);
 
-    private sealed class Watch(
-        DeathReporter reporter, SiloNode silo, DeathVotes votes, IClusterMembershipService membership, Member suspect, SiloAddress address)
+    private sealed class Watch(DeathReporter reporter, SiloNode silo, IClusterMembershipService membership, Member suspect, SiloAddress address)
         : SuspectWatch(silo.Node, suspect, reporter.Patience, TimeProvider.System)
     {
         protected override bool IsPending => membership.CurrentSnapshot.Members.TryGetValue(address, out var member) && member.Status != SiloStatus.Dead;
 
         protected override bool MayReportSilence => reporter.MayReportSilence(Suspect);
 
-        protected override int Rank => silo.Node.View.Present.Count(member =>
-            member.Instance != Suspect.Instance && SiloAddressMetadata.SiloOf(member) is { } other && silo.Silo is not null && other.CompareTo(silo.Silo) < 0);
+        protected override bool IsSilo(Member member) => SiloAddressMetadata.SiloOf(member) is not null;
 
         protected override bool IsSameSilo(Member successor) => address.Equals(SiloAddressMetadata.SiloOf(successor));
 
         protected override Task<PortAnswer> CheckPortsAsync(CancellationToken cancellationToken) =>
-            DeathProof.CheckAsync(DeathProof.EndpointsOf(address, Suspect), cancellationToken);
+            SiloPortCheck.CheckAsync(SiloPortCheck.EndpointsOf(address, Suspect), cancellationToken);
 
-        protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) =>
-            votes.HasMajorityAsync(membership.CurrentSnapshot, cancellationToken);
+        protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) => reporter.HasMajorityAsync(membership.CurrentSnapshot);
 
-        protected override Task ReportAsync(DeathReport report, CancellationToken cancellationToken) =>
-            reporter.TellOrleansAsync(membership, address, isVote: report == DeathReport.Vote);
+        protected override Task ReportAsync(Func<DeathReport> decide, CancellationToken cancellationToken) =>
+            reporter.TellOrleansAsync(membership, address, Suspect, decide);
     }
 }

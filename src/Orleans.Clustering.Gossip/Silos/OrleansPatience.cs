@@ -8,6 +8,7 @@ namespace Orleans.Clustering.Gossip;
 internal static class OrleansPatience
 {
     private static readonly TimeSpan Longest = TimeSpan.FromDays(365);
+    private static readonly TimeSpan OfUnlisted = TimeSpan.FromSeconds(GossipClusteringOptions.DefaultReportSeconds);
 
     public static Patience Of(GossipClusteringOptions options, IServiceProvider services)
     {
@@ -17,9 +18,17 @@ internal static class OrleansPatience
         }
 
         var membership = services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value;
-        var (probes, lease) = (AllProbes(membership.ProbeTimeout, membership), FindAssumedDetection(membership, services));
+        var lease = FindAssumedDetection(membership, services);
         var untilStopped = options.StopWithoutMajorityAfter + MajorityWatch.LogFlushTime ?? TimeSpan.Zero;
-        return new(Max(probes, lease), Max(Min(probes, Max(options.ReportDeathsAfter, untilStopped)), lease));
+        var shortest = Max(lease, untilStopped);
+        var ofUnlisted = Max(shortest, Min(AllProbes(membership.ProbeTimeout, membership), OfUnlisted));
+        if (options.DeathVotes.Silence is not { } silence)
+        {
+            return new(OfSilence: null, ofUnlisted) { HasList = options.SeedsListAllNodes };
+        }
+
+        var ofSilence = Max(shortest, silence);
+        return new(ofSilence, Min(ofUnlisted, ofSilence));
     }
 
     /// <summary>

@@ -12,6 +12,14 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
     /// <summary>How long each pair of silos waits after the previous pair has begun. That leaves time for a few writes to the table.</summary>
     private static readonly TimeSpan DelayPerPair = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>The pause before a report is repeated. It is short, because the votes of two silos often collide. It then doubles.</summary>
+    private static readonly TimeSpan FirstReportPause = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The longest such pause. Each report reads the table, also while other silos' votes are missing.</summary>
+    private static readonly TimeSpan LongestReportPause = TimeSpan.FromSeconds(8);
+
+    private long _startedAt;
+
     /// <summary>The suspect as this node last saw it.</summary>
     protected Member Suspect { get; private set; } = suspect;
 
@@ -20,8 +28,7 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
 
     protected abstract bool MayReportSilence { get; }
 
-    /// <summary>The number of present silos that report before this one.</summary>
-    protected abstract int Rank { get; }
+    private TimeSpan Now => time.GetElapsedTime(_startedAt);
 
     /// <summary>Gives each suspicion one watch at a time. A member that recovers raises its incarnation.</summary>
     public static async Task WatchAllAsync(GossipNode node, Func<Member, Task> watch, CancellationToken cancellationToken)
@@ -44,34 +51,29 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
     /// <summary>Checks and reports until the suspect recovers, or Orleans shows it as dead. Orleans drops a report that conflicts with another write.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        var turn = Rank / ReportersAtOnce;
+        var turn = CountEarlierReporters() / ReportersAtOnce;
         await Task.Delay(DelayPerPair * turn, time, cancellationToken).ConfigureAwait(false);
-        var start = time.GetTimestamp();
+        _startedAt = time.GetTimestamp();
         var rule = new DeathRule(patience, turn);
-        while (Look() is not null)
+        var reportPause = FirstReportPause;
+        var nextReportAt = TimeSpan.Zero;
+        while (Look() is { } seen)
         {
             var next = Task.Delay(rule.Pause, time, cancellationToken);
-            PortAnswer? answer = rule.NeedsPorts ? await CheckPortsAsync(cancellationToken).ConfigureAwait(false) : null;
-
-            // Gossip has not dialled a member that it knows only by rumour, so its verdict lacks this refusal.
-            var isRefusal = answer == PortAnswer.Refusing && !await node.HasSignOfLifeAsync(Suspect.Instance, cancellationToken).ConfigureAwait(false);
-            if (Look() is not { } seen)
+            await ObserveAsync(rule, seen, cancellationToken).ConfigureAwait(false);
+            if (Now >= nextReportAt && Decide(rule) != DeathReport.None)
             {
-                return;
-            }
-
-            var report = answer is { } ports ? rule.OnPorts(ports, isRefusal ? seen.Refused : seen) : DeathReport.None;
-            var hasMajority = report == DeathReport.None && rule.IsSilence(seen) && await HasMajorityAsync(cancellationToken).ConfigureAwait(false);
-            var forSilence = rule.OnStep(time.GetElapsedTime(start), seen, hasMajority);
-            report = report == DeathReport.None ? forSilence : report;
-            if (report != DeathReport.None && Look() is not null)
-            {
-                await ReportAsync(report, cancellationToken).ConfigureAwait(false);
+                nextReportAt = Now + reportPause;
+                await ReportAsync(() => Decide(rule), cancellationToken).ConfigureAwait(false);
+                next = Task.Delay(Min(reportPause, DeathRule.Step), time, cancellationToken);
+                reportPause = Min(reportPause * 2, LongestReportPause);
             }
 
             await next.ConfigureAwait(false);
         }
     }
+
+    protected abstract bool IsSilo(Member member);
 
     /// <summary>Whether a later generation of the suspect's node belongs to the same silo.</summary>
     protected abstract bool IsSameSilo(Member successor);
@@ -80,7 +82,34 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
 
     protected abstract Task<bool> HasMajorityAsync(CancellationToken cancellationToken);
 
-    protected abstract Task ReportAsync(DeathReport report, CancellationToken cancellationToken);
+    /// <summary>Makes one attempt to report the suspect. It must call <paramref name="decide"/> after any wait, just before it writes.</summary>
+    protected abstract Task ReportAsync(Func<DeathReport> decide, CancellationToken cancellationToken);
+
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    /// <summary>Counts the silos between this one and the suspect in the ring of node ids. The nearest ones hold its lifelines, so they report first.</summary>
+    private int CountEarlierReporters()
+    {
+        var others = node.View.InState(MemberState.Alive).Where(IsSilo).Select(static silo => silo.Id);
+        var ring = others.Union([node.Id, Suspect.Id]).Order().ToList();
+        return (ring.IndexOf(Suspect.Id) - ring.IndexOf(node.Id) - 1 + ring.Count) % ring.Count;
+    }
+
+    private async Task ObserveAsync(DeathRule rule, Sighting before, CancellationToken cancellationToken)
+    {
+        if (rule.NeedsPorts(before))
+        {
+            rule.OnPorts(await CheckPortsAsync(cancellationToken).ConfigureAwait(false));
+        }
+
+        if (Look() is { } seen)
+        {
+            var hasMajority = rule.IsSilence(seen) && await HasMajorityAsync(cancellationToken).ConfigureAwait(false);
+            rule.OnStep(Now, seen, hasMajority);
+        }
+    }
+
+    private DeathReport Decide(DeathRule rule) => Look() is { } seen ? rule.Decide(Now, seen) : DeathReport.None;
 
     /// <summary>Returns null when the watch is over. A suspect that gossip has forgotten keeps its last verdict.</summary>
     private Sighting? Look()
@@ -94,8 +123,13 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
             return null;
         }
 
-        Suspect = isReplaced ? Suspect : member;
         var hearsOthers = view.Present.Any(static other => !other.IsLocal && other.Verdict == MemberVerdict.Running);
-        return new(isReplaced ? MemberVerdict.Ended : member.Verdict, isReplaced || member.State == MemberState.Dead, MayReportSilence, hearsOthers);
+        if (isReplaced)
+        {
+            return new(MemberVerdict.Ended, IsDead: true, MayReportSilence, hearsOthers);
+        }
+
+        Suspect = member;
+        return new(member.Verdict, member.State == MemberState.Dead, MayReportSilence, hearsOthers) { IsEndProven = member.IsEndProven };
     }
 }

@@ -39,7 +39,12 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [Long(IsPatient = true, IsSampled = true)]
     public Task Silos_are_reported_quickly_on_evidence_and_never_for_a_hiccup() => PlayAsync($"deaths 1 {LongAttribute.Size(sample: 1, whole: 12)}");
 
+    [Fact]
+    [Long(IsPatient = true)]
+    public Task Silos_that_vote_on_silence_wait_for_its_whole_time() => PlayAsync("deaths 1 12 silence");
+
     [Theory]
+    [InlineData("unasked", "patience")]
     [InlineData("hasty", "patience")]
     [InlineData("idle", "detection")]
     [Long(IsPatient = true)]

@@ -4,6 +4,7 @@ using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Operations;
 using Gossip.Registers;
+using Gossip.Runtime;
 using Gossip.Security;
 using Gossip.Tests.Engine.Membership;
 using Gossip.Topics;
@@ -107,6 +108,7 @@ public class WireDocumentTests
             (Root, WireEncoding.Encode(new LaneHeader { Lane = 1, ReadsBundles = true }, static (ref writer, header) => header.Write(ref writer))),
             ("Bundle", BundleFormat.Encode(new(new(PayloadKind.MessagePack, new byte[1]), new byte[1], new byte[4]) { FirstObject = 0, WasOrleansOnly = true }).ToArray()),
             ("SiloNotice", WireEncoding.Encode(new SiloNotice(GoldenPackets.A, IsStopping: true, 1), SiloNotice.Write)),
+            ("LifelineMessage", WireEncoding.Encode(new LifelineMessage(GoldenPackets.A, true, 1, true, true), LifelineMessage.Write)),
             ("NodeUpdate", new NodeUpdate().AddTag("a").Encode()),
             ("HandOverRequest", WireEncoding.Encode(new HandOverRequest("a", node, 1, node), HandOverRequest.Write)),
             .. Messaging.ClientFanOutTests.Samples(),

@@ -12,7 +12,9 @@ internal sealed class Line
     public Line(NodeNetwork network, ProcessTransport dialler, ProcessTransport dialled)
     {
         (_there, _back) = (new Wire(network, dialler.Machine, dialled.Machine), new Wire(network, dialled.Machine, dialler.Machine));
-        (Near, Far) = (new LineEnd(dialler, dialled.LocalEndpoint, _back, _there), new LineEnd(dialled, dialler.LocalEndpoint, _there, _back));
+        var isProxied = network.Proxied.Overlaps([dialler.Machine, dialled.Machine]);
+        Near = new LineEnd(dialler, dialled.LocalEndpoint, _back, _there) { LocalPort = dialler.LocalEndpoint.Port + (isProxied ? 1 : 0) };
+        Far = new LineEnd(dialled, dialler.LocalEndpoint, _there, _back);
     }
 
     /// <summary>The end of the process that dialled.</summary>
@@ -29,6 +31,13 @@ internal sealed class Line
         _back.Break();
     }
 
+    /// <summary>Closes both directions in an orderly way, as the end of a proxy does.</summary>
+    public void End()
+    {
+        _there.End();
+        _back.End();
+    }
+
     public void Release()
     {
         _there.Release();
@@ -42,6 +51,8 @@ internal sealed class LineEnd(ProcessTransport owner, NodeEndpoint remote, Wire 
     public ProcessTransport Owner => owner;
 
     public NodeEndpoint RemoteEndpoint => remote;
+
+    public int LocalPort { get; init; }
 
     public bool IsClosed { get; private set; }
 

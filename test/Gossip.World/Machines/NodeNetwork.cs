@@ -38,6 +38,9 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     /// <summary>The ports of a laptop that are forwarded to another machine. They look free, as they are when the forwarder has ended.</summary>
     public HashSet<int> Forwarded { get; } = [];
 
+    /// <summary>The machines whose new connections pass a proxy, so that the two ends see different ports.</summary>
+    public HashSet<int> Proxied { get; } = [];
+
     /// <summary>Whether a cut refuses dials, as a firewall can.</summary>
     public bool Rejects { get; set; }
 
@@ -87,6 +90,8 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     /// <summary>Breaks the connections that one machine has dialled to another.</summary>
     public void Break(int from, int to) =>
         _lines.FindAll(line => (line.Near.Owner.Machine, line.Far.Owner.Machine) == (from, to)).ForEach(static line => line.Break());
+
+    public List<Line> LinesOf(int machine) => _lines.FindAll(line => line.Near.Owner.Machine == machine || line.Far.Owner.Machine == machine);
 
     public void Heal(int from, int to)
     {

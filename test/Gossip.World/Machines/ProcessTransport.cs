@@ -72,6 +72,8 @@ internal sealed class ProcessTransport : ITransport, IVirtualNetwork, ILoopback
 
     public ITransportConnection? GetBypass(in NodeEndpoint peer) => _connections.GetBypass(peer);
 
+    public ITransportConnection? DialPrivate(in NodeEndpoint peer) => _connections.DialPrivate(peer);
+
     public void BindConnection(ITransportConnection connection, in NodeEndpoint peer) => _connections.BindConnection(connection, peer);
 
     public void Disconnect(in NodeEndpoint peer, Func<ITransportConnection, bool> keep, Exception reason) => _connections.Disconnect(peer, keep, reason);

@@ -6,7 +6,7 @@ namespace Gossip.World;
 /// Plays Orleans' table and the silo ports for the provider's <see cref="SuspectWatch"/>. It knows which processes really live and whom they reach, and holds
 /// each report against that.
 /// </summary>
-internal sealed class DeathLedger(Deployment cluster, Patience patience)
+internal sealed class DeathLedger(Deployment cluster, Patience patience, bool votesOnSilence)
 {
     private static readonly TimeSpan OfSilence = TimeSpan.FromSeconds(15), OfDeleted = TimeSpan.FromSeconds(6);
 
@@ -15,6 +15,9 @@ internal sealed class DeathLedger(Deployment cluster, Patience patience)
     private readonly List<(NodeProcess Silo, TimeSpan Start, TimeSpan End)> _absences = [];
 
     private TimeSpan Now => cluster.World.Time.Now;
+
+    /// <summary>Whether the application has asked for votes after a silence. Otherwise no silence excuses a report against a listed silo.</summary>
+    public bool VotesOnSilence => votesOnSilence;
 
     public bool IsActive(NodeProcess silo) => _votes.ContainsKey(silo);
 
@@ -45,25 +48,33 @@ internal sealed class DeathLedger(Deployment cluster, Patience patience)
     private async Task<PortAnswer> CheckPortsAsync(NodeProcess reporter, NodeProcess silo)
     {
         var isCut = _cutSince.ContainsKey((reporter.Machine, silo.Machine));
+        if (isCut && cluster.World.Network.Rejects)
+        {
+            await reporter.PassAsync(0.002);
+            return PortAnswer.Refusing;
+        }
+
         var listens = cluster.World.Processes.Exists(other => other.Machine == silo.Machine && !other.HasCrashed);
         await reporter.PassAsync(isCut ? DeathRule.ConnectTimeout.TotalSeconds : 0.002);
         return isCut ? PortAnswer.None : listens ? PortAnswer.Accepting : PortAnswer.Refusing;
     }
 
-    private async Task ReportAsync(NodeProcess reporter, NodeProcess silo, DeathReport report)
+    private async Task ReportAsync(NodeProcess reporter, NodeProcess silo, Func<DeathReport> decide)
     {
+        var report = decide();
         cluster.World.Note($"{reporter} reports {silo}: {report}");
         if (_cutSince.TryGetValue((reporter.Machine, silo.Machine), out var since) || !silo.HasCrashed)
         {
             var silence = since == default ? default : _absences.Where(absence => absence.Silo == reporter && absence.End > since)
                 .Aggregate(Now - since, (rest, absence) => rest - ((absence.End < Now ? absence.End : Now) - (absence.Start > since ? absence.Start : since)));
-            if (silence < (cluster.Instances.Exists(instance => instance.Machine == silo.Machine) ? OfSilence : OfDeleted))
+            var ofListed = votesOnSilence ? OfSilence : TimeSpan.MaxValue;
+            if (silence < (cluster.Instances.Exists(instance => instance.Machine == silo.Machine) ? ofListed : OfDeleted))
             {
                 throw new ViolationException("patience", $"{reporter} reports {silo}, which it has found silent at all ports for {silence.TotalSeconds:F1} s");
             }
         }
 
-        if (await HasMajorityAsync(reporter) && _votes.TryGetValue(silo, out var votes))
+        if (await HasMajorityAsync(reporter) && decide() == report && _votes.TryGetValue(silo, out var votes))
         {
             votes.Add(reporter);
             _ = (report == DeathReport.Declaration || votes.Count >= Math.Min(2, (_votes.Count + 1) / 2)) && _votes.Remove(silo);
@@ -85,7 +96,7 @@ internal sealed class DeathLedger(Deployment cluster, Patience patience)
 
         protected override bool MayReportSilence => true;
 
-        protected override int Rank => reporter.Node.View.Present.Count(member => member.Id != Suspect.Id && member.Id.CompareTo(reporter.Node.Id) < 0);
+        protected override bool IsSilo(ClusterMember member) => true;
 
         protected override bool IsSameSilo(ClusterMember successor) => false;
 
@@ -93,6 +104,6 @@ internal sealed class DeathLedger(Deployment cluster, Patience patience)
 
         protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) => DeathLedger.HasMajorityAsync(reporter);
 
-        protected override Task ReportAsync(DeathReport report, CancellationToken cancellationToken) => ledger.ReportAsync(reporter, silo, report);
+        protected override Task ReportAsync(Func<DeathReport> decide, CancellationToken cancellationToken) => ledger.ReportAsync(reporter, silo, decide);
     }
 }

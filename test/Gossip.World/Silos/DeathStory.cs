@@ -5,18 +5,23 @@ namespace Gossip.World;
 /// <summary>Silos that report each other through crashes, lost hosts, and hiccups that must kill none.</summary>
 internal sealed class DeathStory(Deployment cluster, DeathLedger ledger)
 {
-    /// <summary>The rules to play: the provider's own, and as planted faults that of version 0.4 and one that never reports silence.</summary>
-    public static readonly Dictionary<string, Patience> Rules = new(StringComparer.Ordinal)
+    /// <summary>The rules to play: the default, and votes after 15 s of silence. The others are planted faults, which break the promise that they make.</summary>
+    public static readonly Dictionary<string, (Patience Patience, bool VotesOnSilence)> Rules = new(StringComparer.Ordinal)
     {
-        [""] = new(TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(6)),
-        ["hasty"] = new(TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(6)) { IgnoresPorts = true },
-        ["idle"] = new(TimeSpan.MaxValue, TimeSpan.MaxValue),
+        [""] = (new(OfSilence: null, TimeSpan.FromSeconds(6)), false),
+        ["silence"] = (new(TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(6)), true),
+        ["unasked"] = (new(TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(6)), false),
+        ["hasty"] = (new(TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(6)) { IgnoresPorts = true }, true),
+        ["idle"] = (new(TimeSpan.MaxValue, TimeSpan.MaxValue), true),
     };
 
-    private const int Events = 8;
+    private const int Events = 11;
 
     /// <summary>The seconds within which a silo must be dead: after its end, its deletion with its host, and the loss of its host alone.</summary>
     private const double AfterEnd = 2.5, AfterDeletion = 11, AfterLoss = 21;
+
+    /// <summary>The seconds within which a dead silo must get its notice after a cut. That leaves a second to read the table.</summary>
+    private const double UntilNotice = 2;
 
     private TimeSpan _settledAt;
 
@@ -30,7 +35,8 @@ internal sealed class DeathStory(Deployment cluster, DeathLedger ledger)
         var size = world.Pick(2, 3, 3, 4, 5);
         var cluster = await Deployment.StartAsync(world, world.Pick(new Layout(size, Seeds: size, Directories.All), Pods.Of(size)));
         cluster.IsIdle = true;
-        await new DeathStory(cluster, new DeathLedger(cluster, Rules[rule])).PlayAsync();
+        var (patience, votesOnSilence) = Rules[rule];
+        await new DeathStory(cluster, new DeathLedger(cluster, patience with { HasList = cluster.Layout.ListsAll }, votesOnSilence)).PlayAsync();
     }
 
     private async Task PlayAsync()
@@ -39,7 +45,9 @@ internal sealed class DeathStory(Deployment cluster, DeathLedger ledger)
         {
             await SettleAsync();
             var victim = World.Pick(cluster.Instances);
-            await World.Pick<Func<Instance, Task>>(CrashAsync, LoseAsync, PauseAsync, CutAsync, BlockGossipAsync, _ => BlackOutAsync(), PartitionAsync)(victim);
+            var happen = World.Pick<Func<Instance, Task>>(
+                CrashAsync, LoseAsync, PauseAsync, CutAsync, BlockGossipAsync, _ => BlackOutAsync(), PartitionAsync, ResetAsync, RestartSidecarAsync, OutliveDeathAsync);
+            await happen(victim);
             ledger.Heal();
             await World.PassAsync(5);
         }
@@ -55,6 +63,7 @@ internal sealed class DeathStory(Deployment cluster, DeathLedger ledger)
 
         await Task.WhenAll(cluster.Instances.Select(cluster.StartAsync));
         await Recovery.DemandWorkingAsync(cluster);
+        await Task.WhenAll(cluster.Instances.Select(static instance => instance.Node.SetMetadataAsync("orleans.silo", AddressOf(instance))));
         await World.PassAsync(World.Between(8, 9));
         cluster.Instances.FindAll(instance => !ledger.IsActive(instance.Process)).ForEach(instance => ledger.Admit(instance.Process));
         _settledAt = World.Time.Now;
@@ -79,9 +88,13 @@ internal sealed class DeathStory(Deployment cluster, DeathLedger ledger)
         {
             cluster.Replace(victim);
             await cluster.StartAsync(victim);
+            await DemandDeadAsync(silo, IsPair ? 55 : AfterDeletion);
+        }
+        else if (ledger.VotesOnSilence && !IsPair)
+        {
+            await DemandDeadAsync(silo, AfterLoss);
         }
 
-        await (cluster.Layout.ListsAll ? DemandDeadAsync(silo, IsPair ? 55 : AfterDeletion) : IsPair ? cut : DemandDeadAsync(silo, AfterLoss));
         await cut;
     }
 
@@ -105,6 +118,53 @@ internal sealed class DeathStory(Deployment cluster, DeathLedger ledger)
         await cut;
         ledger.Heal();
         await World.PassAsync(pause);
+    }
+
+    /// <summary>A firewall resets all connections of a machine, also quiet ones.</summary>
+    private Task ResetAsync(Instance victim)
+    {
+        World.Network.LinesOf(victim.Machine).ForEach(static line => line.Break());
+        return RejectAsync(victim);
+    }
+
+    /// <summary>A silo gets a sidecar, which then ends. Datagrams have worked until that moment, and fail with it.</summary>
+    private async Task RestartSidecarAsync(Instance victim)
+    {
+        World.Note($"{victim} gets a sidecar");
+        World.Network.Proxied.Add(victim.Machine);
+        World.Network.LinesOf(victim.Machine).ForEach(static line => line.Break());
+        await World.PassAsync(10);
+        World.Network.LinesOf(victim.Machine).ForEach(static line => line.End());
+        World.Network.Proxied.Clear();
+        await World.PassAsync(0.005);
+        await RejectAsync(victim);
+    }
+
+    private async Task RejectAsync(Instance victim)
+    {
+        World.Network.Rejects = true;
+        await IsolateAsync(victim, World.Between(1, 12));
+        World.Network.Rejects = false;
+    }
+
+    /// <summary>Orleans declares a silo dead during a long cut, which then ends.</summary>
+    private async Task OutliveDeathAsync(Instance victim)
+    {
+        var before = cluster.Instances.ToDictionary(AddressOf, static _ => MessageHostState.Active);
+        var after = new Dictionary<string, MessageHostState>(before) { [AddressOf(victim)] = MessageHostState.Dead };
+        var cut = IsolateAsync(victim, World.Between(60, 200));
+        await World.PassAsync(55);
+        victim.Node.Messages.HostLink.Follow(before);
+        OthersOf(victim).ForEach(other => other.Node.Messages.HostLink.Follow(after));
+        var notice = victim.Node.Messages.HostLink.WaitForDeathNoticeAsync(CancellationToken.None);
+        await cut;
+        ledger.Heal();
+        if (!await World.UntilAsync(UntilNotice, () => notice.IsCompleted))
+        {
+            throw new ViolationException("notice", $"{victim} has not learned of its death {UntilNotice} s after the cut");
+        }
+
+        cluster.Instances.ForEach(static each => each.Node.Messages.HostLink.Follow(new Dictionary<string, MessageHostState>()));
     }
 
     private Task BlockGossipAsync(Instance victim) => cluster.Faults.CutAsync(MachinesOf(OthersOf(victim)), [victim.Machine], 30);
@@ -138,6 +198,8 @@ internal sealed class DeathStory(Deployment cluster, DeathLedger ledger)
         : throw new ViolationException("detection", $"{silo} is not dead after {seconds} s");
 
     private List<Instance> OthersOf(Instance instance) => cluster.Instances.FindAll(other => other != instance);
+
+    private static string AddressOf(Instance silo) => $"n{silo.Machine}@{silo.Node.Instance.Generation}";
 
     private static int[] MachinesOf(List<Instance> instances) => [.. instances.Select(static instance => instance.Machine)];
 }

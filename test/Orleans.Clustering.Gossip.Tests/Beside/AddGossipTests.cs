@@ -58,13 +58,14 @@ public sealed class AddGossipTests
         await using var cluster = new DatabaseCluster(database);
         var silos = await Task.WhenAll(cluster.AddSiloAsync(AddWeb), cluster.AddSiloAsync(AddWeb));
         var table = silos[0].Get<IMembershipTable>();
-        await Awaiting.UntilAsync(() => silos[0].Get<DeathVotes>().HasMajorityAsync(silos[0].Membership(), Token));
+        await Awaiting.UntilAsync(() => silos[0].Part<DeathReporter>().HasMajorityAsync(silos[0].Membership()));
 
         // A silo in this process cannot crash. A row whose port is closed, and a node that does crash, look the same from outside.
         var (plain, victim) = (await AddRowAsync(), await AddRowAsync());
         await using var nodes = new LocalCluster { Name = cluster.Id };
         var node = await nodes.JoinAsync(silos[0].Get<GossipNode>(), options => (options.ServiceId, options.Metadata["orleans.silo"]) = (cluster.Id, victim.ToParsableString()));
         await Awaiting.UntilAsync(() => silos.All(silo => silo.Get<GossipSilos>().NodeOf(victim) is not null && silo.Membership().Members.ContainsKey(victim)));
+        await Task.WhenAll(silos.Select(silo => silo.Get<GossipNode>().UntilWatchingAsync(node)));
         await nodes.KillAsync(node);
 
         await Awaiting.UntilAsync(() => silos.All(silo => silo.Membership().GetSiloStatus(victim) == SiloStatus.Dead));
@@ -98,7 +99,7 @@ public sealed class AddGossipTests
         await second.UntilHealthAsync(HealthStatus.Degraded, $"{first.Address().Endpoint}", cause);
         await client.UntilHealthAsync(HealthStatus.Degraded, $"{first.Address().Endpoint}", cause);
         Assert.Equal([SendOutcome.Handled, SendOutcome.Unreachable], await SendAsync(second));
-        Assert.False(await second.Get<DeathVotes>().HasMajorityAsync(second.Membership(), Token));
+        Assert.False(await second.Part<DeathReporter>().HasMajorityAsync(second.Membership()));
 
         void Block(GossipClusteringOptions options) =>
             (isFiltered ? options.AllowedNetworks : options.EncryptionKeys).Add(isFiltered ? "127.255.255.0/24" : GossipKeys.Generate());

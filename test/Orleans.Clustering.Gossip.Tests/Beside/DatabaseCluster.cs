@@ -91,6 +91,8 @@ internal static class OrleansHosts
     public static T Get<T>(this IHost host)
         where T : notnull => host.Services.GetRequiredService<T>();
 
+    public static T Part<T>(this IHost silo) => silo.Services.GetServices<ILifecycleParticipant<ISiloLifecycle>>().OfType<T>().Single();
+
     /// <summary>Orleans reserves 9 MB for the addresses of grains. Each start of a silo forces full collections, which scan that of every silo in the process.</summary>
     public static ISiloBuilder UseSmallCache(this ISiloBuilder silo) => silo.Configure<GrainDirectoryOptions>(static options => options.CacheSize = 10_000);
 

@@ -3,7 +3,9 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Gossip;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
+using Orleans.Configuration;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -68,16 +70,71 @@ public sealed class DeathReporterTests
         Assert.Equal((2, 0), (watch.Checks, watch.Reports));
     }
 
-    [Fact]
-    public async Task Silo_whose_ports_refuse_is_reported_at_once_although_gossip_has_not_dialled_it()
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public async Task Silo_whose_ports_refuse_is_reported_at_once_only_on_proof(bool isProven, int reports)
     {
         await using var cluster = await Providers.StartAsync(1);
         var reporter = cluster.Handle(0).Node;
-        var watch = new RefusedWatch(reporter, reporter.View.Local with { Instance = new(new NodeId(7), 1), State = MemberState.Dead });
+        var watch = new RefusedWatch(reporter, Forgotten(reporter) with { Refuses = true, IsLifelineClosed = isProven });
 
         await watch.RunAsync(Token);
 
-        Assert.Equal((2, 1), (watch.Checks, watch.Reports));
+        Assert.Equal((2, reports), (watch.Checks, watch.Reports));
+    }
+
+    [Theory]
+    [InlineData(true, true, true)]
+    [InlineData(false, true, false)]
+    [InlineData(true, false, false)]
+    public async Task Ended_silo_is_reported_unless_votes_or_liveness_are_off(bool votes, bool isLivenessEnabled, bool isReported)
+    {
+        using var orleans = new Membership(isPaused: false);
+        await using var cluster = await Providers.StartAsync(1);
+        await using var reporter = await JoinAsync(cluster, options => options.DeathVotes = votes ? DeathVotes.OnProof : DeathVotes.None);
+        reporter.Options<ClusterMembershipOptions>().LivenessEnabled = isLivenessEnabled;
+        await orleans.JoinAsync(reporter.Table);
+        var ended = Forgotten(reporter.Node) with { IsLifelineClosed = true, Address = orleans.Silo.Endpoint };
+
+        await reporter.Part<DeathReporter>().ReportAsync(orleans, ended, orleans.Silo).WaitAsync(Token);
+
+        Assert.Equal(isReported, orleans.Killed.IsCompleted);
+    }
+
+    [Theory]
+    [InlineData(SiloStatus.Dead, true)]
+    [InlineData(SiloStatus.Active, false)]
+    public async Task Vote_needs_a_living_voter_and_evidence_that_outlasts_the_read(SiloStatus own, bool stillHolds)
+    {
+        using var orleans = new Membership(isPaused: false, others: 2);
+        await using var cluster = await Providers.StartAsync(1);
+        await using var voter = await JoinAsync(cluster, status: own);
+        await orleans.JoinAsync(voter.Table);
+
+        Assert.False(await VoteAsync(voter, orleans, stillHolds ? DeathReport.Vote : DeathReport.None));
+
+        Assert.Empty((await voter.Table.ReadRow(orleans.Silo)).Members[0].Item1.SuspectTimes ?? []);
+        Assert.False(orleans.Killed.IsCompleted);
+    }
+
+    [Fact]
+    public async Task Last_of_three_silos_needs_no_vote_of_one_that_has_ended()
+    {
+        using var orleans = new Membership(isPaused: false);
+        await using var cluster = await Providers.StartAsync(1);
+        await using var last = await JoinAsync(cluster);
+        var other = await JoinAsync(cluster, static options => options.Table!.Votes = false);
+        await orleans.JoinAsync(last.Table);
+        await VoteAsync(last, orleans);
+        Assert.False(orleans.Killed.IsCompleted);
+
+        await last.Node.UntilWatchingAsync(other.Node);
+        await other.Node.Runtime.DisposeAsync();
+        await last.Node.WaitForViewAsync(view => view.Find(other.Node.Id) is { IsEndProven: true }, Token);
+        await VoteAsync(last, orleans);
+
+        Assert.True(orleans.Killed.IsCompleted);
     }
 
     [Fact]
@@ -148,20 +205,17 @@ public sealed class DeathReporterTests
     {
         using var orleans = new Membership(isPaused: false, others: 2);
         await using var cluster = await Providers.StartAsync(1);
-        await using var first = Voter();
-        await using var second = Voter();
+        await using var first = await JoinAsync(cluster);
+        await using var second = await JoinAsync(cluster);
         await orleans.JoinAsync(first.Table);
 
-        await first.Service<DeathVotes>().AddAsync(orleans, orleans.Silo, Token);
-        await first.Service<DeathVotes>().AddAsync(orleans, orleans.Silo, Token);
+        await VoteAsync(first, orleans);
+        await VoteAsync(first, orleans);
         Assert.False(orleans.Killed.IsCompleted);
         Assert.Single((await second.Table.ReadRow(orleans.Silo)).Members[0].Item1.SuspectTimes!);
 
-        await second.Service<DeathVotes>().AddAsync(orleans, orleans.Silo, Token);
+        await VoteAsync(second, orleans);
         Assert.True(orleans.Killed.IsCompleted);
-
-        ProviderHandle Voter() => ProviderHandle.Silo(
-            cluster.Name, options => Providers.Configure(options, [cluster.Handle(0).Address]), services: static services => new StandInHost().AddTo(services, Entries.New().SiloAddress));
     }
 
     [Fact]
@@ -169,33 +223,50 @@ public sealed class DeathReporterTests
     {
         using var orleans = new Membership(isPaused: true, others: 2);
         await using var cluster = await Providers.StartAsync(1);
-        await using var reporter = ProviderHandle.Silo(cluster.Name, Configure, services: static services => new StandInHost().AddTo(services, Entries.New().SiloAddress));
+        await using var reporter = await JoinAsync(cluster, static options => options.ReportDeathsAfter = TimeSpan.Zero);
         await orleans.JoinAsync(reporter.Table);
-        var forgotten = reporter.Node.View.Local with { Instance = new(new NodeId(7), 1), State = MemberState.Dead };
 
-        _ = reporter.Part<DeathReporter>().ReportAsync(orleans, forgotten, orleans.Silo);
+        _ = reporter.Part<DeathReporter>().ReportAsync(orleans, Forgotten(reporter.Node), orleans.Silo);
         await Awaiting.UntilAsync(async () => orleans.Killed.IsCompleted || (await reporter.Table.ReadRow(orleans.Silo)).Members[0].Item1.SuspectTimes is [_]);
 
         Assert.False(orleans.Killed.IsCompleted);
         await orleans.TryKill(orleans.Silo); // ends the report
+    }
+
+    /// <summary>A dead member that the view of the node does not have.</summary>
+    private static global::Gossip.ClusterMember Forgotten(GossipNode node) => node.View.Local with { Instance = new(new NodeId(7), 1), State = MemberState.Dead };
+
+    private static Task<bool> VoteAsync(ProviderHandle voter, Membership orleans, DeathReport report = DeathReport.Vote) =>
+        voter.Service<VoteWriter>().TryCastAsync(orleans, orleans.Silo, () => report, Token);
+
+    /// <summary>Starts the provider of a silo, and gives that silo a row.</summary>
+    private static async Task<ProviderHandle> JoinAsync(LocalCluster cluster, Action<GossipClusteringOptions>? configure = null, SiloStatus status = SiloStatus.Active)
+    {
+        var row = Entries.New(status);
+        var silo = ProviderHandle.Silo(cluster.Name, Configure, services: services => new StandInHost().AddTo(services, row.SiloAddress));
+        await silo.Table.InitializeMembershipTable(true);
+        await InsertAsync(silo.Table, row);
+        return silo;
 
         void Configure(GossipClusteringOptions options)
         {
             Providers.Configure(options, [cluster.Handle(0).Address]);
-            options.ReportDeathsAfter = TimeSpan.Zero;
+            configure?.Invoke(options);
         }
     }
+
+    private static async Task InsertAsync(IMembershipTable table, MembershipEntry row) => Assert.True(await table.InsertRow(row, (await table.ReadAll()).Version.Next()));
 
     /// <summary>Has a silo report the death of another one. Returns the time until the awaited end.</summary>
     private static async Task<TimeSpan> ReportAsync(Membership orleans, bool reportDeaths, TimeSpan after, Func<Task, Task> end)
     {
         await using var cluster = await Providers.StartAsync(1);
-        await using var reporter = ProviderHandle.Silo(cluster.Name, Configure);
+        await using var reporter = await JoinAsync(cluster, Configure);
         var victim = ProviderHandle.Silo(cluster.Name, Configure, services: services => new StandInHost().AddTo(services, orleans.Silo));
-        await reporter.Table.InitializeMembershipTable(true);
         await victim.Table.InitializeMembershipTable(true);
         await orleans.JoinAsync(reporter.Table);
         await reporter.Node.WaitForMembersAsync(3, Token);
+        await reporter.Node.UntilWatchingAsync(victim.Node);
 
         var id = victim.Node.Id;
         await victim.Node.Runtime.DisposeAsync();
@@ -222,9 +293,9 @@ public sealed class DeathReporterTests
 
         protected override bool IsPending => Checks < 2;
 
-        protected override bool MayReportSilence => false;
+        protected override bool MayReportSilence => true;
 
-        protected override int Rank => 0;
+        protected override bool IsSilo(global::Gossip.ClusterMember member) => false;
 
         protected override bool IsSameSilo(global::Gossip.ClusterMember successor) => false;
 
@@ -236,7 +307,7 @@ public sealed class DeathReporterTests
 
         protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) => Task.FromResult(true);
 
-        protected override Task ReportAsync(DeathReport report, CancellationToken cancellationToken) => Task.FromResult(++Reports);
+        protected override Task ReportAsync(Func<DeathReport> decide, CancellationToken cancellationToken) => Task.FromResult(++Reports);
     }
 
     /// <summary>Orleans' view of a silo with a port of its own, and of others. The system accepts connections for a paused process, and refuses them after its end.</summary>
@@ -267,12 +338,16 @@ public sealed class DeathReporterTests
                 static silo => silo, silo => new Orleans.Runtime.ClusterMember(silo, silo.Equals(Silo) && _killed.Task.IsCompleted ? SiloStatus.Dead : SiloStatus.Active, "silo")),
             new MembershipVersion(Interlocked.Increment(ref _reads)));
 
-        /// <summary>Adds the silo to the table.</summary>
+        /// <summary>Adds the silo and the others to the table.</summary>
         public async Task JoinAsync(IMembershipTable table)
         {
             var entry = Entries.New(SiloStatus.Active);
             entry.SiloAddress = Silo;
-            Assert.True(await table.InsertRow(entry, (await table.ReadAll()).Version.Next()));
+            await InsertAsync(table, entry);
+            for (var i = 0; i < _others; i++)
+            {
+                await InsertAsync(table, Entries.New(SiloStatus.Active));
+            }
         }
 
         /// <summary>Waits until another process has connected to the silo port.</summary>

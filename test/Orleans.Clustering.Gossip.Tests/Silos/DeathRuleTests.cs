@@ -10,15 +10,58 @@ namespace Orleans.Clustering.Gossip.Tests;
 /// <summary>Tests after how many steps of a second a silo is reported, and by which word.</summary>
 public sealed class DeathRuleTests
 {
-    private static readonly Patience Default = new(TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(6));
+    private static readonly Patience OnProof = new(OfSilence: null, TimeSpan.FromSeconds(6));
+    private static readonly Patience AfterSilence = new(TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(6));
     private static readonly Patience Earlier = new(TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(6)) { IgnoresPorts = true };
     private static readonly Sighting Silent = new(MemberVerdict.Silent, IsDead: true, MayReportSilence: true, HearsOthers: true);
 
     [Theory]
-    [InlineData(MemberVerdict.Refusing, "R", true, "1 Vote")]
-    [InlineData(MemberVerdict.Refusing, "R", false, "1 Vote")]
+    [InlineData(MemberVerdict.Refusing, true, "R", "1 Vote")]
+    [InlineData(MemberVerdict.Silent, true, "AAR", "3 Vote")]
+    [InlineData(MemberVerdict.Unlisted, true, "R", "1 Declaration")]
+    [InlineData(MemberVerdict.Refusing, true, "M", "never")] // only its node has stopped
+    [InlineData(MemberVerdict.Silent, true, "N", "never")]
+    [InlineData(MemberVerdict.Refusing, false, "R", "never")]
+    [InlineData(MemberVerdict.Silent, false, "AAR", "never")]
+    [InlineData(MemberVerdict.Silent, false, "N", "never")]
+    [InlineData(MemberVerdict.Ended, false, "R", "1 Declaration")]
+    [InlineData(MemberVerdict.Unlisted, false, "N", "6 Declaration")]
+    [InlineData(MemberVerdict.Unlisted, false, "A", "never")]
+    public void Default_needs_proof_or_the_word_of_the_platform(MemberVerdict verdict, bool isEndProven, string ports, string expected)
+    {
+        var seen = Silent with { Verdict = verdict, IsEndProven = isEndProven };
+
+        Assert.Equal(expected, Play(OnProof, seen, ports));
+        Assert.Equal(expected, Play(OnProof, seen with { HearsOthers = false }, ports));
+        Assert.Equal(expected, Play(OnProof with { HasList = true }, seen, ports));
+    }
+
+    [Fact]
+    public void Silence_that_cannot_lead_to_a_report_costs_no_dial_and_no_read()
+    {
+        var rule = new DeathRule(OnProof, turn: 0);
+
+        Assert.False(rule.NeedsPorts(Silent));
+        Assert.False(rule.IsSilence(Silent));
+    }
+
+    [Fact]
+    public void Wait_for_the_table_outdates_a_silence_but_not_an_end()
+    {
+        var rule = new DeathRule(new(DeathRule.Step, DeathRule.Step), turn: 0);
+        rule.OnPorts(PortAnswer.Refusing);
+        rule.OnStep(TimeSpan.FromSeconds(1), Silent, hasMajority: true);
+
+        Assert.Equal(DeathReport.Vote, rule.Decide(TimeSpan.FromSeconds(2), Silent));
+        Assert.Equal(DeathReport.None, rule.Decide(TimeSpan.FromSeconds(3), Silent));
+        Assert.Equal(DeathReport.Vote, rule.Decide(TimeSpan.FromSeconds(60), Silent with { IsEndProven = true }));
+    }
+
+    [Theory]
+    [InlineData(MemberVerdict.Refusing, "R", true, "15 Vote")]
+    [InlineData(MemberVerdict.Refusing, "R", false, "never")]
     [InlineData(MemberVerdict.Ended, "R", false, "1 Declaration")]
-    [InlineData(MemberVerdict.Silent, "AAR", false, "3 Vote")]
+    [InlineData(MemberVerdict.Silent, "AAR", false, "never")]
     [InlineData(MemberVerdict.Silent, "R", true, "15 Vote")] // it has a sign of life, so a firewall refuses
     [InlineData(MemberVerdict.Silent, "MMR", true, "18 Vote")] // and begins with one port
     [InlineData(MemberVerdict.Refusing, "M", true, "never")]
@@ -29,23 +72,23 @@ public sealed class DeathRuleTests
     [InlineData(MemberVerdict.Silent, "N", false, "never")]
     [InlineData(MemberVerdict.Unlisted, "N", false, "6 Declaration")]
     public void Verdict_and_ports_decide(MemberVerdict verdict, string ports, bool hearsOthers, string expected) =>
-        Assert.Equal(expected, Play(Default, Silent with { Verdict = verdict, HearsOthers = hearsOthers }, ports));
+        Assert.Equal(expected, Play(AfterSilence, Silent with { Verdict = verdict, HearsOthers = hearsOthers }, ports));
 
     [Fact]
     public void Silence_needs_gossips_death_and_the_options() => Assert.All(
-        new[] { Silent with { IsDead = false }, Silent with { MayReportSilence = false } }, static seen => Assert.Equal("never", Play(Default, seen, "N")));
+        new[] { Silent with { IsDead = false }, Silent with { MayReportSilence = false } }, static seen => Assert.Equal("never", Play(AfterSilence, seen, "N")));
 
     [Fact]
     public void Time_without_a_majority_does_not_count()
     {
-        Assert.Equal("35 Vote", Play(Default, Silent, "N", failures: 20));
+        Assert.Equal("35 Vote", Play(AfterSilence, Silent, "N", failures: 20));
         Assert.Equal("8 Vote", Play(Earlier, Silent, "A", failures: 2));
     }
 
     [Fact]
     public void Pause_of_the_reporting_silo_does_not_count()
     {
-        Assert.Equal("76 Vote", Play(Default, Silent, "N", pause: 60));
+        Assert.Equal("76 Vote", Play(AfterSilence, Silent, "N", pause: 60));
         Assert.Equal("67 Vote", Play(Earlier, Silent, "A", pause: 60));
     }
 
@@ -59,21 +102,24 @@ public sealed class DeathRuleTests
     }
 
     [Theory]
-    [InlineData("", 15, 6)]
-    [InlineData("ProbeTimeout=00:00:30 NumMissedProbesLimit=5", 150, 6)]
-    [InlineData("ProbeTimeout=00:00:01", 3, 3)]
-    [InlineData("ProbeTimeout=00:00:20 StopWithoutMajorityAfter=00:00:18", 60, 20)]
-    [InlineData("RangeLeaseDuration=00:00:45", 15, 6)]
-    [InlineData("Distributed=true RangeLeaseDuration=00:00:45", 45, 45)]
-    [InlineData("Distributed=true RangeLeaseDuration=00:02:00", 60, 60)] // Orleans holds the other minute
-    [InlineData("Distributed=true RangeLeaseDuration=00:00:00", 15, 6)]
+    [InlineData("", null, 6)]
+    [InlineData("DeathVotes=15s", 15, 6)]
+    [InlineData("DeathVotes=2s", 2, 2)]
+    [InlineData("ProbeTimeout=00:00:30 NumMissedProbesLimit=5", null, 6)]
+    [InlineData("ProbeTimeout=00:00:01", null, 3)]
+    [InlineData("ProbeTimeout=00:00:20 StopWithoutMajorityAfter=00:00:18", null, 20)]
+    [InlineData("DeathVotes=15s ProbeTimeout=00:00:20 StopWithoutMajorityAfter=00:00:18", 20, 20)]
+    [InlineData("DeathVotes=15s RangeLeaseDuration=00:00:45", 15, 6)]
+    [InlineData("DeathVotes=15s Distributed=true RangeLeaseDuration=00:00:45", 45, 45)]
+    [InlineData("DeathVotes=15s Distributed=true RangeLeaseDuration=00:02:00", 60, 60)] // Orleans holds the other minute
+    [InlineData("DeathVotes=15s Distributed=true RangeLeaseDuration=00:00:00", 15, 6)]
     [InlineData("ProbeTimeout=00:00:30 ReportDeathsAfter=00:00:09", 9, 9)]
     [InlineData("ReportDeaths=true", 6, 6)]
-    public void Patience_follows_the_times_of_Orleans(string settings, int ofSilence, int ofUnlisted)
+    public void Patience_follows_the_times_of_Orleans(string settings, int? ofSilence, int ofUnlisted)
     {
         var section = new ConfigurationBuilder().AddCommandLine(settings.Split(' ')).Build();
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Configuration.AddCommandLine([.. settings.Split(' ').Where(static setting => setting is ['S', ..] or ['R', 'e', ..]).Select(static setting => "Orleans:Clustering:" + setting)]);
+        builder.Configuration.AddCommandLine([.. settings.Split(' ').Where(static setting => setting is ['S', ..] or ['R' or 'D', 'e', ..]).Select(static setting => "Orleans:Clustering:" + setting)]);
 #pragma warning disable ORLEANSEXP003 // the directory is the subject
         builder.UseOrleans(silo => (section["Distributed"] is null ? silo : silo.AddDistributedGrainDirectory())
             .UseGossipClustering().Configure<ClusterMembershipOptions>(section).Configure<GrainDirectoryOptions>(section));
@@ -82,7 +128,7 @@ public sealed class DeathRuleTests
 
         var patience = OrleansPatience.Of(services.GetRequiredService<Microsoft.Extensions.Options.IOptions<GossipClusteringOptions>>().Value, services);
 
-        Assert.Equal((ofSilence, ofUnlisted), (patience.OfSilence.TotalSeconds, patience.OfUnlisted.TotalSeconds));
+        Assert.Equal((ofSilence, ofUnlisted), (patience.OfSilence?.TotalSeconds, patience.OfUnlisted.TotalSeconds));
         Assert.Equal(settings.Contains("ReportDeaths", StringComparison.Ordinal), patience.IgnoresPorts);
     }
 
@@ -125,8 +171,13 @@ public sealed class DeathRuleTests
         {
             var second = step + 1 + (step > 0 ? pause : 0);
             var answer = Enum.GetValues<PortAnswer>().Single(each => $"{each}"[0] == ports[Math.Min(step, ports.Length - 1)]);
-            var report = rule.NeedsPorts ? rule.OnPorts(answer, seen) : DeathReport.None;
-            report = report == DeathReport.None ? rule.OnStep(TimeSpan.FromSeconds(second), seen, hasMajority: step >= failures) : report;
+            if (rule.NeedsPorts(seen))
+            {
+                rule.OnPorts(answer);
+            }
+
+            rule.OnStep(TimeSpan.FromSeconds(second), seen, hasMajority: step >= failures);
+            var report = rule.Decide(TimeSpan.FromSeconds(second), seen);
             if (report != DeathReport.None)
             {
                 return $"{second} {report}";

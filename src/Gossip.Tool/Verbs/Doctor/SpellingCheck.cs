@@ -14,7 +14,7 @@ internal static class SpellingCheck
 
     public static IEnumerable<Finding> Run(IConfigurationRoot application)
     {
-        var findings = Check(application, application.GetSection(GossipOptions.SectionName), []);
+        var findings = Check(application, application.GetSection(GossipOptions.SectionName), SiloOptionKeys.All);
         if (SiloSettings.FindSection(application) is { } silo)
         {
             findings = findings.Concat(Check(application, silo, SiloSettings.SiloOnlyKeys));

@@ -54,6 +54,13 @@ public sealed record ClusterMember
     public MemberVerdict Verdict => Verdicts.Of(State, Refuses, IsUnlisted);
 
     /// <summary>
+    /// Whether this node has proof that the member has ended. The member is silent, and its operating system has closed a connection that stays open while it
+    /// runs. A firewall, a proxy or a pause gives no such proof. Only Orleans silos keep these connections, so false says nothing about the member.
+    /// </summary>
+    [JsonIgnore]
+    public bool IsEndProven => Verdicts.IsEndProven(State, IsLifelineClosed);
+
+    /// <summary>
     /// A counter that only the member itself increments, for example to refute a suspicion (SWIM §4.2). Within one generation, a state with a higher
     /// incarnation supersedes a state with a lower one. The counter starts at 0 in each generation.
     /// </summary>
@@ -101,6 +108,8 @@ public sealed record ClusterMember
     internal bool Refuses { get; init; }
 
     internal bool IsUnlisted { get; init; }
+
+    internal bool IsLifelineClosed { get; init; }
 
     internal string? OwnName { get; init; }
 

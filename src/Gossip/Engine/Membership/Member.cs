@@ -74,6 +74,9 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     /// <summary>Whether the platform has taken it off its list. See <see cref="Verdicts"/>.</summary>
     public bool IsUnlisted { get => _sightings?.IsUnlisted == true; set => (_sightings ??= new()).IsUnlisted = value; }
 
+    /// <summary>When its host closed this node's lifeline, in engine ticks, unless it has been heard since. See <see cref="Verdicts"/>.</summary>
+    public long? LifelineClosedAt { get => _sightings?.LifelineClosedAt; set => (_sightings ??= new()).LifelineClosedAt = value; }
+
     /// <summary>Whether the <see cref="ProbeSchedule"/> holds the member.</summary>
     public bool Scheduled { get; set; }
 
@@ -199,5 +202,7 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
         public bool Refuses { get; set; }
 
         public bool IsUnlisted { get; set; }
+
+        public long? LifelineClosedAt { get; set; }
     }
 }

@@ -35,8 +35,11 @@ internal enum NodeFeatures : ulong
     /// <summary>The node reads bundles of payloads, and takes notice of silos that start or stop. As a silo, it gives such notice.</summary>
     SiloMessages = 128,
 
+    /// <summary>The node answers on lifelines, and takes the notice that its silo was declared dead.</summary>
+    Lifelines = 256,
+
     /// <summary>All features of this version of the library.</summary>
-    All = KeyChanges | ReceiptRows | Coordination | InterestChanges | Lanes | LargeStore | ProbeBypass | SiloMessages,
+    All = KeyChanges | ReceiptRows | Coordination | InterestChanges | Lanes | LargeStore | ProbeBypass | SiloMessages | Lifelines,
 }
 
 /// <summary>The feature names that <see cref="ClusterMember.Features"/> reports.</summary>
@@ -50,6 +53,7 @@ internal static class FeatureNames
     public const string LargeStore = "large-store";
     public const string ProbeBypass = "probe-bypass";
     public const string SiloMessages = "silo-messages";
+    public const string Lifelines = "lifelines";
 
     private const int Bits = 64;
 
@@ -75,6 +79,7 @@ internal static class FeatureNames
                     NodeFeatures.LargeStore => LargeStore,
                     NodeFeatures.ProbeBypass => ProbeBypass,
                     NodeFeatures.SiloMessages => SiloMessages,
+                    NodeFeatures.Lifelines => Lifelines,
                     _ => string.Create(CultureInfo.InvariantCulture, $"feature-{bit}"), // a feature of a later version
                 });
             }

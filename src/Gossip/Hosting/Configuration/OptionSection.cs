@@ -179,9 +179,9 @@ internal sealed class OptionSection
         }
     }
 
-    private delegate bool TryRead<T>(string text, out T value);
+    public delegate bool TryRead<T>(string text, out T value);
 
-    private void Value<T>(string key, TryRead<T> tryRead, Action<T> set, string example)
+    public void Value<T>(string key, TryRead<T> tryRead, Action<T> set, string example)
     {
         if (Scalar(key) is not { } text)
         {

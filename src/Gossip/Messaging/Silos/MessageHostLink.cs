@@ -40,6 +40,9 @@ public sealed class MessageHostLink
         _node.Silos.Follow(states);
     }
 
+    /// <summary>Waits until another silo says that Orleans has declared this silo dead. It repeats that while this silo runs.</summary>
+    public Task WaitForDeathNoticeAsync(CancellationToken cancellationToken) => _node.Silos.NextDeathNotice.WaitAsync(cancellationToken);
+
     /// <summary>Makes all senders wait for this node from now on. Call it just before the silo becomes active. It waits for a silent node for 2 s.</summary>
     public async Task BeginServingAsync(CancellationToken cancellationToken)
     {

@@ -108,6 +108,9 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
         return await call.Result.ConfigureAwait(false);
     }
 
+    /// <summary>Queues a command without waiting for it. It is dropped if the queue is full, or the pump has ended.</summary>
+    public void Tell(Action<GossipEngine, Moment> command) => Post(new PumpItem(PumpItemKind.Call) { Call = new UnawaitedPumpCall(command) });
+
     /// <summary>Replaces the engine when the node gets a new generation. Called on the pump.</summary>
     public GossipEngine ReplaceEngine(Func<GossipEngine, Outbox, GossipEngine> createEngine) => _engine = createEngine(_engine, _outbox);
 

@@ -105,3 +105,19 @@ internal sealed class PumpCall<T>(Func<GossipEngine, Moment, T> command) : PumpC
 
     public override void Fail(Exception error) => _completion.TrySetException(error);
 }
+
+/// <summary>An engine command that no caller awaits.</summary>
+internal sealed class UnawaitedPumpCall(Action<GossipEngine, Moment> command) : PumpCall
+{
+    public override void Run(GossipEngine engine, in Moment now) => command(engine, now);
+
+    public override void Complete()
+    {
+        // There is no caller to resume.
+    }
+
+    public override void Fail(Exception error)
+    {
+        // The pump reports its own failure.
+    }
+}

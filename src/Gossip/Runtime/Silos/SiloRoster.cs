@@ -11,6 +11,7 @@ internal sealed class SiloRoster(INodeContext node)
     private IReadOnlyDictionary<string, MessageHostState> _states = ImmutableDictionary<string, MessageHostState>.Empty;
     private Dictionary<string, ClusterMember> _lastSeen = []; // by address: a client forgets all members while none answers
     private volatile Views _latest = new(ClusterView.Empty, ClusterView.Empty);
+    private TaskCompletionSource _deathNotice = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Occurs when <see cref="View"/> has changed although that of gossip has not.</summary>
     public Action? Changed { get; set; }
@@ -29,6 +30,9 @@ internal sealed class SiloRoster(INodeContext node)
             .Select(static silo => SiloRules.AddressOf(silo) ?? silo.Name),
     ];
 
+    /// <summary>Completes with the next of the <see cref="DeathNotices"/> for this silo.</summary>
+    public Task NextDeathNotice => Volatile.Read(ref _deathNotice).Task;
+
     private Views Latest => _latest is var views && views.OfGossip == node.View ? views : Update(change: null);
 
     public SiloRole RoleOf(NodeInstance silo) => View.Find(silo.Id) is { } member && member.Instance == silo ? member.Role : SiloRole.None;
@@ -45,6 +49,8 @@ internal sealed class SiloRoster(INodeContext node)
         Update(() => _notices[silo] = _notices.GetValueOrDefault(silo) == SiloRole.Stopping ? SiloRole.Stopping : role);
         Changed?.Invoke();
     }
+
+    public void TakeDeathNotice() => Interlocked.Exchange(ref _deathNotice, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
     private Views Update(Action? change)
     {

@@ -39,6 +39,7 @@ internal static class ViewBuilder
         State = member.State,
         Refuses = member.Refuses,
         IsUnlisted = member.IsUnlisted,
+        IsLifelineClosed = member.LifelineClosedAt is not null,
         Incarnation = member.Incarnation,
         TcpOnly = member.StreamOnly,
         IsUdpBlocked = member.IsUdpBlocked,

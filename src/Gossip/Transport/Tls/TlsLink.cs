@@ -8,6 +8,8 @@ internal sealed class TlsLink(SslStream stream, WatchedSocket socket, NodeId pee
 {
     public NodeEndpoint RemoteEndpoint => socket.Remote;
 
+    public int LocalPort => socket.LocalPort;
+
     public NodeId RemoteNode => peer;
 
     public ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken) => stream.ReadAsync(buffer, cancellationToken);

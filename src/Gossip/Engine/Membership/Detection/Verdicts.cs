@@ -15,6 +15,20 @@ internal sealed class Verdicts(EngineContext context)
         _ => MemberVerdict.Silent,
     };
 
+    public static bool IsEndProven(MemberState state, bool isLifelineClosed) => isLifelineClosed && state is MemberState.Suspect or MemberState.Dead;
+
+    /// <summary>A proxy that keeps the ports of its connections could have closed the lifeline. It leaves datagrams alone, so these must have worked.</summary>
+    public void OnLifelineClosed(Member member)
+    {
+        var hasAnsweredDatagrams = member.Path.LastAnswer != long.MinValue;
+        if (hasAnsweredDatagrams && !member.StreamOnly)
+        {
+            RecordLifeline(member, context.Now.Ticks);
+        }
+    }
+
+    public void OnLifelineAnswered(Member member) => RecordLifeline(member, closedAt: null);
+
     /// <summary>A firewall refuses connections too, so a refusal counts only against a member without a sign of life.</summary>
     public void OnRefused(in NodeEndpoint endpoint, Func<NodeInstance, bool>? isConnected)
     {
@@ -40,13 +54,32 @@ internal sealed class Verdicts(EngineContext context)
         }
     }
 
-    public void OnHeard(Member member) => Record(member, refuses: false, member.IsUnlisted);
+    public void OnHeard(Member member)
+    {
+        Record(member, refuses: false, member.IsUnlisted);
+
+        // The last packets of an ended process can be read just after the end of its lifeline.
+        if (context.Now.Ticks - member.LifelineClosedAt > context.Timing.ProbeTimeout.Ticks)
+        {
+            RecordLifeline(member, closedAt: null);
+        }
+    }
 
     public void OnList(IReadOnlySet<NodeInstance> unlisted)
     {
         foreach (var member in context.Table.All)
         {
             Record(member, member.Refuses, unlisted.Contains(member.Instance));
+        }
+    }
+
+    private void RecordLifeline(Member member, long? closedAt)
+    {
+        if (member.LifelineClosedAt != closedAt)
+        {
+            member.LifelineClosedAt = closedAt;
+            member.Snapshot = null;
+            context.Outbox.ViewChanged = true;
         }
     }
 

@@ -8,7 +8,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests which answers of a silo's ports prove that its process has ended.</summary>
 [Real]
-public sealed class DeathProofTests
+public sealed class SiloPortCheckTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -23,7 +23,7 @@ public sealed class DeathProofTests
         Skipping.Unless(silo != Port.Full || OperatingSystem.IsLinux(), "Only Linux is known to leave a connection unanswered when the queue is full.");
         using var first = new Listener(silo);
         using var second = new Listener(gossip);
-        Assert.Equal(hasEnded, await DeathProof.CheckAsync([first.Endpoint, second.Endpoint], Token) == PortAnswer.Refusing);
+        Assert.Equal(hasEnded, await SiloPortCheck.CheckAsync([first.Endpoint, second.Endpoint], Token) == PortAnswer.Refusing);
     }
 
     public enum Port

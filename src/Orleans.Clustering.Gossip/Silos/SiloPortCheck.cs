@@ -5,14 +5,14 @@ using Gossip.Transport;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// Distinguishes a silo whose process has ended from one that is paused, starved of CPU or cut off. Once a process has ended, its host refuses
-/// connections to its ports. For a paused process, the operating system still accepts connections. A host that is cut off does not answer at all.
+/// Tries to connect to a silo's ports. For a paused process, the operating system still accepts connections. A host that is cut off does not answer at all.
+/// The ports of an ended process refuse connections, and so can a firewall.
 /// </summary>
 /// <remarks>
 /// All of the silo's ports must refuse the connection, because one port can refuse even though the silo is running. For example, a silo in Orleans'
 /// <c>TestCluster</c> does not listen on its silo port, and a firewall may reject connections to one port.
 /// </remarks>
-internal static class DeathProof
+internal static class SiloPortCheck
 {
     /// <summary>
     /// Gets the two endpoints at which other processes reach a silo: its silo port, and its gossip port (or its web server, if it has no gossip

@@ -1,0 +1,53 @@
+using Gossip.Engine;
+
+namespace Gossip.Runtime;
+
+/// <summary>
+/// Tells a running silo that Orleans has declared it dead. Orleans sends its changes only to living silos, so such a silo would serve on until its next read
+/// of the table. A notice only causes that read.
+/// </summary>
+internal sealed class DeathNotices(NodeContext node)
+{
+    /// <summary>The number of silos that get a notice in one round, and of those that get a ping. It bounds the traffic around a large partition.</summary>
+    private const int SilosPerRound = 4;
+
+    private uint _round;
+
+    public void SendRound()
+    {
+        _round++;
+        var others = node.Silos.View.Members.Where(static member => !member.IsLocal).ToList();
+        foreach (var silo in TakeInTurn(others.FindAll(RunsAlthoughDead)))
+        {
+            Notify(silo);
+        }
+
+        // This silo may be the dead one. After a long cut, gossip alone would take up to two minutes to find the others again.
+        foreach (var silo in TakeInTurn(others.FindAll(static member => member is { Role: SiloRole.Serving, State: MemberState.Suspect })))
+        {
+            node.Runtime.Pump.Tell((engine, now) => engine.Contact(now, silo.Instance));
+        }
+    }
+
+    private static bool RunsAlthoughDead(ClusterMember member) =>
+        member is { Role: SiloRole.Dead, State: MemberState.Alive } && member.FeatureFlags.HasFlag(NodeFeatures.Lifelines);
+
+    private IEnumerable<ClusterMember> TakeInTurn(List<ClusterMember> silos)
+    {
+        var first = (long)_round * SilosPerRound;
+        for (var i = 0; i < Math.Min(silos.Count, SilosPerRound); i++)
+        {
+            yield return silos[(int)((first + i) % silos.Count)];
+        }
+    }
+
+    /// <summary>Uses a new connection, because an old one can wait for TCP's next retransmission after a cut.</summary>
+    private void Notify(ClusterMember silo)
+    {
+        if (node.Transport.DialPrivate(silo.Endpoint) is { } connection)
+        {
+            connection.TrySend(new LifelineMessage(silo.Instance, IsDeathNotice: true).ToPacket(node.Header()));
+            connection.Close(error: null);
+        }
+    }
+}

@@ -1,0 +1,88 @@
+using Gossip.Primitives;
+using Gossip.Transport;
+using Gossip.Wire;
+
+namespace Gossip.Runtime;
+
+/// <summary>Gives packets and ticks to the <see cref="LifelineHolder"/> and the <see cref="DeathNotices"/>. A node without a silo only answers.</summary>
+internal sealed class LifelineService(NodeContext node) : INodeService, IAsyncDisposable
+{
+    /// <summary>A dead silo needs one tick to reach the others, and they need one to notify it. That leaves two of the promised three seconds.</summary>
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
+
+    private readonly Lock _gate = new();
+    private readonly LifelineHolder _holder = new(node);
+    private readonly DeathNotices _notices = new(node);
+    private ITimer? _timer;
+
+    public PacketKind? Packets => PacketKind.Lifeline;
+
+    public void OnViewChanged(ClusterView view)
+    {
+        if (!IsRunningSilo(view))
+        {
+            return;
+        }
+
+        _holder.Update(view);
+        lock (_gate)
+        {
+            if (_timer is null && !node.Stopped.IsCancellationRequested)
+            {
+                _timer = Scheduler.For(node.TimeProvider).Time.CreateTimer(_ => OnTick(), state: null, Tick, Tick);
+            }
+        }
+    }
+
+    public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
+    {
+        if (connection is null || !LifelineMessage.TryRead(packet[PacketHeader.Size..], out var message) || message.To != node.Self)
+        {
+            return;
+        }
+
+        switch (message)
+        {
+            case { IsQuestion: true }:
+                var answer = new LifelineMessage(header.Sender, SeenPort: connection.RemoteEndpoint.Port, ResetsAtExit: OperatingSystem.IsWindows());
+                connection.TrySend(answer.ToPacket(node.Header()));
+                break;
+            case { SeenPort: not 0 }:
+                _holder.OnAnswer(connection, header.Sender, message);
+                break;
+            case { IsDeathNotice: true }:
+                node.Silos.TakeDeathNotice();
+                break;
+        }
+    }
+
+    public void OnLinkEvent(LinkEvent linkEvent)
+    {
+        if (linkEvent.Kind == LinkEventKind.Closed)
+        {
+            _holder.OnEnded(linkEvent.Connection);
+        }
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        lock (_gate)
+        {
+            _timer?.Dispose();
+        }
+
+        return ValueTask.CompletedTask;
+    }
+
+    private static bool IsRunningSilo(ClusterView view) => view.Local.State == MemberState.Alive && SiloRules.AddressOf(view.Local) is not null;
+
+    private void OnTick()
+    {
+        var view = node.View;
+        if (IsRunningSilo(view))
+        {
+            _holder.Update(view);
+            _notices.SendRound();
+        }
+    }
+}

@@ -1,0 +1,14 @@
+namespace Gossip.Transport;
+
+/// <summary>What this node has a connection for.</summary>
+internal enum ConnectionUse
+{
+    /// <summary>Any frames to its peer.</summary>
+    Shared,
+
+    /// <summary>See <see cref="ITransport.GetBypass"/>.</summary>
+    Bypass,
+
+    /// <summary>See <see cref="ITransport.DialPrivate"/>.</summary>
+    Private,
+}

@@ -1,0 +1,74 @@
+using Gossip.Runtime;
+using Gossip.Transport;
+using Xunit;
+
+namespace Gossip.Tests.Node;
+
+/// <summary>Tests which ends of a connection prove the end of a silo. Times are seconds since the dial.</summary>
+public sealed class LifelineTests
+{
+    private const int OwnPort = 40_000;
+
+    private readonly Lifeline _line = new(TimeSpan.Zero);
+
+    [Theory]
+    [InlineData("Closed", 0, OwnPort, false, true)]
+    [InlineData("Closed", 119, OwnPort, true, true)]
+    [InlineData("Closed", 120, OwnPort, false, false)] // this node was paused, and the other may have closed an idle connection
+    [InlineData("Closed", 9, OwnPort + 1, false, false)] // a proxy
+    [InlineData("Reset", 9, OwnPort, false, false)] // a firewall
+    [InlineData("Reset", 9, OwnPort, true, true)]
+    [InlineData("Reset", 0.5, OwnPort, true, false)]
+    [InlineData("Reset", 9, OwnPort + 1, true, false)]
+    [InlineData("None", 9, OwnPort, true, false)]
+    public void Only_the_system_of_the_silo_gives_proof(string ending, double at, int seenPort, bool isWindows, bool isProof)
+    {
+        Answer(0, seenPort, isWindows);
+
+        Assert.Equal(isProof, _line.OnEnded(TimeSpan.FromSeconds(at), Enum.Parse<RemoteEnding>(ending)));
+    }
+
+    [Fact]
+    public void End_before_the_first_answer_is_no_proof() => Assert.False(_line.OnEnded(TimeSpan.Zero, RemoteEnding.Closed));
+
+    [Fact]
+    public void Reset_after_a_question_is_no_proof()
+    {
+        Answer(0, OwnPort, isWindows: true);
+        Tick(30);
+
+        Assert.False(_line.OnEnded(TimeSpan.FromSeconds(32), RemoteEnding.Reset));
+    }
+
+    [Fact]
+    public void Line_is_asked_until_an_answer_is_missing()
+    {
+        Answer(0);
+        Assert.Equal([LifelineStep.Wait, LifelineStep.Ask, LifelineStep.Wait], [Tick(29), Tick(30), Tick(31)]);
+
+        Answer(31);
+        Assert.Equal([LifelineStep.Ask, LifelineStep.Wait, LifelineStep.Drop], [Tick(60), Tick(64), Tick(65)]);
+    }
+
+    [Fact]
+    public void Line_to_a_silent_silo_stays_quiet_until_it_expires()
+    {
+        Answer(0);
+
+        Assert.Equal([LifelineStep.Wait, LifelineStep.Drop], [Tick(119, isWanted: false), Tick(120, isWanted: false)]);
+    }
+
+    [Fact]
+    public void Line_that_ends_at_once_is_replaced_after_a_pause()
+    {
+        Answer(0);
+        _line.OnEnded(TimeSpan.Zero, RemoteEnding.Reset);
+
+        Assert.Equal([LifelineStep.Wait, LifelineStep.Drop], [Tick(4), Tick(5)]);
+    }
+
+    private LifelineStep Tick(double at, bool isWanted = true) => _line.OnTick(TimeSpan.FromSeconds(at), isWanted);
+
+    private void Answer(double at, int seenPort = OwnPort, bool isWindows = false) =>
+        _line.OnAnswer(TimeSpan.FromSeconds(at), new LifelineMessage(default, SeenPort: seenPort, ResetsAtExit: isWindows), OwnPort);
+}

@@ -1,0 +1,83 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Xunit;
+
+namespace Orleans.Clustering.Gossip.Tests;
+
+/// <summary>Tests how a silo beside another provider gets <see cref="DeathVotes"/> and the other options of this package.</summary>
+public sealed class DeathVotesTests : IDisposable
+{
+    private readonly Warnings _warnings = new();
+
+    [Theory]
+    [InlineData("none", "None")]
+    [InlineData("OnProof", "OnProof")]
+    [InlineData("15s", "00:00:15")]
+    [InlineData("00:01:00", "00:01:00")]
+    public void Text_is_read_by_the_provider_and_by_the_binder_of_dotnet(string text, string expected)
+    {
+        var bound = new GossipClusteringOptions();
+        new ConfigurationBuilder().AddCommandLine([$"DeathVotes={text}"]).Build().Bind(bound);
+
+        Assert.Equal(expected, $"{bound.DeathVotes}");
+        Assert.Equal(expected, $"{Read($"DeathVotes={text}").DeathVotes}");
+    }
+
+    [Fact]
+    public void Other_text_is_refused_with_the_choices()
+    {
+        var error = Assert.Throws<OptionsValidationException>(() => Read("DeathVotes=false"));
+
+        Assert.Contains("Gossip:DeathVotes is 'false': write None, OnProof, or a silence", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Each_option_is_read_from_the_section_Gossip_without_a_warning()
+    {
+        Dictionary<string, string> values = new()
+        {
+            ["InitializationTimeout"] = "00:01:00",
+            ["DeathVotes"] = "None",
+            ["ReportDeaths"] = "False",
+            ["ReportDeathsAfter"] = "00:00:09",
+            ["StopWithoutMajorityAfter"] = "00:00:02",
+        };
+
+        var options = Read([.. values.Select(static option => $"{option.Key}={option.Value}")]);
+
+        var own = options.GetType().GetProperties().Where(property => property.DeclaringType == options.GetType());
+        Assert.Equal(values, own.ToDictionary(static property => property.Name, property => $"{property.GetValue(options)}"));
+        Assert.Empty(_warnings.Lines);
+    }
+
+    [Fact]
+    public void Misspelled_option_gets_one_warning_with_its_name()
+    {
+        Read("DeathVote=None");
+
+        Assert.Contains("Gossip:DeathVotes?", Assert.Single(_warnings.Lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Setting_overrides_the_older_options()
+    {
+        Assert.False(Read("ReportDeaths=false").MayReportSilence);
+        Assert.True(Read("ReportDeaths=false", "DeathVotes=15s").MayReportSilence);
+        Assert.Null(Read("ReportDeaths=true", "DeathVotes=OnProof").ConfiguredReportDeaths);
+    }
+
+    public void Dispose() => _warnings.Dispose();
+
+    private GossipClusteringOptions Read(params string[] settings)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddProvider(_warnings);
+        builder.Configuration.AddCommandLine([.. settings.Select(static setting => $"Gossip:{setting}")]);
+        builder.UseOrleans(static silo => silo.UseLocalhostClustering().AddGossip());
+        using var services = builder.Services.BuildServiceProvider();
+        return services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value;
+    }
+}

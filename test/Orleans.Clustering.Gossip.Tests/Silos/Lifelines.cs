@@ -1,0 +1,13 @@
+using Gossip;
+using Gossip.Tests.Transport;
+using Xunit;
+
+namespace Orleans.Clustering.Gossip.Tests;
+
+internal static class Lifelines
+{
+    /// <summary>Waits until a node could prove the end of a silo. The first answer on a lifeline starts a check of datagrams, which shows that.</summary>
+    public static Task UntilWatchingAsync(this GossipNode node, GossipNode silo) => Awaiting.UntilAsync(() => node.Runtime.Pump.CallAsync(
+        (engine, _) => engine.Table.TryFind(silo.Id, out var member) && member.Path is { CheckStarted: not 0, LastAnswer: not long.MinValue },
+        TestContext.Current.CancellationToken));
+}
