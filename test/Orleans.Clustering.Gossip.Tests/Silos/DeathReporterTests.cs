@@ -243,6 +243,7 @@ public sealed class DeathReporterTests
     private static async Task<ProviderHandle> JoinAsync(LocalCluster cluster, Action<GossipClusteringOptions>? configure = null, SiloStatus status = SiloStatus.Active)
     {
         var row = Entries.New(status);
+        row.SiloAddress = SiloAddress.New(IPAddress.Loopback, FreePorts.FindConsecutive(1), 1);
         var silo = ProviderHandle.Silo(cluster.Name, Configure, services: services => new StandInHost().AddTo(services, row.SiloAddress));
         await silo.Table.InitializeMembershipTable(true);
         await InsertAsync(silo.Table, row);
@@ -262,7 +263,7 @@ public sealed class DeathReporterTests
     {
         await using var cluster = await Providers.StartAsync(1);
         await using var reporter = await JoinAsync(cluster, Configure);
-        var victim = ProviderHandle.Silo(cluster.Name, Configure, services: services => new StandInHost().AddTo(services, orleans.Silo));
+        var victim = ProviderHandle.Silo(cluster.Name, options => Providers.Configure(options, [cluster.Handle(0).Address]), services: services => new StandInHost().AddTo(services, orleans.Silo));
         await victim.Table.InitializeMembershipTable(true);
         await orleans.JoinAsync(reporter.Table);
         await reporter.Node.WaitForMembersAsync(3, Token);
@@ -278,8 +279,8 @@ public sealed class DeathReporterTests
 
         void Configure(GossipClusteringOptions options)
         {
-            Providers.Configure(options, [cluster.Handle(0).Address]);
-            (options.ReportDeaths, options.ReportDeathsAfter) = (reportDeaths, after);
+            options.ReportDeaths = reportDeaths;
+            options.ReportDeathsAfter = after;
         }
     }
 
