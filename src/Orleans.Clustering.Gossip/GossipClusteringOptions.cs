@@ -18,7 +18,6 @@ public sealed class GossipClusteringOptions : GossipOptions
     internal const int DefaultInitializationSeconds = 180;
     internal const int DefaultReportSeconds = 6;
 
-    private readonly Choice<DeathVotes> _deathVotes = new();
     private readonly Choice<bool> _reportDeaths = new();
     private readonly Choice<TimeSpan> _reportDeathsAfter = new();
 
@@ -36,17 +35,13 @@ public sealed class GossipClusteringOptions : GossipOptions
 
     /// <summary>
     /// When this silo votes to declare another silo dead, ahead of Orleans' own probes. If you set it, <see cref="ReportDeaths"/> and
-    /// <see cref="ReportDeathsAfter"/> have no effect. Default: <see cref="DeathVotes.OnProof"/>, which leaves a frozen or cut-off silo to Orleans.
+    /// <see cref="ReportDeathsAfter"/> have no effect. Default: null, which means <see cref="DeathVotes.OnProof"/> unless one of those two is set.
     /// </summary>
     /// <remarks>
     /// Silence never counts while either silo has a debugger. Nor does it with <see cref="GossipOptions.WebOnly"/> or a <see cref="GossipOptions.Dialer"/>,
     /// because a busy thread pool silences such links.
     /// </remarks>
-    public DeathVotes DeathVotes
-    {
-        get => _deathVotes.Or(DeathVotes.OnProof);
-        set => _deathVotes.Set(value);
-    }
+    public DeathVotes? DeathVotes { get; set; }
 
     /// <summary>
     /// Whether silent silos may be reported to Orleans. Prefer <see cref="DeathVotes"/>. If you set false, only a silo whose process has ended is reported. If
@@ -80,10 +75,10 @@ public sealed class GossipClusteringOptions : GossipOptions
     public TimeSpan? StopWithoutMajorityAfter { get; set; }
 
     /// <summary>The value that the application gave <see cref="ReportDeaths"/>, or null if none counts.</summary>
-    internal bool? ConfiguredReportDeaths => _deathVotes.Value is null ? _reportDeaths.Value : null;
+    internal bool? ConfiguredReportDeaths => DeathVotes is null ? _reportDeaths.Value : null;
 
     /// <summary>The value that the application gave <see cref="ReportDeathsAfter"/>, or null if none counts.</summary>
-    internal TimeSpan? ConfiguredReportDeathsAfter => _deathVotes.Value is null ? _reportDeathsAfter.Value : null;
+    internal TimeSpan? ConfiguredReportDeathsAfter => DeathVotes is null ? _reportDeathsAfter.Value : null;
 
     /// <summary>Whether the silence of another silo can count against it at all.</summary>
     internal bool MayReportSilence => ConfiguredReportDeaths ?? MayReportSilenceByDefault;

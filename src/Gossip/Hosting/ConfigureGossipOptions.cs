@@ -29,7 +29,7 @@ internal sealed class ConfigureGossipOptions(IConfiguration? configuration, Func
     private static void MarkOtherKeys(OptionSection reader, GossipOptions options)
     {
         GossipConfiguration.WarnOfUnknownListenerKeys(reader);
-        var isOfProvider = options.GetType() != typeof(GossipOptions);
+        var isOfProvider = options.GetType().FullName == "Orleans.Clustering.Gossip.GossipClusteringOptions"; // its package depends on this one
         if (isOfProvider)
         {
             foreach (var key in SiloOptionKeys.All)

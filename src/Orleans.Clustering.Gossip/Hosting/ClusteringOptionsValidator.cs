@@ -44,7 +44,7 @@ internal class ClusteringOptionsValidator(
             + $"choose more than zero and less than {MaxInitializationTimeout}, the time that Orleans gives a silo to join by default.");
         Require(Options.ReportDeathsAfter >= TimeSpan.Zero && Options.ReportDeathsAfter <= MaxReportDeathsAfter, failures,
             $"{nameof(GossipClusteringOptions.ReportDeathsAfter)} is {Options.ReportDeathsAfter}: choose zero or more, and at most an hour.");
-        Require(Options.DeathVotes.Silence is not { } silence || (silence >= DeathRule.Step && silence <= MaxReportDeathsAfter), failures,
+        Require(Options.DeathVotes?.Silence is not { } silence || (silence >= DeathRule.Step && silence <= MaxReportDeathsAfter), failures,
             $"{nameof(GossipClusteringOptions.DeathVotes)} is {Options.DeathVotes}: choose a silence between a second and an hour, or None, or OnProof.");
         Check(failures);
         if (failures.Count > 0)

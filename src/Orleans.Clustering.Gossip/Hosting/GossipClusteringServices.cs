@@ -1,5 +1,4 @@
 using Gossip;
-using Gossip.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -53,12 +52,7 @@ internal static class GossipClusteringServices
         public void Configure(GossipClusteringOptions options)
         {
             options.MessageTypes.AddCodec(codec); // before the application registers types that need it
-            if (services.GetService<IConfiguration>()?.GetSection(GossipOptions.SectionName) is { } section)
-            {
-                // No logger, because the host's setup reads the other keys, and warns of unknown ones.
-                GossipConfiguration.Bind(options.GetType(), section, static () => null, reader => GossipProviderBuilder.ReadOwnOptions(reader, options));
-            }
-
+            GossipSection.ReadOwnOptions(options, services);
             foreach (var setup in hostSetups)
             {
                 setup.Configure(options);

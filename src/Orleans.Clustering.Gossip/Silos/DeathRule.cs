@@ -80,7 +80,7 @@ internal sealed class DeathRule(Patience patience, int turn)
     private const int MaxFailures = 3;
 
     private PortAnswer _ports = PortAnswer.None;
-    private Silence _lastStep = Silence.Counted;
+    private Silence _lastStep = Silence.Counted; // the failed probe that caused the suspicion
     private TimeSpan _stepAt;
     private TimeSpan _silence;
     private int _steps;
@@ -145,7 +145,8 @@ internal sealed class DeathRule(Patience patience, int turn)
     {
         var elapsed = now - _stepAt;
         var step = IsSilence(seen) ? Weigh(elapsed, hasMajority) : Silence.None;
-        if (step is Silence.Counted or Silence.Confirmed && _lastStep != Silence.None)
+        var counts = step is Silence.Counted or Silence.Confirmed;
+        if (counts && _lastStep != Silence.None)
         {
             _silence += elapsed;
         }
@@ -179,7 +180,7 @@ internal sealed class DeathRule(Patience patience, int turn)
             return _silence >= patience.OfUnlisted ? DeathReport.Declaration : DeathReport.None;
         }
 
-        if (_silence >= patience.OfSilence)
+        if (patience.OfSilence is { } allowed && _silence >= allowed)
         {
             return patience.NeedsNoVotes ? DeathReport.Declaration : DeathReport.Vote;
         }

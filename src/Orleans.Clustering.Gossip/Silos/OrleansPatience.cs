@@ -8,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 internal static class OrleansPatience
 {
     private static readonly TimeSpan Longest = TimeSpan.FromDays(365);
-    private static readonly TimeSpan OfUnlisted = TimeSpan.FromSeconds(GossipClusteringOptions.DefaultReportSeconds);
+    private static readonly TimeSpan TimeToStop = TimeSpan.FromSeconds(GossipClusteringOptions.DefaultReportSeconds);
 
     public static Patience Of(GossipClusteringOptions options, IServiceProvider services)
     {
@@ -19,10 +19,10 @@ internal static class OrleansPatience
 
         var membership = services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value;
         var lease = FindAssumedDetection(membership, services);
-        var untilStopped = options.StopWithoutMajorityAfter + MajorityWatch.LogFlushTime ?? TimeSpan.Zero;
+        var untilStopped = options.StopWithoutMajorityAfter is { } limit ? limit + MajorityWatch.LogFlushTime : TimeSpan.Zero;
         var shortest = Max(lease, untilStopped);
-        var ofUnlisted = Max(shortest, Min(AllProbes(membership.ProbeTimeout, membership), OfUnlisted));
-        if (options.DeathVotes.Silence is not { } silence)
+        var ofUnlisted = Max(shortest, Min(AllProbes(membership.ProbeTimeout, membership), TimeToStop));
+        if (options.DeathVotes?.Silence is not { } silence)
         {
             return new(OfSilence: null, ofUnlisted) { HasList = options.SeedsListAllNodes };
         }

@@ -56,19 +56,19 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
         _startedAt = time.GetTimestamp();
         var rule = new DeathRule(patience, turn);
         var reportPause = FirstReportPause;
-        var nextReportAt = TimeSpan.Zero;
+        var reportIsDue = Task.CompletedTask;
         while (Look() is { } seen)
         {
-            var next = Task.Delay(rule.Pause, time, cancellationToken);
+            var stepIsDue = Task.Delay(rule.Pause, time, cancellationToken);
             await ObserveAsync(rule, seen, cancellationToken).ConfigureAwait(false);
-            if (Now >= nextReportAt && Decide(rule) != DeathReport.None)
+            if (reportIsDue.IsCompleted && Decide(rule) != DeathReport.None)
             {
-                nextReportAt = Now + reportPause;
                 await ReportAsync(() => Decide(rule), cancellationToken).ConfigureAwait(false);
-                next = Task.Delay(Min(reportPause, DeathRule.Step), time, cancellationToken);
+                reportIsDue = Task.Delay(reportPause, time, cancellationToken);
                 reportPause = Min(reportPause * 2, LongestReportPause);
             }
 
+            var next = reportIsDue.IsCompleted ? stepIsDue : Task.WhenAny(reportIsDue, stepIsDue).Unwrap();
             await next.ConfigureAwait(false);
         }
     }

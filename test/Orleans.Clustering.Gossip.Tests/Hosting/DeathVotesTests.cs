@@ -7,10 +7,11 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Tests how a silo beside another provider gets <see cref="DeathVotes"/> and the other options of this package.</summary>
+/// <summary>Tests how a silo gets <see cref="DeathVotes"/> and the other options of this package.</summary>
 public sealed class DeathVotesTests : IDisposable
 {
     private readonly Warnings _warnings = new();
+    private Action<ISiloBuilder> _wayIn = static silo => silo.UseLocalhostClustering().AddGossip();
 
     [Theory]
     [InlineData("none", "None")]
@@ -37,6 +38,7 @@ public sealed class DeathVotesTests : IDisposable
     [Fact]
     public void Each_option_is_read_from_the_section_Gossip_without_a_warning()
     {
+        _wayIn = static silo => silo.UseGossipClustering();
         Dictionary<string, string> values = new()
         {
             ["InitializationTimeout"] = "00:01:00",
@@ -51,6 +53,13 @@ public sealed class DeathVotesTests : IDisposable
         var own = options.GetType().GetProperties().Where(property => property.DeclaringType == options.GetType());
         Assert.Equal(values, own.ToDictionary(static property => property.Name, property => $"{property.GetValue(options)}"));
         Assert.Empty(_warnings.Lines);
+    }
+
+    [Fact]
+    public void Key_that_needs_voters_only_warns_beside_another_provider()
+    {
+        Assert.Null(Read("StopWithoutMajorityAfter=2s").StopWithoutMajorityAfter);
+        Assert.Contains("StopWithoutMajorityAfter has no effect", Assert.Single(_warnings.Lines), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -76,7 +85,7 @@ public sealed class DeathVotesTests : IDisposable
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(_warnings);
         builder.Configuration.AddCommandLine([.. settings.Select(static setting => $"Gossip:{setting}")]);
-        builder.UseOrleans(static silo => silo.UseLocalhostClustering().AddGossip());
+        builder.UseOrleans(_wayIn);
         using var services = builder.Services.BuildServiceProvider();
         return services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value;
     }

@@ -55,7 +55,7 @@ public sealed record ClusterMember
 
     /// <summary>
     /// Whether this node has proof that the member has ended. The member is silent, and its operating system has closed a connection that stays open while it
-    /// runs. A firewall, a proxy or a pause gives no such proof. Only Orleans silos keep these connections, so false says nothing about the member.
+    /// runs. Refusals and silence alone are no proof. Only Orleans silos keep these connections, so false says nothing about the member.
     /// </summary>
     [JsonIgnore]
     public bool IsEndProven => Verdicts.IsEndProven(State, IsLifelineClosed);

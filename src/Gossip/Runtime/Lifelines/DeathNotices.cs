@@ -11,15 +11,22 @@ internal sealed class DeathNotices(NodeContext node)
     /// <summary>The number of silos that get a notice in one round, and of those that get a ping. It bounds the traffic around a large partition.</summary>
     private const int SilosPerRound = 4;
 
+    /// <summary>The number of silos that send notices. A dead silo that cannot read its table keeps getting them.</summary>
+    private const int Senders = 8;
+
     private uint _round;
 
     public void SendRound()
     {
         _round++;
-        var others = node.Silos.View.Members.Where(static member => !member.IsLocal).ToList();
-        foreach (var silo in TakeInTurn(others.FindAll(RunsAlthoughDead)))
+        var view = node.Silos.View;
+        var others = view.Members.Where(static member => !member.IsLocal).ToList();
+        if (IsSender(view))
         {
-            Notify(silo);
+            foreach (var silo in TakeInTurn(others.FindAll(RunsAlthoughDead)))
+            {
+                Notify(silo);
+            }
         }
 
         // This silo may be the dead one. After a long cut, gossip alone would take up to two minutes to find the others again.
@@ -28,6 +35,11 @@ internal sealed class DeathNotices(NodeContext node)
             node.Runtime.Pump.Tell((engine, now) => engine.Contact(now, silo.Instance));
         }
     }
+
+    private static bool IsSender(ClusterView view) => view.InState(MemberState.Alive)
+        .Where(static member => member.Role == SiloRole.Serving && member.FeatureFlags.HasFlag(NodeFeatures.Lifelines))
+        .Take(Senders)
+        .Any(static member => member.IsLocal);
 
     private static bool RunsAlthoughDead(ClusterMember member) =>
         member is { Role: SiloRole.Dead, State: MemberState.Alive } && member.FeatureFlags.HasFlag(NodeFeatures.Lifelines);

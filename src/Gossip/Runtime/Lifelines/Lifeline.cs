@@ -83,9 +83,10 @@ internal sealed class Lifeline(TimeSpan openedAt)
     /// <summary>Takes the end of the connection. Returns whether the system of the other silo has caused it.</summary>
     public bool OnEnded(TimeSpan now, RemoteEnding ending)
     {
-        var wasQuiet = _state == State.Quiet && now - _answeredAt >= AcknowledgementTime;
+        // A firewall can answer a question with a reset. If the writer takes that error, the reader sees a close.
+        var wasQuiet = _state == State.Quiet;
         _state = State.Ended;
-        if (now - _askedAt >= AnswerLifetime)
+        if (!wasQuiet || now - _askedAt >= AnswerLifetime)
         {
             return false;
         }
@@ -94,7 +95,7 @@ internal sealed class Lifeline(TimeSpan openedAt)
         {
             (FarEnd.Unknown, _) => false,
             (_, RemoteEnding.Closed) => true,
-            (FarEnd.SiloThatResets, RemoteEnding.Reset) => wasQuiet,
+            (FarEnd.SiloThatResets, RemoteEnding.Reset) => now - _answeredAt >= AcknowledgementTime,
             _ => false,
         };
     }

@@ -31,13 +31,15 @@ public sealed class LifelineTests
     [Fact]
     public void End_before_the_first_answer_is_no_proof() => Assert.False(_line.OnEnded(TimeSpan.Zero, RemoteEnding.Closed));
 
-    [Fact]
-    public void Reset_after_a_question_is_no_proof()
+    [Theory]
+    [InlineData("Reset")]
+    [InlineData("Closed")]
+    public void End_after_a_question_is_no_proof(string ending)
     {
         Answer(0, OwnPort, isWindows: true);
         Tick(30);
 
-        Assert.False(_line.OnEnded(TimeSpan.FromSeconds(32), RemoteEnding.Reset));
+        Assert.False(_line.OnEnded(TimeSpan.FromSeconds(32), Enum.Parse<RemoteEnding>(ending)));
     }
 
     [Fact]

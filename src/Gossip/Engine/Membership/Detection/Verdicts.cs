@@ -15,7 +15,7 @@ internal sealed class Verdicts(EngineContext context)
         _ => MemberVerdict.Silent,
     };
 
-    public static bool IsEndProven(MemberState state, bool isLifelineClosed) => isLifelineClosed && state is MemberState.Suspect or MemberState.Dead;
+    public static bool IsEndProven(MemberState state, bool isLifelineClosed) => isLifelineClosed && (state is MemberState.Suspect or MemberState.Dead);
 
     /// <summary>A proxy that keeps the ports of its connections could have closed the lifeline. It leaves datagrams alone, so these must have worked.</summary>
     public void OnLifelineClosed(Member member)
@@ -59,7 +59,7 @@ internal sealed class Verdicts(EngineContext context)
         Record(member, refuses: false, member.IsUnlisted);
 
         // The last packets of an ended process can be read just after the end of its lifeline.
-        if (context.Now.Ticks - member.LifelineClosedAt > context.Timing.ProbeTimeout.Ticks)
+        if (member.LifelineClosedAt is { } closedAt && context.Now.Ticks - closedAt > context.Timing.ProbeTimeout.Ticks)
         {
             RecordLifeline(member, closedAt: null);
         }
