@@ -11,6 +11,9 @@ public sealed record Question(string Text);
 /// <summary>The reply.</summary>
 public sealed record Answer(string Text);
 
+/// <summary>A request and its reply. Only Orleans' form keeps the kind of the time.</summary>
+public sealed record Visit(DateTime Time);
+
 /// <summary>A node in a process of its own: each line of input is an order, and each gets one line of output.</summary>
 public static class OrderedNode
 {
@@ -24,6 +27,10 @@ public static class OrderedNode
         types.Register<Note>(300);
         types.Register<Question>(301);
         types.Register<Answer>(302);
+        types.Register<Visit>(303);
+#if FORMS
+        types.AddCodec(new Tests.Messaging.StandInForOrleans());
+#endif
     }
 
     /// <summary>Runs until the input ends.</summary>
@@ -61,6 +68,7 @@ public static class OrderedNode
         await using var node = await GossipNode.StartAsync(options);
         using var notes = node.Messages.Handle<Note>((note, _, _) => Hear(note));
         using var questions = node.Messages.HandleRequest<Question, Answer>((question, _, _) => ValueTask.FromResult(new Answer("released: " + question.Text)));
+        using var visits = node.Messages.HandleRequest<Visit, Visit>((visit, _, _) => ValueTask.FromResult(visit));
         await using var topic = isClient ? null : await node.Topics.SubscribeAsync<Note>("news.*", (note, _, _) => Hear(note));
         Console.WriteLine($"{node.Id} {node.View.Local.Address}");
         while (await Console.In.ReadLineAsync() is { } line)

@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Compatibility;
 
-/// <summary>What version 0.4 added to a silo's store: values in Orleans' format, and the cookie keys of a named application.</summary>
+/// <summary>What versions 0.4 and 0.5 added to a silo's store: values in Orleans' format or in two forms, and the cookie keys of a named application.</summary>
 internal static class StoredValues
 {
     public static Task<StoredSilo> StartAsync(string directory) => StoredSilo.StartAsync(directory, static services => services
@@ -22,6 +22,7 @@ internal static class StoredValues
             await silo.Node.Store.SetAsync<Item>("derived", new PricedItem("tea") { Price = 3 });
             await silo.Node.Store.SetAsync("internal", new PricedItem("tea") { Price = 3 });
             await silo.Node.Store.SetAsync("objects", new Audit(new() { ["count"] = 7, ["item"] = new Item("tea") }));
+            await silo.Node.Store.SetAsync("both", new Shelf(new(StringComparer.OrdinalIgnoreCase) { ["tea"] = 3 }));
             cookie = Cookies(silo).Protect("signed in");
         }
 
@@ -37,6 +38,10 @@ internal static class StoredValues
         [Id(0)]
         internal decimal Price { get; init; }
     }
+
+    /// <summary>Only Orleans' form keeps the comparer.</summary>
+    [GenerateSerializer, Alias("stored.shelf")]
+    internal sealed record Shelf(Dictionary<string, int> Counts);
 
     [GenerateSerializer, Alias("stored.audit")]
     internal sealed record Audit(Dictionary<string, object> Details);

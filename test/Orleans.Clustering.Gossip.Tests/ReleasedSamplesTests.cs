@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Programs that were written for versions 0.1 and 0.4 compile with this version. Old names only cause warnings.</summary>
+/// <summary>Programs that were written for versions 0.1, 0.4 and 0.5 compile with this version. Old names only cause warnings.</summary>
 [Long]
 public class ReleasedSamplesTests
 {
@@ -15,7 +15,9 @@ public class ReleasedSamplesTests
     /// <summary>
     /// The namespace that their projects import, and an alias, because most of them do not import the namespaces of Orleans as this compilation does.
     /// </summary>
-    private const string Usings = "global using Samples; global using ClusterMember = Gossip.ClusterMember;";
+    private const string Usings = $"global using Samples; global {Alias}";
+
+    private const string Alias = "using ClusterMember = Gossip.ClusterMember;";
 
     /// <summary>Samples that need a source generator, a script's directives, or packages that these tests lack.</summary>
     private static readonly string[] LeftOut = ["Backup", "Observability", "OrleansAspire", "Script", "UnitTests", "UserMessages", "WebFarm"];
@@ -23,6 +25,7 @@ public class ReleasedSamplesTests
     [Theory]
     [InlineData("aaeff4e")]
     [InlineData("e6051433")]
+    [InlineData("b48185ed")]
     public async Task Samples_of_the_released_version_compile_with_this_library(string commit)
     {
         var files = await ReadAsync(commit);
@@ -30,10 +33,13 @@ public class ReleasedSamplesTests
         var samples = files.Where(static file => file.Folder != Shared && !LeftOut.Contains(file.Folder)).GroupBy(static file => file.Folder).ToList();
 
         Assert.True(samples.Count > 10, $"There are only {samples.Count} samples.");
-        var errors = samples.SelectMany(sample => Compiler.Errors([.. sample.UnionBy(shared, static file => file.Name).Select(static file => Compiler.Parse(file.Text)), Compiler.Parse(Usings)])
+        var errors = samples.SelectMany(sample => Compiler.Errors([.. sample.UnionBy(shared, static file => file.Name).Select(static file => Compiler.Parse(WithoutAlias(file.Text))), Compiler.Parse(Usings)])
             .Select(error => $"{sample.Key}: {error}")).ToList();
         Assert.True(errors.Count == 0, string.Join(Environment.NewLine, errors));
     }
+
+    /// <summary>A file may not repeat a global alias.</summary>
+    private static string WithoutAlias(string text) => text.Replace($"\n{Alias}", "\n", StringComparison.Ordinal);
 
     /// <summary>Reads the source files of the samples out of the history of this repository.</summary>
     private static async Task<List<(string Folder, string Name, string Text)>> ReadAsync(string commit)

@@ -16,6 +16,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     private const string ReleasedWithStore = "09ecb2bd"; // version 0.2
     private const string ReleasedWithShares = "787626ae"; // version 0.3
     private const string ReleasedWithNames = "e6051433"; // version 0.4
+    private const string ReleasedWithForms = "b48185ed"; // version 0.5
     private const string ReleasedTag = "released";
     private const string OurTag = "ours";
     private const int Voters = 3;
@@ -27,6 +28,8 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     private sealed record Question(string Text);
 
     private sealed record Answer(string Text);
+
+    private sealed record Visit(DateTime Time);
 
     [Fact]
     public async Task Released_and_current_nodes_share_messages_topics_and_the_table()
@@ -58,6 +61,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     [InlineData(ReleasedWithStore)]
     [InlineData(ReleasedWithShares)]
     [InlineData(ReleasedWithNames)]
+    [InlineData(ReleasedWithForms)]
     public async Task Released_nodes_share_locks_and_the_store_and_are_replaced_one_by_one(string commit)
     {
         var (assembly, key) = (await source.GetAssemblyAsync(commit), GossipKeys.Generate());
@@ -76,7 +80,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
 
         var named = Assert.Single((await ours[0].Messages.SendAsync(Target.Node(first.Id), new Version(1, 2), cancellationToken: Token)).Targets);
         Assert.Equal(SendOutcome.NoHandler, named.Outcome);
-        Assert.Contains(commit == ReleasedWithNames ? "System.Version" : "upgrade that node", named.Error, StringComparison.Ordinal);
+        Assert.Contains(commit is ReleasedWithNames or ReleasedWithForms ? "System.Version" : "upgrade that node", named.Error, StringComparison.Ordinal);
 
         await ours[0].Store.SetAsync("during", new Note("both-forms"), cancellationToken: Token);
         Assert.Equal("both-forms", await second.DoAsync("note during"));
@@ -102,6 +106,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     [InlineData(ReleasedWithStore, true)]
     [InlineData(ReleasedWithShares, true)]
     [InlineData(ReleasedWithNames, true)]
+    [InlineData(ReleasedWithForms, true)]
     public async Task Released_client_that_has_only_joined_answers_in_the_format_it_announced(string commit, bool hasLanes)
     {
         var assembly = await source.GetAssemblyAsync(commit);
@@ -113,6 +118,24 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
 
         Assert.Equal("released: how?", (await ours.Messages.RequestAsync<Question, Answer>(client.Id, new Question("how?"), cancellationToken: Token)).Text);
         Assert.Equal(hasLanes, ours.Messages.Service.ClientPeers.Contains(client.Id));
+    }
+
+    /// <summary>Version 0.4 is the control: it reads the MessagePack, whose times are in UTC.</summary>
+    [Theory]
+    [InlineData(ReleasedWithNames, DateTimeKind.Utc)]
+    [InlineData(ReleasedWithForms, DateTimeKind.Unspecified)]
+    public async Task Request_and_reply_keep_the_form_of_Orleans_from_0_5_on(string commit, DateTimeKind expected)
+    {
+        var assembly = await source.GetAssemblyAsync(commit);
+        await using var cluster = new LocalCluster();
+        await using var released = await ReleasedNode.StartAsync(assembly, cluster.Name, "");
+        var ours = await StartAsync(cluster, "", released.Address, []);
+        await MeetAsync([released], [ours]);
+        var visit = new Visit(new DateTime(2020, 2, 3, 4, 5, 6, DateTimeKind.Unspecified));
+
+        var echo = await ours.Messages.RequestAsync<Visit, Visit>(released.Id, visit, cancellationToken: Token);
+
+        Assert.Equal(expected, echo.Time.Kind);
     }
 
     [Fact]
@@ -144,10 +167,13 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     }
 
     /// <summary>The first cluster is the control. They run side by side, because each mostly waits for its list.</summary>
-    [Fact]
-    public async Task Listed_nodes_of_0_4_and_today_heal_together_with_their_store()
+    [Theory]
+    [InlineData(ReleasedWithNames)]
+    [InlineData(ReleasedWithForms)]
+    public async Task Released_and_current_listed_nodes_heal_together_with_their_store(string commit)
     {
-        var (old, today) = (await source.GetAssemblyAsync(ReleasedWithNames), ListedPods.Today);
+        var old = await source.GetAssemblyAsync(commit);
+        var today = ListedPods.Today;
 
         await Task.WhenAll(LoseTwoOfThreeAsync(old, old), LoseTwoOfThreeAsync(old, today), LoseTwoOfThreeAsync(today, old));
 
@@ -332,6 +358,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
         options.MessageTypes.Register<Note>(300);
         options.MessageTypes.Register<Question>(301);
         options.MessageTypes.Register<Answer>(302);
+        options.MessageTypes.Register<Visit>(303);
         if (key.Length > 0)
         {
             options.EncryptionKeys.Add(key);

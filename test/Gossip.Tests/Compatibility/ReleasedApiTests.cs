@@ -8,11 +8,13 @@ namespace Gossip.Tests.Compatibility;
 [Long]
 public sealed class ReleasedApiTests
 {
-    [Fact]
-    public async Task Every_public_member_of_0_4_is_still_shipped()
+    [Theory]
+    [InlineData("e6051433")]
+    [InlineData("b48185ed")]
+    public async Task Every_public_member_of_a_release_is_still_shipped(string commit)
     {
         var (exitCode, released, errors) = await TestProcess.RunAsync(
-            new ProcessStartInfo("git", ["-C", RepositoryFile.Folder, "grep", "-h", "", "e6051433", "--", "src/*/PublicAPI.*.txt"]));
+            new ProcessStartInfo("git", ["-C", RepositoryFile.Folder, "grep", "-h", "", commit, "--", "src/*/PublicAPI.*.txt"]));
         Skipping.Unless(exitCode == 0, $"Clone the repository with its history. {errors}");
         var lines = Directory.GetFiles(Path.Combine(RepositoryFile.Folder, "src"), "PublicAPI.*.txt", SearchOption.AllDirectories).SelectMany(File.ReadLines).ToHashSet();
 

@@ -10,7 +10,7 @@ using static Gossip.Compatibility.StoredValues;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Opens data directories that silos of versions 0.2 to 0.4 wrote (see test/Gossip.Compatibility).</summary>
+/// <summary>Opens data directories that silos of versions 0.2 to 0.5 wrote (see test/Gossip.Compatibility).</summary>
 [Real]
 public sealed class ReleasedDirectoryTests : IDisposable
 {
@@ -68,10 +68,12 @@ public sealed class ReleasedDirectoryTests : IDisposable
         Assert.Equal(stored.Select(static line => line.TrimEnd()), (await silo.DescribeAsync()).Select(static line => line.TrimEnd()));
     }
 
-    [Fact]
-    public async Task Values_in_the_format_of_Orleans_and_the_keys_of_a_named_application_open_whole()
+    [Theory]
+    [InlineData("e6051433")]
+    [InlineData("b48185ed")]
+    public async Task Values_in_the_format_of_Orleans_and_the_keys_of_a_named_application_open_whole(string commit)
     {
-        var cookie = Assert.Single(Unpack("e6051433")).Split(' ')[1];
+        var cookie = Assert.Single(Unpack(commit)).Split(' ')[1];
 
         await using var silo = await StartAsync(_directory);
 
@@ -82,6 +84,21 @@ public sealed class ReleasedDirectoryTests : IDisposable
         Assert.Equal([7, new Item("tea")], (await store.GetAsync<Audit>("objects", Token))!.Details.Values);
         Assert.Equal("signed in", Cookies(silo).Unprotect(cookie));
     }
+
+    [Fact]
+    public async Task Value_in_two_forms_opens_in_each_of_them()
+    {
+        Unpack("b48185ed");
+
+        await using var silo = await StartAsync(_directory);
+
+        var ofOrleans = await silo.Node.Store.GetAsync<Shelf>("both", Token);
+        var ofMessagePack = await silo.Node.Store.GetAsync<PlainShelf>("both", Token);
+        Assert.Equal(3, ofOrleans!.Counts["TEA"]);
+        Assert.Equal(3, ofMessagePack!.Counts["tea"]);
+    }
+
+    private sealed record PlainShelf(Dictionary<string, int> Counts);
 
     private string[] Unpack(string commit) => StoredSilo.Unpack(
         RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", $"silo-{commit}.txt").Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries), _directory);
