@@ -7,23 +7,30 @@ using Orleans.Configuration;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// Gives Orleans' membership to the node of a client with another provider, as its seeds and for its messages. It asks the management grain, because a list of
+/// Gives Orleans' membership to the node of a client with another provider, as its seeds and for its messages. It asks the silos, because a list of
 /// gateways has neither silo ports nor all silos. It resolves its services late, because it is a part of the options.
 /// </summary>
 internal sealed partial class ClientMembership(IServiceProvider services, ILogger<ClientMembership> logger) : ISeedProvider
 {
-    /// <summary>The time between two questions while gossip and the last answer differ. Otherwise they are rare, because each reads the table.</summary>
+    /// <summary>The time between two questions while gossip and the last answer differ.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
     private volatile (SiloAddress Address, SiloStatus Status)[] _silos = [];
     private long _readAt;
-    private bool _hasFailed;
+    private long _changedAt;
+    private Answer _last;
+
+    private enum Answer
+    {
+        None,
+        Failed,
+        FromMemory,
+        FromTable,
+    }
 
     private GossipNode Node => field ??= services.GetRequiredService<GossipNode>();
 
-    private bool AgreesWithGossip => !_hasFailed
-        && Node.View.InState(MemberState.Alive).Select(SiloAddressMetadata.SiloOf).OfType<SiloAddress>().ToHashSet()
-            .SetEquals(_silos.Where(static silo => silo.Status == SiloStatus.Active).Select(static silo => silo.Address));
+    private MembershipCopies Copies => field ??= services.GetRequiredService<MembershipCopies>();
 
     public ValueTask<IReadOnlyList<string>> GetSeedsAsync(CancellationToken cancellationToken) =>
         new(GossipPorts.SeedsOf(_silos, Node, services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value));
@@ -33,17 +40,22 @@ internal sealed partial class ClientMembership(IServiceProvider services, ILogge
     {
         try
         {
+            var copy = await Copies.FetchAsync(SilosOf(Node.View.InState(MemberState.Alive)), cancellationToken).ConfigureAwait(false);
+            if (copy is not null)
+            {
+                Take(copy.Silos, Answer.FromMemory);
+                return;
+            }
+
             var management = services.GetRequiredService<IGrainFactory>().GetGrain<IManagementGrain>(0);
             var silos = await management.GetHosts(onlyActive: false).WaitAsync(cancellationToken).ConfigureAwait(false);
-            _silos = [.. silos.Select(static silo => (silo.Key, silo.Value))];
-            (_readAt, _hasFailed) = (TimeProvider.System.GetTimestamp(), false);
-            MembershipFeed.Give(Node, _silos);
+            Take(silos, Answer.FromTable);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            if (!_hasFailed)
+            if (_last != Answer.Failed)
             {
-                _hasFailed = true;
+                _last = Answer.Failed;
                 LogUnread(e.Message);
             }
         }
@@ -55,7 +67,7 @@ internal sealed partial class ClientMembership(IServiceProvider services, ILogge
         using var timer = new PeriodicTimer(Period, TimeProvider.System);
         while (await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false))
         {
-            if (!AgreesWithGossip || TimeProvider.System.GetElapsedTime(_readAt) >= longest)
+            if (IsQuestionDue(longest))
             {
                 await ReadAsync(cancellationToken).ConfigureAwait(false);
             }
@@ -64,8 +76,50 @@ internal sealed partial class ClientMembership(IServiceProvider services, ILogge
 
     public override string ToString() => "Orleans' membership";
 
+    private static HashSet<SiloAddress> SilosOf(IEnumerable<global::Gossip.ClusterMember> members) =>
+        [.. members.Select(SiloAddressMetadata.SiloOf).OfType<SiloAddress>()];
+
+    private bool IsQuestionDue(TimeSpan longest)
+    {
+        var age = TimeProvider.System.GetElapsedTime(_readAt);
+        if (_last == Answer.Failed || age >= longest)
+        {
+            return true;
+        }
+
+        var view = Node.View;
+        var disputed = SilosOf(view.InState(MemberState.Alive));
+        disputed.SymmetricExceptWith(_silos.Where(static silo => silo.Status == SiloStatus.Active).Select(static silo => silo.Address));
+        if (disputed.Count == 0)
+        {
+            return false;
+        }
+
+        if (_last == Answer.FromMemory || disputed.Overlaps(SilosOf(view.Members)))
+        {
+            return true;
+        }
+
+        // A silo without gossip, or behind a blocked port, can stay unknown for good. So the pause doubles while the table stays the same.
+        return age >= TimeProvider.System.GetElapsedTime(_changedAt, _readAt);
+    }
+
+    private void Take(Dictionary<SiloAddress, SiloStatus> silos, Answer answer)
+    {
+        var states = silos.Select(static silo => (silo.Key, silo.Value)).ToHashSet();
+        _last = answer;
+        _readAt = TimeProvider.System.GetTimestamp();
+        if (!states.SetEquals(_silos))
+        {
+            _changedAt = _readAt;
+        }
+
+        _silos = [.. states];
+        MembershipFeed.Give(Node, _silos);
+    }
+
     [LoggerMessage(EventId = 40, Level = LogLevel.Warning,
         Message = "Could not ask Orleans for its silos, so messages go by the last answer. The client keeps trying. "
-            + "If this lasts, check that it may call IManagementGrain.GetHosts. {Reason}")]
+            + "If this lasts, check that it may call IMembershipCopyGrain and IManagementGrain.GetHosts. {Reason}")]
     private partial void LogUnread(string reason);
 }

@@ -16,12 +16,18 @@ internal partial class GossipGatewayListProvider(
     GossipNode node, ClientNode client, IOptions<GossipClusteringOptions> options, IOptions<GatewayOptions> gateways, ILogger<GossipGatewayListProvider> logger)
     : IGatewayListProvider
 {
-    private volatile IList<Uri> _cachedGateways = [];
+    /// <summary>The usual time in which gossip shows a client a new version of the table.</summary>
+    private static readonly TimeSpan GossipDelay = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private volatile TableReading? _reading;
     private volatile bool _isStale;
 
-    public TimeSpan MaxStaleness => gateways.Value.GatewayListRefreshPeriod;
+    public TimeSpan MaxStaleness => gateways.Value.GatewayListRefreshPeriod + GossipDelay;
 
     public bool IsUpdatable => true;
+
+    private IList<Uri> LastGateways => _reading?.Gateways ?? [];
 
     public Task InitializeGatewayListProvider() => InitializeGatewayListProviderAsync(CancellationToken.None);
 
@@ -46,22 +52,34 @@ internal partial class GossipGatewayListProvider(
         await client.StartAsync(cancellationToken).ConfigureAwait(false);
         try
         {
+            var status = await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false);
+            if (!_isStale && _reading?.IsCurrent(status.KnownVersion, node.View) == true)
+            {
+                return LastGateways;
+            }
+
             var table = await node.Table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
             var silos = table.Rows.Where(SiloRow.IsSilo).Select(SiloLastSeen.EntryOf).ToList();
-            MembershipFeed.Give(node, silos.Select(static silo => (silo.SiloAddress, silo.Status)));
-            _cachedGateways = [.. silos.Where(IsGateway).Select(ToUri)];
+
+            // Orleans' refreshes can overlap. The node must keep the states of the reading that the next refresh checks.
+            lock (_gate)
+            {
+                MembershipFeed.Give(node, silos.Select(static silo => (silo.SiloAddress, silo.Status)));
+                _reading = new TableReading(table.Version.Number, silos, [.. silos.Where(IsGateway).Select(ToUri)]);
+            }
+
             _isStale = false;
         }
         catch (Exception e) when (e is TableUnavailableException or TableSupersededException or GossipStateException)
         {
             if (!_isStale)
             {
-                _isStale = true; // log once per outage, because a client polls every few seconds
-                LogKept(_cachedGateways.Count, e.Message);
+                _isStale = true; // log once per outage, because a client polls every second
+                LogKept(LastGateways.Count, e.Message);
             }
         }
 
-        return _cachedGateways;
+        return LastGateways;
     }
 
     private static bool IsGateway(MembershipEntry entry) => entry is { Status: SiloStatus.Active, ProxyPort: not 0 };

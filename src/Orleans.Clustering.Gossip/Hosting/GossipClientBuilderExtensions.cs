@@ -29,7 +29,7 @@ public static class GossipClientBuilderExtensions
         services.AddGossipNode(
             static (provider, cancellationToken) => provider.GetRequiredService<ClientNode>().StartAsync(cancellationToken),
             static (provider, cancellationToken) => provider.GetRequiredService<GossipNode>().StopAsync(cancellationToken));
-        services.AddSingleton<ClientNode>().AddSingleton<ClientMembership>();
+        services.AddSingleton<ClientNode>().AddSingleton<ClientMembership>().AddSingleton<MembershipCopies>();
         services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(static provider => provider.GetRequiredService<ClientNode>());
         services.AddOptions<GossipClusteringOptions>().PostConfigure<IEnumerable<GossipApplicationPart>, TableChoice>(ChooseRole);
         services.AddSingleton<IConfigurationValidator, ClusteringOptionsValidator>();
@@ -113,7 +113,7 @@ public static class GossipClientBuilderExtensions
 
     /// <summary>
     /// Shortens the refresh period of the gateway list. With Orleans' default of one minute, a rolling restart could replace every gateway that a client knows
-    /// before its next refresh. Reading the membership table this often is cheap.
+    /// before its next refresh. A refresh reads the table only if gossip shows a change.
     /// </summary>
-    private static void ShortenGatewayRefreshPeriod(GatewayOptions options) => options.GatewayListRefreshPeriod = TimeSpan.FromSeconds(2);
+    private static void ShortenGatewayRefreshPeriod(GatewayOptions options) => options.GatewayListRefreshPeriod = TimeSpan.FromSeconds(1);
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Gossip;
 using Gossip.Tests.Discovery.Dns;
 using Gossip.Tests.Transport;
@@ -46,6 +47,29 @@ public sealed class GossipGatewayListProviderTests
         var read = await cluster.Table(0).ReadAll();
         entry.Status = SiloStatus.Dead;
         Assert.True(await cluster.Table(0).UpdateRow(entry, read.Members[0].Item2, read.Version.Next()));
+        Assert.Empty(await client.Gateways.GetGateways());
+    }
+
+    [Fact]
+    public async Task Idle_client_reads_the_table_only_when_its_version_changes()
+    {
+        const int Refreshes = 20;
+        var token = TestContext.Current.CancellationToken;
+        await using var cluster = await Providers.StartAsync(1);
+        await using var client = cluster.NewClient();
+        var entry = Entries.New(SiloStatus.Active);
+        Assert.True(await cluster.Table(0).InsertRow(entry, (await cluster.Table(0).ReadAll()).Version.Next()));
+        await Awaiting.UntilAsync(async () => (await client.Gateways.GetGateways()).Count == 1);
+        Assert.Equal(Refreshes, await CountReadsAsync(client, Refreshes)); // the control: gossip does not know the silo
+
+        await cluster.Handle(0).Node.UpdateAsync(update => update.Set(SiloAddressMetadata.SiloKey, SiloRow.KeyOf(entry.SiloAddress)), token);
+        await Awaiting.UntilAsync(() => client.Node.View.Members.Select(SiloAddressMetadata.SiloOf).Contains(entry.SiloAddress));
+        Assert.Equal(0, await CountReadsAsync(client, Refreshes));
+
+        var read = await cluster.Table(0).ReadAll();
+        entry.Status = SiloStatus.Dead;
+        Assert.True(await cluster.Table(0).UpdateRow(entry, read.Members[0].Item2, read.Version.Next()));
+        await Awaiting.UntilAsync(async () => (await client.Node.GetTableStatusAsync(token)).KnownVersion > read.Version.Version);
         Assert.Empty(await client.Gateways.GetGateways());
     }
 
@@ -158,5 +182,32 @@ public sealed class GossipGatewayListProviderTests
         await client.Gateways.InitializeGatewayListProvider();
         Assert.Empty(await client.Gateways.GetGateways());
         Assert.Equal(TimeSpan.FromSeconds(2), client.Gateways.MaxStaleness);
+    }
+
+    private static async Task<int> CountReadsAsync(ProviderHandle client, int refreshes)
+    {
+        var reads = 0;
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = static (instrument, listener) =>
+        {
+            if (instrument.Name == "gossip.table.operation.duration")
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<double>((_, _, tags, _) =>
+        {
+            if (tags[0].Equals(client.Node.Context.Meter.NodeTag))
+            {
+                reads++;
+            }
+        });
+        listener.Start();
+        for (var i = 0; i < refreshes; i++)
+        {
+            Assert.Single(await client.Gateways.GetGateways());
+        }
+
+        return reads;
     }
 }
