@@ -58,7 +58,7 @@ internal sealed class AgreementEngine
         _leaving = new Leaving(_context, _rescue);
         _transfer = new StateTransfer(_context);
         _gate = new AcceptorGate(_context, _follower, _leaving, _transfer, _handle);
-        _notice = new OwnNotice(_context, _creation, _storeObserver);
+        _notice = new OwnNotice(_context, _creation, _storeObserver, _leaving);
         _diagnosis = new Diagnosis(_context, _creation);
     }
 

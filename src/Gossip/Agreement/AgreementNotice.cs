@@ -24,6 +24,12 @@ internal sealed partial record AgreementNotice
     [Field(3)]
     public bool OffersVote { get; init; }
 
+    /// <summary>
+    /// Whether the node is stopping, and so accepts no new seat. Unlike a withdrawn offer, this neither takes its seat, nor lets a succession ignore its copy.
+    /// </summary>
+    [Field(43)]
+    public bool IsStopping { get; init; }
+
     /// <summary>Whether a failure is the only reason why the node offers no vote. Such a voter keeps its seat until there is a replacement.</summary>
     [Field(17)]
     public bool HasFailed { get; init; }

@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>Keeps the notice that this node announces by gossip. Pure (no I/O or clocks).</summary>
-internal sealed class OwnNotice(AgreementContext context, Creation creation, StoreObserver storeObserver)
+internal sealed class OwnNotice(AgreementContext context, Creation creation, StoreObserver storeObserver, Leaving leaving)
 {
     private AgreementNotice? _notice;
 
@@ -22,12 +22,13 @@ internal sealed class OwnNotice(AgreementContext context, Creation creation, Sto
             var isUnchanged = _notice is { } reported && reported.Lineage == context.Lineage && ReferenceEquals(reported.Configuration, configuration)
                 && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStoreEpoch == lostStoreEpoch
                 && reported.HasFailed == hasFailed && reported.IsDamaged == context.IsDamaged && reported.StoreObservations == storeObserver.Observations
-                && reported.GoneEarlier == goneEarlier;
+                && reported.GoneEarlier == goneEarlier && reported.IsStopping == leaving.HasBegun;
             return isUnchanged ? _notice! : _notice = new AgreementNotice
             {
                 Store = context.Setup.Acceptor.Store,
                 IsDurable = context.Setup.IsDurable,
                 OffersVote = offersVote,
+                IsStopping = leaving.HasBegun,
                 HasFailed = hasFailed,
                 IsDamaged = context.IsDamaged,
                 IsObserver = !context.Setup.OffersVote,

@@ -75,7 +75,7 @@ public class WireDocumentTests
         [
             .. from format in DeclaredFormat.All from _ in Enumerable.Range(0, 200) select (format.Key, format.Value.Encode(random)),
             ("LogRecords", DirectoryStore.Encode([random.Record()])),
-            ("AgreementNotice", (random.Notice() with { IsDamaged = true, Loopback = Guid.AllBitsSet, GoneEarlier = [new(node, Guid.AllBitsSet)] }).Encode()),
+            ("AgreementNotice", (random.Notice() with { IsDamaged = true, IsStopping = true, Loopback = Guid.AllBitsSet, GoneEarlier = [new(node, Guid.AllBitsSet)] }).Encode()),
             ("RegisterCopy", AgreementFormat.Encode(new RegisterCopy(default, default, Position.None, 0, default, null, null) { Consent = Guid.AllBitsSet, Remoteness = 1, IsLeaving = true })),
             ("StoreIdentity", (random.Identity() with { ReplacesDamaged = true }).Encode()),
             (Root, Convert.FromHexString(TableCallsTests.GoldenBody)),

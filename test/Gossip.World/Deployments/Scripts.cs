@@ -49,6 +49,11 @@ internal static class Scripts
         ["pods-policy-without-silos"] = On(Pods.Of(3) with { HasSiloPorts = false }, Pods.RestartBehindPolicyAsync),
         ["pods-policy-rejects-voters"] = On(Pods.Of(3), Pods.RejectVotersAsync),
         ["pods-scale-through-zero"] = On(Pods.Of(3), Pods.ScaleThroughZeroAsync),
+        ["pods-shrink-while-starved"] = On(Pods.Of(30), static cluster => Shrinking.ShrinkAsync(cluster, spread: 3, work: 9, stall: 0.3)),
+        ["pods-shrink-with-slow-rounds"] = On(
+            Pods.Of(8),
+            static cluster => Shrinking.ShrinkAsync(cluster, spread: 0.5, work: 0.1, stall: 1.2),
+            static services => services.Configure<GossipOptions>(static options => options.StopTimeout = TimeSpan.FromSeconds(25))),
         ["pods-cut-before-listed"] = On(Pods.Of(1), static cluster => Pods.CutBeforeListedAsync(cluster, lag: 30)),
         ["pods-deleted-by-force"] = On(Pods.Of(3), Pods.DeleteByForceAsync),
         ["pods-all-deleted-by-force"] = On(Pods.Of(1), Pods.DeleteAllByForceAsync),

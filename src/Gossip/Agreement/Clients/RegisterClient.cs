@@ -130,7 +130,16 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// </summary>
     public void Probe(long now, long ticket, NodeId coordinator)
     {
-        if (_coordinator.MayProbe(now) && _pending.Values.All(pending => pending.Ticket != ticket))
+        if (_coordinator.MayProbe(now))
+        {
+            RequestRound(now, ticket, coordinator);
+        }
+    }
+
+    /// <summary>Like <see cref="Probe"/>, but also if an answer arrived recently.</summary>
+    public void RequestRound(long now, long ticket, NodeId coordinator)
+    {
+        if (_pending.Values.All(pending => pending.Ticket != ticket))
         {
             _coordinator.Node = coordinator;
             Begin(now, ticket, default, now + (ProbeDeadlineFactor * timing.TimeoutMax.Ticks), timing.ProbeTimeout);

@@ -219,6 +219,9 @@ internal sealed class Proposer
         }
     }
 
+    /// <summary>Whether another proposer has lately begun a round.</summary>
+    public bool IsOtherActive(long now) => _rivals.IsOtherActive(now);
+
     /// <summary>Records that another proposer is active. New changes are redirected to it first.</summary>
     public void OnOtherProposer(long now, Ballot promised)
     {

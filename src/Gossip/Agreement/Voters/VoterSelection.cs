@@ -41,9 +41,10 @@ internal sealed class VoterSelection(AgreementSetup setup)
         var candidates = peers.Values
             .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true })
             .Where(peer => peer.Notice!.Lineage.IsNone || peer.Notice.Lineage.Incarnation == ownNotice.Lineage.Incarnation)
+            .Where(peer => MayHaveSeat(peer.Id, peer.Notice!))
             .Select(peer => CreateCandidate(peer.Id, peer.Notice!))
             .ToList();
-        if (OffersVote)
+        if (OffersVote && MayHaveSeat(setup.Acceptor.Node, ownNotice))
         {
             candidates.Add(CreateCandidate(setup.Acceptor.Node, ownNotice));
         }
@@ -66,6 +67,9 @@ internal sealed class VoterSelection(AgreementSetup setup)
         // A node that has left an offer unanswered gets the next one if there is no other change to make. Votes do not wait for an offer.
         return VoterPolicy.Decide(configuration, states, answering, remaining)
             ?? (answering.Count < candidates.Count ? VoterPolicy.Decide(configuration, states, candidates, remaining) : null);
+
+        // A stopping node ignores the offer of a seat. The change would wait for it, while the stopping voters run out of time.
+        bool MayHaveSeat(NodeId node, AgreementNotice notice) => !notice.IsStopping || configuration.Contains(new AcceptorId(node, notice.Store));
 
         VoterCandidate CreateCandidate(NodeId node, AgreementNotice notice) => new(
             new AcceptorId(node, notice.Store),

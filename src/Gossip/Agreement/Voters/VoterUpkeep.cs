@@ -92,7 +92,7 @@ internal sealed class VoterUpkeep(AgreementContext context)
             return;
         }
 
-        RequestCoordinator(now, configuration); // only a coordinator can change voters
+        RequestVoterChange(now, configuration);
     }
 
     /// <summary>
@@ -124,15 +124,27 @@ internal sealed class VoterUpkeep(AgreementContext context)
         && (context.Proposer.LeaderSeenAt + timeout.Ticks < now || context.Peers.GetValueOrDefault(context.Proposer.Leader.Id) is { IsPresent: false });
 
     /// <summary>
-    /// Requests a round, which makes a voter take over as coordinator if there is none. The first present voter in the list sends the request at once, and
-    /// each later voter waits a little longer. A coordinator that has gone silent (<paramref name="silent"/>) is skipped in that list.
+    /// Makes sure that there is a coordinator, because only that node can change the voters. Each takeover begins the change again. So all voters ask the
+    /// same node, with one request at a time. Otherwise slow voters would outbid each other until they have to stop.
     /// </summary>
-    private void RequestCoordinator(long now, Configuration configuration, NodeId silent = default)
+    private void RequestVoterChange(long now, Configuration configuration)
     {
-        _coordinatorNeededSince = Math.Min(_coordinatorNeededSince, now);
-        var rank = context.Selection.IsLeaving ? 0 : configuration.Acceptors.TakeWhile(voter => voter != context.Setup.Acceptor)
-            .Count(voter => voter.Node != silent && context.Peers.GetValueOrDefault(voter.Node)?.IsPresent == true);
-        if (now - _coordinatorNeededSince < rank * context.Setup.VoterTiming.Period.Ticks * 2)
+        var last = context.Proposer.Leader.Id;
+        var isLastPresent = !last.IsNone && context.IsPresent(last);
+        var isAtWork = isLastPresent && context.Proposer.IsOtherActive(now);
+        if (!IsOwnTurn(now, configuration, silent: default) || isAtWork)
+        {
+            return;
+        }
+
+        var firstPresent = configuration.Acceptors.Select(static voter => voter.Node).FirstOrDefault(context.IsPresent);
+        context.Client.RequestRound(now, InternalTicket, isLastPresent ? last : firstPresent);
+    }
+
+    /// <summary>Requests a round, which makes a voter take over if the coordinator <paramref name="silent"/> does not answer.</summary>
+    private void RequestCoordinator(long now, Configuration configuration, NodeId silent)
+    {
+        if (!IsOwnTurn(now, configuration, silent))
         {
             return;
         }
@@ -145,5 +157,17 @@ internal sealed class VoterUpkeep(AgreementContext context)
         {
             context.Client.Change(now, InternalTicket, default, now + context.Setup.VoterTiming.Period.Ticks);
         }
+    }
+
+    /// <summary>
+    /// Records that a coordinator is needed, and returns whether this node should ask for one. The first present voter in the list asks at once, and each
+    /// later voter waits a little longer. A coordinator that has gone silent (<paramref name="silent"/>) is skipped in that list.
+    /// </summary>
+    private bool IsOwnTurn(long now, Configuration configuration, NodeId silent)
+    {
+        _coordinatorNeededSince = Math.Min(_coordinatorNeededSince, now);
+        var rank = context.Selection.IsLeaving ? 0 : configuration.Acceptors.TakeWhile(voter => voter != context.Setup.Acceptor)
+            .Count(voter => voter.Node != silent && context.Peers.GetValueOrDefault(voter.Node)?.IsPresent == true);
+        return now - _coordinatorNeededSince >= rank * context.Setup.VoterTiming.Period.Ticks * 2;
     }
 }
