@@ -9,12 +9,14 @@ namespace Gossip.Tests;
 /// The output of a process, in <c>artifacts/test-results/logs/CLASS.METHOD</c> until that test runs again. Each line is written at once, so that a test
 /// which hangs or crashes leaves its logs too.
 /// </summary>
-internal sealed class ProcessLog(string name)
+/// <param name="name">The end of the file's name.</param>
+/// <param name="folder">An existing folder, in place of the test's.</param>
+internal sealed class ProcessLog(string name, string? folder = null)
 {
     private static readonly ConcurrentDictionary<string, Lazy<string>> Folders = new(StringComparer.Ordinal);
     private static int _count;
 
-    private readonly string _path = Path.Combine(Folder, string.Create(CultureInfo.InvariantCulture, $"{Interlocked.Increment(ref _count):000}-{name}.log"));
+    private readonly string _path = Path.Combine(folder ?? Folder, string.Create(CultureInfo.InvariantCulture, $"{Interlocked.Increment(ref _count):000}-{name}.log"));
     private readonly Lock _gate = new();
 
     /// <summary>The folder of the running test. Fixtures and the children of tests have one for their process.</summary>

@@ -51,11 +51,12 @@ internal sealed class TestProcess : IAsyncDisposable
 
     /// <param name="start">The program.</param>
     /// <param name="onLine">Gets each line of the standard output and the standard error.</param>
-    public static TestProcess Start(ProcessStartInfo start, Action<string>? onLine = null)
+    /// <param name="log">Gets the same lines. Default: a new log with the program's name.</param>
+    public static TestProcess Start(ProcessStartInfo start, Action<string>? onLine = null, ProcessLog? log = null)
     {
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         start.StandardOutputEncoding = Encoding.UTF8;
-        var log = new ProcessLog(Path.GetFileNameWithoutExtension(start.FileName));
+        log ??= new ProcessLog(Path.GetFileNameWithoutExtension(start.FileName));
         log.Add($"{start.FileName} {string.Join(' ', start.ArgumentList)}");
         return new TestProcess(Process.Start(start)!, log.Add + onLine);
     }

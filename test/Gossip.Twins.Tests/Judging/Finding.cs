@@ -1,0 +1,37 @@
+namespace Gossip.Twins.Tests;
+
+internal enum Harm
+{
+    LostSilo,
+    VoteLeft,
+    Accusation,
+    GrainTwice,
+    NotHealed,
+    MessagesFail,
+    ManyReads,
+
+    /// <summary>The control has not healed, so the scene shows nothing.</summary>
+    BrokenControl,
+}
+
+internal enum Ruling
+{
+    Failure,
+
+    /// <summary>A majority of the voters is lost.</summary>
+    Excused,
+
+    /// <summary>The product does not replace a connection that a firewall has forgotten, so messages on that connection fail.</summary>
+    KnownDefect,
+}
+
+/// <summary>A difference between the twins. Each is printed, and a <see cref="Ruling.Failure"/> fails the test.</summary>
+internal sealed record Finding(Harm Harm, string Details, Ruling Ruling = Ruling.Failure)
+{
+    public override string ToString() => Ruling switch
+    {
+        Ruling.Excused => $"excused by a lost majority of voters: {Harm}: {Details}",
+        Ruling.KnownDefect => $"KNOWN DEFECT with forgotten connections: {Harm}: {Details}",
+        _ => $"FAILURE: {Harm}: {Details}",
+    };
+}

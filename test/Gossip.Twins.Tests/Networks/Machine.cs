@@ -1,0 +1,28 @@
+using Gossip.Tests;
+
+namespace Gossip.Twins.Tests;
+
+/// <summary>A network namespace. It has no name, so it ends with its last process and cannot collide with those of other runs.</summary>
+internal sealed class Machine(Launcher launcher, TestProcess holder, string address)
+{
+    public string Address => address;
+
+    public string Namespace => $"/proc/{holder.Id}/ns/net";
+
+    public static async Task<Machine> CreateAsync(Launcher launcher, string address)
+    {
+        // Until it prints, the holder may still be in the namespace of the test.
+        var holder = await launcher.StartAsync(["unshare", "--net", "sh", "-ec", "ip link set lo up; echo isolated; exec cat"]);
+        await holder.WhenAsync("isolated");
+        return new Machine(launcher, holder, address);
+    }
+
+    public Task<TestProcess> StartAsync(string name, string[] command, Action<string>? onLine = null) =>
+        launcher.StartAsync(Inside(command), $"{name}-{address}", onLine);
+
+    public Task<string> RunAsync(params string[] command) => launcher.RunAsync(Inside(command));
+
+    public Task RunScriptAsync(string script) => RunAsync("sh", "-ec", script);
+
+    private string[] Inside(string[] command) => ["nsenter", $"--net={Namespace}", .. command];
+}

@@ -1,0 +1,46 @@
+using System.Collections.Concurrent;
+using Gossip.Tests;
+using Xunit;
+
+namespace Gossip.Twins.Tests;
+
+/// <summary>Sends all TCP of some machines through their sidecars, and leaves UDP alone.</summary>
+internal sealed class ServiceMesh
+{
+    private readonly ConcurrentDictionary<Machine, TestProcess> _sidecars = new();
+
+    public async Task AddAsync(Machine machine)
+    {
+        var redirect = $"ip protocol tcp redirect to {Protocol.SidecarPort};";
+        await machine.RunAsync("nft", $$"""
+            table ip mesh {
+                chain incoming { type nat hook prerouting priority -100; {{redirect}} }
+                chain outgoing { type nat hook output priority -100; oif lo accept; meta mark {{Protocol.SidecarMark}} accept; {{redirect}} }
+            }
+            """);
+        var sidecar = await PrepareAsync(machine);
+        await ListenAsync(machine, sidecar);
+    }
+
+    public async Task RestartAsync(Machine machine, TimeSpan gap)
+    {
+        var successor = await PrepareAsync(machine);
+        _sidecars[machine].Kill();
+        await Task.WhenAll(_sidecars[machine].WaitForExitAsync(), Task.Delay(gap, TestContext.Current.CancellationToken));
+        await ListenAsync(machine, successor);
+    }
+
+    private static async Task<TestProcess> PrepareAsync(Machine machine)
+    {
+        var sidecar = await machine.StartAsync(nameof(Role.Sidecar), AppProcess.CommandOf(Role.Sidecar));
+        await sidecar.WhenAsync(Protocol.SidecarWaits);
+        return sidecar;
+    }
+
+    private async Task ListenAsync(Machine machine, TestProcess sidecar)
+    {
+        await sidecar.WriteLineAsync("");
+        await sidecar.WhenAsync(Protocol.SidecarListens);
+        _sidecars[machine] = sidecar;
+    }
+}

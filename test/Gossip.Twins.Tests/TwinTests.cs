@@ -1,0 +1,77 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using Gossip.Tests;
+using Xunit;
+
+namespace Gossip.Twins.Tests;
+
+/// <summary>Tests that this library costs a cluster nothing which the same silos on Redis alone keep under the same faults.</summary>
+[Long]
+public sealed class TwinTests
+{
+    internal const string ScenesVariable = "GOSSIP_TWIN_SCENES";
+
+    private const int DefaultSeeds = 20;
+    private const int ScenesPerProcessor = 2;
+
+    private static readonly string[] FixedScenes =
+    [
+        "Beside,3,Plain,Freeze-25,Crash",
+        "Beside,2,SidecarsNoUdp,SidecarRestart-3,ClientsBlocked-20",
+        "Alone,3,Plain,Starve-5-1,Cut-5-2,BlockThreads-12,Pause-12-1",
+        "Beside,3,Plain,Reset-3,ResetAll-3",
+    ];
+
+    [Fact]
+    public Task Fixed_scenes_harm_ours_no_more_than_the_control() => PlayAsync(RunsOf(FixedScenes), FixedScenes.Length);
+
+    /// <summary>Plays fresh seeds, or the seeds or scenes that the environment names.</summary>
+    [Fact(Explicit = true)]
+    public Task Chosen_scenes_harm_ours_no_more_than_the_control() =>
+        PlayAsync(ChooseRuns(), ReadNumber("GOSSIP_TWINS_AT_ONCE", ScenesPerProcessor * Environment.ProcessorCount));
+
+    private static IEnumerable<TwinRun> ChooseRuns()
+    {
+        if (Environment.GetEnvironmentVariable(ScenesVariable) is { Length: > 0 } scenes)
+        {
+            return RunsOf(scenes.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        }
+
+        var count = ReadNumber("GOSSIP_SEEDS", DefaultSeeds);
+        var first = ReadNumber("GOSSIP_FIRST_SEED", Random.Shared.Next(int.MaxValue - count));
+        TestContext.Current.SendDiagnosticMessage($"To repeat all of this: GOSSIP_FIRST_SEED={first} GOSSIP_SEEDS={count} .ci/run twins");
+        return Enumerable.Range(first, count).Select(static seed => new TwinRun($"seed-{seed}", RandomScene.Draw(seed)));
+    }
+
+    private static List<TwinRun> RunsOf(string[] scenes) => [.. scenes.Select(static (text, index) => new TwinRun($"scene-{index + 1}", TwinScene.Parse(text)))];
+
+    private static int ReadNumber(string variable, int fallback) =>
+        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : fallback;
+
+    private static async Task PlayAsync(IEnumerable<TwinRun> runs, int atOnce)
+    {
+        await SkipUnlessPossibleAsync();
+        var failures = new ConcurrentQueue<string>();
+        var options = new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = TestContext.Current.CancellationToken };
+        await Parallel.ForEachAsync(runs, options, async (run, _) =>
+        {
+            if (await run.RunAsync() is { } failure)
+            {
+                failures.Enqueue(failure);
+            }
+        });
+        Assert.True(failures.IsEmpty, string.Join('\n', failures));
+    }
+
+    private static async Task SkipUnlessPossibleAsync()
+    {
+        const string Needs = "The twin test needs Linux, root, and the packages util-linux, iproute2, nftables and redis-server.";
+        const string Trial = "PATH=$PATH:/usr/sbin:/sbin; setpriv --pdeathsig=KILL unshare --net sh -ec 'ip link set lo up; nft add table ip trial; redis-server --version'";
+        Skipping.Unless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, Needs);
+        var log = new ProcessLog("trial", Directory.CreateDirectory(TwinRun.LogFolder).FullName);
+        await using var trial = TestProcess.Start(new ProcessStartInfo("sh", ["-c", Trial]), log: log);
+        var exitCode = await trial.WaitForExitAsync();
+        Skipping.Unless(exitCode == 0, $"{Needs} {trial.Output}");
+    }
+}
