@@ -6,8 +6,8 @@ namespace Gossip.Twins.Tests;
 /// <summary>Plays a scene in our cluster and in its control at the same time, and prints each round.</summary>
 internal sealed class TwinRun(string name, TwinScene scene)
 {
-    /// <summary>One pair of twins starts at a time. More would take the processors from the scenes that play.</summary>
-    private static readonly SemaphoreSlim Starting = new(1);
+    /// <summary>Starts take most of the processor time. Too many at once would starve the scenes that play.</summary>
+    private static readonly SemaphoreSlim Starting = new(Environment.ProcessorCount);
 
     private readonly string _folder = Path.Combine(LogFolder, name);
     private readonly List<string> _failures = [];

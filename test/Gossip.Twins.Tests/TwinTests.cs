@@ -17,10 +17,9 @@ public sealed class TwinTests
 
     private static readonly string[] FixedScenes =
     [
-        "Beside,3,Plain,Freeze-25,Crash",
-        "Beside,2,SidecarsNoUdp,SidecarRestart-3,ClientsBlocked-20",
+        "Beside,3,Plain,Freeze-25,Reset-3-1,ResetAll-3",
+        "Beside,2,SidecarsNoUdp,SidecarRestart-3,SidecarRestart-3-1,ClientsBlocked-20",
         "Alone,3,Plain,Starve-5-1,Cut-5-2,BlockThreads-12,Pause-12-1",
-        "Beside,3,Plain,Reset-3,ResetAll-3",
     ];
 
     [Fact]

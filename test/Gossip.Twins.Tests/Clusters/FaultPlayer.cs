@@ -99,7 +99,14 @@ internal sealed class FaultPlayer(TwinCluster cluster, Fault fault)
     /// <summary>Applies rules on the silos' own machines. Resets pass, and so does Redis, so that a false vote is written at once.</summary>
     private Task FilterAsync(AppProcess[] silos, string[] hooks, params string[] rules)
     {
-        string[] exceptions = ["tcp flags rst accept", $"ip saddr {RoutedNetwork.RouterAddress} accept", $"ip daddr {RoutedNetwork.RouterAddress} accept"];
+        string[] exceptions =
+        [
+            "tcp flags rst accept",
+            $"ip saddr {RoutedNetwork.RouterAddress} accept",
+            $"ip daddr {RoutedNetwork.RouterAddress} accept",
+            $"tcp sport {TwinCluster.GatewayPort} accept",
+            $"tcp dport {TwinCluster.GatewayPort} accept",
+        ];
         return Task.WhenAll(silos.Select(silo => Firewall.ApplyAsync(silo.Machine, fault.Length, hooks, [.. exceptions, .. rules])));
     }
 

@@ -13,8 +13,8 @@ internal static class Recovery
 {
     private const int UsualVoters = 3;
 
-    /// <summary>Outlasts Orleans' minute for a lost host, and its minute between two reads of the table.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(150);
+    /// <summary>Outlasts the longest wait of Orleans: a client can shun a gateway for two periods of a minute.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(180);
 
     /// <summary>Outlasts two timeouts of a message.</summary>
     private static readonly TimeSpan MessagePatience = TimeSpan.FromSeconds(60);

@@ -7,6 +7,9 @@ internal sealed class TwinCluster(TwinScene scene, Way way, string folder) : IAs
 {
     public const int GossipPort = 11511;
 
+    /// <summary>Firewalls and sidecars spare this port. After one refusal there, Orleans' clients lose answers for over a minute, in both twins.</summary>
+    public const int GatewayPort = 30000;
+
     private const int Seeds = 3;
     private const int KeyBytes = 32;
 

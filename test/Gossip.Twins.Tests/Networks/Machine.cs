@@ -2,7 +2,7 @@ using Gossip.Tests;
 
 namespace Gossip.Twins.Tests;
 
-/// <summary>A network namespace. It has no name, so it ends with its last process and cannot collide with those of other runs.</summary>
+/// <summary>A network and a host name. Their namespaces are anonymous, so they end with their last process, and cannot collide with those of other runs.</summary>
 internal sealed class Machine(Launcher launcher, TestProcess holder, string address)
 {
     public string Address => address;
@@ -12,7 +12,8 @@ internal sealed class Machine(Launcher launcher, TestProcess holder, string addr
     public static async Task<Machine> CreateAsync(Launcher launcher, string address)
     {
         // Until it prints, the holder may still be in the namespace of the test.
-        var holder = await launcher.StartAsync(["unshare", "--net", "sh", "-ec", "ip link set lo up; echo isolated; exec cat"]);
+        var script = $"hostname host-{address.Replace('.', '-')}; ip link set lo up; echo isolated; exec cat";
+        var holder = await launcher.StartAsync(["unshare", "--net", "--uts", "sh", "-ec", script]);
         await holder.WhenAsync("isolated");
         return new Machine(launcher, holder, address);
     }
@@ -24,5 +25,5 @@ internal sealed class Machine(Launcher launcher, TestProcess holder, string addr
 
     public Task RunScriptAsync(string script) => RunAsync("sh", "-ec", script);
 
-    private string[] Inside(string[] command) => ["nsenter", $"--net={Namespace}", .. command];
+    private string[] Inside(string[] command) => ["nsenter", $"--target={holder.Id}", "--net", "--uts", .. command];
 }

@@ -4,14 +4,14 @@ using Xunit;
 
 namespace Gossip.Twins.Tests;
 
-/// <summary>Sends all TCP of some machines through their sidecars, and leaves UDP alone.</summary>
+/// <summary>Sends the TCP of some machines through their sidecars, and leaves UDP alone.</summary>
 internal sealed class ServiceMesh
 {
     private readonly ConcurrentDictionary<Machine, TestProcess> _sidecars = new();
 
     public async Task AddAsync(Machine machine)
     {
-        var redirect = $"ip protocol tcp redirect to {Protocol.SidecarPort};";
+        var redirect = $"tcp dport != {TwinCluster.GatewayPort} redirect to {Protocol.SidecarPort};";
         await machine.RunAsync("nft", $$"""
             table ip mesh {
                 chain incoming { type nat hook prerouting priority -100; {{redirect}} }
