@@ -5,8 +5,11 @@ namespace Gossip.Twins.App;
 /// <summary>Makes the grain calls and sends the messages of one silo or client.</summary>
 internal sealed class Caller(IServiceProvider services)
 {
-    private const int Grains = 12;
+    // Enough that nearly each silo hosts some. Clients call only a part of them, which saves processor time.
+    private const int GrainsOfSilo = 12;
+    private const int GrainsOfClient = 3;
 
+    private readonly int _count = services.GetService<ILocalSiloDetails>() is null ? GrainsOfClient : GrainsOfSilo;
     private readonly IGrainFactory _grains = services.GetRequiredService<IGrainFactory>();
     private readonly IGossipMessaging? _messaging = services.GetService<IGossipMessaging>();
     private readonly Lock _gate = new();
@@ -18,7 +21,7 @@ internal sealed class Caller(IServiceProvider services)
         var start = Protocol.Now;
         try
         {
-            await Task.WhenAll(Enumerable.Range(0, Grains).Select(number => _grains.GetGrain<IWitnessGrain>($"{round}.{number}").ServeAsync(round)));
+            await Task.WhenAll(Enumerable.Range(0, _count).Select(number => _grains.GetGrain<IWitnessGrain>($"{round}.{number}").ServeAsync(round)));
             Record(traffic => traffic with { CallsWorked = start, CallError = null });
         }
         catch (Exception e)

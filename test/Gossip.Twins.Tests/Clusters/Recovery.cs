@@ -24,7 +24,7 @@ internal static class Recovery
     /// <summary>Waits until all processes have started, and each silo lists just the running silos.</summary>
     public static Task WaitForViewsAsync(TwinCluster cluster) => WaitAsync(() => ViewTroubles(cluster).FirstOrDefault());
 
-    /// <summary>Also waits for the voters, and until each silo and client has called all grains after some time.</summary>
+    /// <summary>Also waits for the voters, and until each silo and client has called its grains after some time.</summary>
     public static Task WaitForCallsAsync(TwinCluster cluster, TimeSpan after) =>
         WaitAsync(() => ViewTroubles(cluster).Concat(VoterTroubles(cluster)).Concat(CallTroubles(cluster, after)).FirstOrDefault());
 
