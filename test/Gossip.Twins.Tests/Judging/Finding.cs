@@ -10,7 +10,7 @@ internal enum Harm
     MessagesFail,
     ManyReads,
 
-    /// <summary>The control has not healed, so the scene shows nothing.</summary>
+    /// <summary>The control has not started well or not healed, so the scene shows nothing.</summary>
     BrokenControl,
 }
 

@@ -56,6 +56,10 @@ internal static class TwinComparison
         {
             yield return new Finding(Harm.BrokenControl, control.Trouble);
         }
+        else if (fault.Kind == FaultKind.Start && !control.IsIntact)
+        {
+            yield return new Finding(Harm.BrokenControl, $"before any fault: {control}");
+        }
 
         if (ours.Trouble is not null)
         {

@@ -46,6 +46,13 @@ public sealed class TwinComparisonTests
     public void Control_that_does_not_heal_fails_the_scene() => Assert.Equal([Harm.BrokenControl], Failures(Unharmed, new() { Trouble = Ruined.Trouble }));
 
     [Fact]
+    public void Twins_that_both_lose_a_process_at_the_start_fail_the_scene()
+    {
+        var crashed = new RoundResult { Lost = ["clients"] };
+        Assert.Equal([Harm.BrokenControl], Failures(crashed, crashed, "Start"));
+    }
+
+    [Fact]
     public void Reads_may_double_with_a_few_more_for_each_silo_and_client()
     {
         Assert.Empty(Compare(new() { Reads = 39 }, new() { Reads = 10 }));
