@@ -40,7 +40,7 @@ internal sealed class Application(IHost[] hosts)
         var end = Protocol.Now + time;
         for (var i = 0; i < MoreThanThePoolGrows; i++)
         {
-            ThreadPool.QueueUserWorkItem(_ => Thread.Sleep((int)Math.Max(0, (end - Protocol.Now).TotalMilliseconds)));
+            ThreadPool.QueueUserWorkItem(_ => Protocol.SleepUntil(end));
         }
     }
 

@@ -74,8 +74,9 @@ internal static class Hosts
         builder.Logging.AddFilter("Gossip", LogLevel.Information);
         builder.Logging.AddFilter("Orleans.Clustering", LogLevel.Information);
 
-        // These warn of each failed call, which the status shows anyway.
+        // These warn of each failed call and connection, and their stack traces would starve the silos during a fault.
         builder.Logging.AddFilter("Orleans.Messaging", LogLevel.Error);
+        builder.Logging.AddFilter("Orleans.Runtime.Messaging", LogLevel.Error);
         builder.Logging.AddFilter("Orleans.Runtime.CallbackData", LogLevel.Error);
         return builder;
     }

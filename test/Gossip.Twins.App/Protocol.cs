@@ -38,7 +38,7 @@ internal enum Command
     ReadTable,
 }
 
-/// <summary>The constants that the program and its test share.</summary>
+/// <summary>The constants and the clock that the program and its test share.</summary>
 internal static class Protocol
 {
     /// <summary>The number of Orleans clients. They share one process, which saves most of their start.</summary>
@@ -55,6 +55,8 @@ internal static class Protocol
 
     /// <summary>Gets the time since the machine started, which is the same in all its processes.</summary>
     public static TimeSpan Now => TimeSpan.FromMilliseconds(Environment.TickCount64);
+
+    public static void SleepUntil(TimeSpan time) => Thread.Sleep((int)Math.Max(0, (time - Now).TotalMilliseconds));
 }
 
 /// <summary>The state of a process, which it prints each second after its start. <c>Reads</c> counts its reads from the voters.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 
@@ -15,12 +16,13 @@ internal static class Sidecar
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Listens only after a line of input, so that a slow start of this process does not lengthen a restart.</summary>
+    /// <summary>Listens from the time that its input names, so that neither a slow start nor a busy test lengthens a restart.</summary>
     public static async Task RunAsync()
     {
         using var listener = new TcpListener(IPAddress.Any, Protocol.SidecarPort);
+        listener.Server.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true); // its predecessor may still be dying
         Console.WriteLine(Protocol.SidecarWaits);
-        Console.ReadLine();
+        Protocol.SleepUntil(TimeSpan.Parse(Console.ReadLine()!, CultureInfo.InvariantCulture));
         listener.Start();
         Console.WriteLine(Protocol.SidecarListens);
         while (true)

@@ -15,10 +15,11 @@ public sealed class TwinTests
     private const int DefaultSeeds = 20;
     private const int ScenesPerProcessor = 2;
 
+    /// <summary>Refusals last 2 s, which leaves a busy machine two more seconds before a third probe of Orleans could fail.</summary>
     private static readonly string[] FixedScenes =
     [
-        "Beside,3,Plain,Freeze-25,Reset-3-1,ResetAll-3",
-        "Beside,2,SidecarsNoUdp,SidecarRestart-3,SidecarRestart-3-1,ClientsBlocked-20",
+        "Beside,3,Plain,Freeze-25,Reset-2-1,ResetAll-2",
+        "Beside,2,SidecarsNoUdp,SidecarRestart-2,SidecarRestart-2-1,ClientsBlocked-20",
         "Alone,3,Plain,Starve-5-1,Cut-5-2,BlockThreads-12,Pause-12-1",
     ];
 

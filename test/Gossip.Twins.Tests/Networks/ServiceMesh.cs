@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Gossip.Tests;
-using Xunit;
 
 namespace Gossip.Twins.Tests;
 
@@ -19,15 +18,14 @@ internal sealed class ServiceMesh
             }
             """);
         var sidecar = await PrepareAsync(machine);
-        await ListenAsync(machine, sidecar);
+        await ListenAsync(machine, sidecar, Protocol.Now);
     }
 
     public async Task RestartAsync(Machine machine, TimeSpan gap)
     {
         var successor = await PrepareAsync(machine);
         _sidecars[machine].Kill();
-        await Task.WhenAll(_sidecars[machine].WaitForExitAsync(), Task.Delay(gap, TestContext.Current.CancellationToken));
-        await ListenAsync(machine, successor);
+        await ListenAsync(machine, successor, Protocol.Now + gap);
     }
 
     private static async Task<TestProcess> PrepareAsync(Machine machine)
@@ -37,9 +35,9 @@ internal sealed class ServiceMesh
         return sidecar;
     }
 
-    private async Task ListenAsync(Machine machine, TestProcess sidecar)
+    private async Task ListenAsync(Machine machine, TestProcess sidecar, TimeSpan start)
     {
-        await sidecar.WriteLineAsync("");
+        await sidecar.WriteLineAsync(start.ToString());
         await sidecar.WhenAsync(Protocol.SidecarListens);
         _sidecars[machine] = sidecar;
     }
