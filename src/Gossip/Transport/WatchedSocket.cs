@@ -46,6 +46,7 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
         try
         {
             (socket.NoDelay, socket.Blocking) = (true, false);
+            KeepAlive.TurnOn(socket);
             Remote = NodeEndpoint.From((IPEndPoint)socket.RemoteEndPoint!);
             LocalPort = ((IPEndPoint)socket.LocalEndPoint!).Port;
             Watcher.Guard(socket, OnReadable);

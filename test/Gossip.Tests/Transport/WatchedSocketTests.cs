@@ -19,6 +19,20 @@ public sealed class WatchedSocketTests
         Assert.True(exitCode == 0, output);
     }
 
+    [Fact]
+    public void Idle_connection_is_kept_alive_as_those_of_Orleans_are()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        socket.Connect(listener.LocalEndpoint);
+
+        using var watched = new WatchedSocket(socket);
+
+        Assert.NotEqual(0, socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
+        Assert.Equal(90, socket.GetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime));
+    }
+
     internal static async Task Process_whose_pool_is_starved_for_a_while()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

@@ -20,9 +20,6 @@ internal enum Ruling
 
     /// <summary>A majority of the voters is lost.</summary>
     Excused,
-
-    /// <summary>The product does not replace a connection that a firewall has forgotten, so messages on that connection fail.</summary>
-    KnownDefect,
 }
 
 /// <summary>A difference between the twins. Each is printed, and a <see cref="Ruling.Failure"/> fails the test.</summary>
@@ -31,7 +28,6 @@ internal sealed record Finding(Harm Harm, string Details, Ruling Ruling = Ruling
     public override string ToString() => Ruling switch
     {
         Ruling.Excused => $"excused by a lost majority of voters: {Harm}: {Details}",
-        Ruling.KnownDefect => $"KNOWN DEFECT with forgotten connections: {Harm}: {Details}",
         _ => $"FAILURE: {Harm}: {Details}",
     };
 }

@@ -13,7 +13,7 @@ internal static class TwinComparison
     private static readonly TimeSpan DirectoryHandOver = TimeSpan.FromSeconds(3);
 
     public static List<Finding> Compare(TwinScene scene, Fault fault, RoundResult ours, RoundResult control) =>
-        [.. FindHarm(scene, fault, ours, control).Select(finding => finding with { Ruling = RuleOn(finding.Harm, scene, ours) })];
+        [.. FindHarm(scene, fault, ours, control).Select(finding => finding with { Ruling = RuleOn(finding.Harm, ours) })];
 
     /// <summary>Gets the longest time for which an activation still served after a later one of its grain had begun to.</summary>
     public static TimeSpan LongestOverlap(IEnumerable<Activation> activations)
@@ -78,10 +78,9 @@ internal static class TwinComparison
         }
     }
 
-    private static Ruling RuleOn(Harm harm, TwinScene scene, RoundResult ours) => harm switch
+    private static Ruling RuleOn(Harm harm, RoundResult ours) => harm switch
     {
         Harm.NotHealed when ours.HasLostMajority => Ruling.Excused,
-        Harm.MessagesFail when scene.ForgetsAfter is not null => Ruling.KnownDefect,
         _ => Ruling.Failure,
     };
 }

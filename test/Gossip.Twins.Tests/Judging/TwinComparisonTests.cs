@@ -75,12 +75,8 @@ public sealed class TwinComparisonTests
     }
 
     [Fact]
-    public void Forgotten_connections_are_a_known_defect_only_of_messages()
-    {
-        var findings = Compare(Ruined, Unharmed, "Forget-100");
-        var known = Assert.Single(findings, static finding => finding.Ruling != Ruling.Failure);
-        Assert.Equal(new Finding(Harm.MessagesFail, "timed out", Ruling.KnownDefect), known);
-    }
+    public void Forgotten_connections_are_no_excuse() =>
+        Assert.Contains(new Finding(Harm.MessagesFail, "timed out"), Compare(Ruined, Unharmed, "Forget-100"));
 
     [Fact]
     public void Overlap_needs_two_activations_of_one_grain_at_one_time()

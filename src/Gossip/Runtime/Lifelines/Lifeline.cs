@@ -21,8 +21,11 @@ internal sealed class Lifeline(TimeSpan openedAt)
     /// <summary>How long an answer may take. It is also the shortest time between two dials.</summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long an answer counts. It is far below <see cref="TransportOptions.IdleTimeout"/>, after which a running silo closes the line.</summary>
-    private static readonly TimeSpan AnswerLifetime = TimeSpan.FromMinutes(2);
+    /// <summary>
+    /// How long an answer counts. Later, a firewall could answer a keep-alive with a reset, and after <see cref="TransportOptions.IdleTimeout"/> a running silo
+    /// closes the line.
+    /// </summary>
+    private static readonly TimeSpan AnswerLifetime = TimeSpan.FromSeconds(KeepAlive.IdleSeconds - 10);
 
     /// <summary>How long TCP may still acknowledge an answer (RFC 1122 §4.2.3.2, doubled). A firewall can reply to that segment with a reset.</summary>
     private static readonly TimeSpan AcknowledgementTime = TimeSpan.FromSeconds(1);

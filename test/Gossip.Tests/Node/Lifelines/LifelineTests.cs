@@ -13,8 +13,8 @@ public sealed class LifelineTests
 
     [Theory]
     [InlineData("Closed", 0, OwnPort, false, true)]
-    [InlineData("Closed", 119, OwnPort, true, true)]
-    [InlineData("Closed", 120, OwnPort, false, false)] // this node was paused, and the other may have closed an idle connection
+    [InlineData("Closed", 79, OwnPort, true, true)]
+    [InlineData("Closed", 80, OwnPort, false, false)] // this node was paused, and the other may have closed an idle connection
     [InlineData("Closed", 9, OwnPort + 1, false, false)] // a proxy
     [InlineData("Reset", 9, OwnPort, false, false)] // a firewall
     [InlineData("Reset", 9, OwnPort, true, true)]
@@ -57,7 +57,7 @@ public sealed class LifelineTests
     {
         Answer(0);
 
-        Assert.Equal([LifelineStep.Wait, LifelineStep.Drop], [Tick(119, isWanted: false), Tick(120, isWanted: false)]);
+        Assert.Equal([LifelineStep.Wait, LifelineStep.Drop], [Tick(79, isWanted: false), Tick(80, isWanted: false)]);
     }
 
     [Fact]
