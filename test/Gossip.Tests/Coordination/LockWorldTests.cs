@@ -29,13 +29,13 @@ public sealed class LockWorldTests
     [Theory]
     [Long(IsPatient = true)]
     [InlineData(nameof(RenewalWithoutRound), 2, LockHistory.Exclusion)]
-    [InlineData(nameof(CountFromAnswer), 4, LockHistory.Exclusion)]
+    [InlineData(nameof(CountFromAnswer), 16, LockHistory.Exclusion)]
     [InlineData(nameof(NoBootClock), 4, LockHistory.Exclusion)]
     [InlineData(nameof(OldCounts), 3, LockHistory.Exclusion)]
     [InlineData(nameof(StaleNote), 11, LockHistory.Exclusion)]
-    [InlineData(nameof(NoPause), 32, LockHistory.Exclusion)]
+    [InlineData(nameof(NoPause), 36, LockHistory.Exclusion)]
     [InlineData(nameof(EqualToken), 35, LockHistory.Tokens)]
-    [InlineData(nameof(SingleRelease), 10, CoordinationRun.Progress)]
+    [InlineData(nameof(SingleRelease), 3, CoordinationRun.Progress)]
     public void Planted_bug_is_seen(string plant, int seed, string rule)
     {
         var setup = CoordinationRun.Draw((ulong)seed);
