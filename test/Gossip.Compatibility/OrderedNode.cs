@@ -11,9 +11,6 @@ public sealed record Question(string Text);
 /// <summary>The reply.</summary>
 public sealed record Answer(string Text);
 
-/// <summary>A request and its reply. Only Orleans' form keeps the kind of the time.</summary>
-public sealed record Visit(DateTime Time);
-
 /// <summary>A node in a process of its own: each line of input is an order, and each gets one line of output.</summary>
 public static class OrderedNode
 {

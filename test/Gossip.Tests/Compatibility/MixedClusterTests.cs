@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Gossip.Compatibility;
 using Gossip.Coordination;
 using Gossip.Tests.Coordination;
 using Gossip.Tests.Node;
@@ -28,8 +29,6 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     private sealed record Question(string Text);
 
     private sealed record Answer(string Text);
-
-    private sealed record Visit(DateTime Time);
 
     [Fact]
     public async Task Released_and_current_nodes_share_messages_topics_and_the_table()
