@@ -74,9 +74,6 @@ internal static class Verb
 
     /// <summary>Returns the seconds that the process has spent compiling.</summary>
     public const string Compiled = "compiled";
-
-    /// <summary>Blocks the thread pool for a number of seconds.</summary>
-    public const string Block = "block";
 }
 
 /// <summary>The answer: a result, or an error.</summary>

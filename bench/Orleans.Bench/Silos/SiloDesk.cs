@@ -40,24 +40,10 @@ internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo
         Verb.SendToTag => await PriceSender.MeasureAsync(grains, NumberOf(command), static (sender, time) => sender.SendToTagAsync(time)),
         Verb.CallServices => await PriceSender.MeasureAsync(grains, NumberOf(command), static (sender, time) => sender.CallServicesAsync(time)),
         Verb.Compiled => Compiler.Seconds,
-        Verb.Block => BlockThreadPool(TimeSpan.FromSeconds(NumberOf(command))),
         _ => throw new ArgumentException($"A silo cannot '{command.Verb}'.", nameof(command)),
     };
 
     private static int NumberOf(Command command) => int.Parse(command.Word, CultureInfo.InvariantCulture);
-
-    private static bool BlockThreadPool(TimeSpan time)
-    {
-        const int MoreThanItGrows = 1000;
-        var end = Environment.TickCount64 + (long)time.TotalMilliseconds;
-        for (var i = 0; i < MoreThanItGrows; i++)
-        {
-            ThreadPool.QueueUserWorkItem(_ => Thread.Sleep((int)Math.Max(0, end - Environment.TickCount64)));
-        }
-
-        Thread.Sleep(time);
-        return true;
-    }
 
     /// <summary>Calls again without waiting for Orleans' timeout of 30 s, which would hide the time of the recovery.</summary>
     private async Task<string> CallUntilAnsweredAsync(int key)
