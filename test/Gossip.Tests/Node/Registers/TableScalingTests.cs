@@ -54,8 +54,23 @@ public sealed class TableScalingTests : IAsyncDisposable
         await WriteAsync("a");
         await StartAsync(isDurable: false, logs, founders: 1, 1); // two nodes have one voter, the first one
 
+        // The other node stands still. On a busy machine, it could otherwise take the seat before the stop looks at its token.
+        using var hasStopped = new ManualResetEventSlim();
+        var isHeld = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var token = Token;
+        var holding = Task.Run(() => _nodes[1 - node].TableOrNull!.Agreement.Pump.InvokeAsync(
+            (_, _) =>
+            {
+                isHeld.SetResult();
+                return hasStopped.Wait(Timeout.Infinite, token);
+            },
+            token), token);
+        await isHeld.Task.WaitAsync(token);
+
         await _nodes[node].StopAsync(new CancellationToken(canceled: true));
 
+        hasStopped.Set();
+        await holding;
         Assert.Equal(warnings, logs.Count("before another node has replaced it"));
     }
 
