@@ -6,6 +6,7 @@ using Gossip;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Orleans.Configuration;
+using Samples;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
