@@ -26,6 +26,8 @@ switch (args)
         return await GrainCalls.MeasureAsync(DefaultCallRuns, ended.Token);
     case ["calls", var runs] when int.TryParse(runs, CultureInfo.InvariantCulture, out var count) && count > 0:
         return await GrainCalls.MeasureAsync(count, ended.Token);
+    case ["waiting", var runs] when int.TryParse(runs, CultureInfo.InvariantCulture, out var count) && count > 0:
+        return await WaitingCalls.MeasureAsync(count, ended.Token);
     case ["deaths"]:
         return await Deaths.MeasureAsync(DefaultKills, ended.Token);
     case ["deaths", var kills] when int.TryParse(kills, CultureInfo.InvariantCulture, out var count) && count > 0:
@@ -38,6 +40,7 @@ switch (args)
         await Console.Error.WriteLineAsync("""
             compare RUNS [kill] [host] [tuned] [beside-kill] [beside-host] [beside-tuned] [start] [tag]
                              failures and starts beside Redis clustering, and messages beside a grain service; needs root
+            waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service
             deaths [KILLS]   the time until all other silos see a killed one as dead (target 16)
             calls [RUNS]     grain calls between two processes, with 1, 64 and 512 under way (target 11)
             starts [SILOS]   the time until silos that start at once in this process see each other as active (target 15)

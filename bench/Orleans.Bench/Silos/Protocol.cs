@@ -72,6 +72,12 @@ internal static class Verb
     /// <summary>Does the same with calls of a grain service.</summary>
     public const string CallServices = "call-services";
 
+    /// <summary>Begins a number of messages to the other silo, which is paused, and returns what each costs.</summary>
+    public const string PileUpMessages = "pile-up-messages";
+
+    /// <summary>Does the same with calls of a grain service.</summary>
+    public const string PileUpCalls = "pile-up-calls";
+
     /// <summary>Returns the seconds that the process has spent compiling.</summary>
     public const string Compiled = "compiled";
 }

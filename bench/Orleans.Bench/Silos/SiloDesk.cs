@@ -4,6 +4,7 @@ using System.Text.Json;
 using Gossip;
 using Gossip.Bench.Machine;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Bench.Calls;
 using Orleans.Bench.Comparison;
 using Orleans.Placement;
 
@@ -39,6 +40,8 @@ internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo
         Verb.CallAll => (await Task.WhenAll(Enumerable.Range(0, NumberOf(command)).Select(CallUntilAnsweredAsync))).Distinct(StringComparer.Ordinal).Count(),
         Verb.SendToTag => await PriceSender.MeasureAsync(grains, NumberOf(command), static (sender, time) => sender.SendToTagAsync(time)),
         Verb.CallServices => await PriceSender.MeasureAsync(grains, NumberOf(command), static (sender, time) => sender.CallServicesAsync(time)),
+        Verb.PileUpMessages => await WaitingCalls.PileUpMessagesAsync(services, NumberOf(command)),
+        Verb.PileUpCalls => await WaitingCalls.PileUpCallsAsync(services, NumberOf(command)),
         Verb.Compiled => Compiler.Seconds,
         _ => throw new ArgumentException($"A silo cannot '{command.Verb}'.", nameof(command)),
     };

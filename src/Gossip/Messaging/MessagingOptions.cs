@@ -6,11 +6,18 @@ namespace Gossip;
 /// <summary>
 /// The messaging limits and compression settings of a node. If a target refuses a request or a reliable message because of a limit, the sender gets the reason.
 /// </summary>
+/// <remarks>
+/// Between Orleans silos and their clients, messages wait for room until their timeout. Only <see cref="HandlerBytes"/> and <see cref="MaxPendingBytes"/>
+/// limit them, unless you set <see cref="HandlerQueue"/> or <see cref="MaxPending"/>.
+/// </remarks>
 public sealed class MessagingOptions
 {
     private int? _handlerConcurrency;
+    private int? _handlerQueue;
+    private long? _handlerBytes;
+    private int? _maxPending;
 
-    /// <summary>The number of messages that the node handles at the same time, at least 1. Default: 256.</summary>
+    /// <summary>The number of messages that the node handles at the same time, at least 1. Default: 256, and with Orleans 256 for each handler.</summary>
     /// <remarks>
     /// So that slow handlers do not block the others, an idle handler may start one message beyond the limit. The total never exceeds twice the limit. A limit
     /// of 1 is the exception: it is never exceeded, so messages are handled strictly one at a time. The number of threads that handlers occupy is limited, too:
@@ -26,13 +33,26 @@ public sealed class MessagingOptions
     /// The number of messages that can wait for one handler, at least 0. Default: 1024. All handlers together can queue a seventh more, so that one full
     /// queue leaves room for the other handlers.
     /// </summary>
-    public int HandlerQueue { get; set; } = MessageLimits.DefaultQueue;
+    /// <remarks>With Orleans, more can wait, unless you set this or <see cref="MaxPending"/>.</remarks>
+    public int HandlerQueue
+    {
+        get => _handlerQueue ?? MessageLimits.DefaultQueue;
+        set => _handlerQueue = value;
+    }
 
     /// <summary>
     /// The largest total payload size, in bytes, of all received messages that are waiting or being handled. At least
     /// <see cref="GossipMessaging.MaxMessageSize"/>. Default: 64 MiB.
     /// </summary>
-    public long HandlerBytes { get; set; } = MessageLimits.DefaultHandlerBytes;
+    /// <remarks>
+    /// With Orleans, a node takes a quarter of the process's memory, from 64 MiB to 1 GiB, unless you set this, <see cref="HandlerQueue"/> or
+    /// <see cref="MaxPending"/>.
+    /// </remarks>
+    public long HandlerBytes
+    {
+        get => _handlerBytes ?? MessageLimits.DefaultHandlerBytes;
+        set => _handlerBytes = value;
+    }
 
     /// <summary>
     /// The largest payload of a reliable message, request or reply, in bytes, for sending and receiving. Use the same value on all nodes. From
@@ -47,8 +67,21 @@ public sealed class MessagingOptions
     /// <summary>
     /// The largest number of requests and reliable messages from this node that can await their outcome at the same time, at least 1. Default: 65536.
     /// </summary>
-    /// <remarks>A message to several targets counts once for each of them.</remarks>
-    public int MaxPending { get; set; } = MessageLimits.DefaultPending;
+    /// <remarks>
+    /// A message to several targets counts once for each of them. With Orleans, more can wait, unless you set this or <see cref="HandlerQueue"/>.
+    /// </remarks>
+    public int MaxPending
+    {
+        get => _maxPending ?? MessageLimits.DefaultPending;
+        set => _maxPending = value;
+    }
+
+    /// <summary>
+    /// The memory, in bytes, for this node's messages and requests that await their outcome. Further ones are refused at once. One slow node cannot take all
+    /// of it. At least <see cref="GossipMessaging.MaxMessageSize"/>. Default: null, which means a quarter of the process's memory, from 64 MiB to 1 GiB.
+    /// </summary>
+    /// <remarks>Where <see cref="MaxPending"/> applies, as without Orleans, the default refuses no message with <see cref="QueueFullMode.Wait"/>.</remarks>
+    public long? MaxPendingBytes { get; set; }
 
     /// <summary>
     /// The number of messages to one member that can wait for queue space when they are sent with <see cref="QueueFullMode.DropOldest"/>. At least 1.
@@ -108,6 +141,12 @@ public sealed class MessagingOptions
     /// </summary>
     internal int HandlerThreads => _handlerConcurrency ?? Math.Max(MessageLimits.MinHandlerThreads, 2 * Environment.ProcessorCount);
 
+    internal bool HasChosenConcurrency => _handlerConcurrency is not null;
+
+    internal bool HasChosenHandlerBytes => _handlerBytes is not null;
+
+    internal bool HasChosenCounts => _handlerQueue is not null || _maxPending is not null;
+
     /// <summary>The largest message that this node can handle.</summary>
     internal SizeLimit MessageSizeLimit =>
         HandlerBytes < MaxMessageBytes ? new SizeLimit((int)HandlerBytes, nameof(HandlerBytes)) : new SizeLimit(MaxMessageBytes, nameof(MaxMessageBytes));
@@ -122,6 +161,7 @@ public sealed class MessagingOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxMessageBytes, GossipMessaging.MaxMessageSize);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxMessageBytes, MessageLimits.MaxMessageBytesLimit);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxPending, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(MaxPendingBytes ?? long.MaxValue, GossipMessaging.MaxMessageSize, nameof(MaxPendingBytes));
         ArgumentOutOfRangeException.ThrowIfNegative(RelayBytes);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(RelayBytes, MessageLimits.MaxMessageBytesLimit);
         if (BroadcastWindow != TimeSpan.Zero)

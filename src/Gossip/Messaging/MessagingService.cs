@@ -37,6 +37,7 @@ internal sealed class MessagingService : INodeService
         options.Validate();
         _host = host;
         Types = types;
+        Overload = new OverloadRule(options, hasOrleans: types.Orleans is not null);
         Hosted = new HostedMessages(host);
         Instruments = new MessagingInstruments(host, types);
         var transmitter = new EnvelopeTransmitter(host);
@@ -45,7 +46,7 @@ internal sealed class MessagingService : INodeService
         _announcer = new CompressionAnnouncer(host, compression);
         _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, OnRelayed, ReportLost);
         _legacySender = new LegacySender(host, transmitter, Counters, options);
-        _lanes = new LaneTable(host, _relay, Counters, _backgroundWork, options) { Fallback = _legacySender };
+        _lanes = new LaneTable(host, _relay, Counters, _backgroundWork, Overload) { Fallback = _legacySender };
         _numbers = new BestEffortNumbers(host);
         var maxMessageSize = options.MessageSizeLimit;
         var stopped = new CancellationTokenSource(); // has no timer, so it needs no disposal
@@ -55,9 +56,11 @@ internal sealed class MessagingService : INodeService
         Sender = new MessageSender(host, _lanes, _legacySender, new(host, _lanes, options), compression, bestEffort, Own, maxMessageSize);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
         _invocation = new HandlerInvocation(host, Pipeline, Sender.Readers, compression, Sender.Parts, maxMessageSize, stopped, Counters, Instruments);
-        _dispatcher = new HandlerDispatcher(options, _invocation.RunAsync);
-        _libraryDispatcher = new HandlerDispatcher(new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency }, _invocation.RunAsync);
-        Queue = new HandlerQueue(host, _dispatcher, _invocation, Counters, stopTimeout);
+        var libraryLimits = new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency, HandlerBytes = MessageLimits.DefaultHandlerBytes };
+        _dispatcher = new HandlerDispatcher(Overload, _invocation.RunAsync) { DescribeNode = () => host.Describe(host.Self) };
+        _libraryDispatcher = new HandlerDispatcher(new OverloadRule(libraryLimits, Overload.LetsMessagesWait), _invocation.RunAsync);
+        var sweeper = Overload.LetsMessagesWait ? new QueueSweeper(_dispatcher, _invocation, host.TimeProvider) : null;
+        Queue = new HandlerQueue(host, _dispatcher, _invocation, Counters, stopTimeout) { Sweeper = sweeper };
         Handlers = new HandlerTable(Queue, types);
         Handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)));
         new ClientForwarder(host, Sender).Serve(Handlers);
@@ -76,6 +79,8 @@ internal sealed class MessagingService : INodeService
 
     /// <summary>Sends without middleware, for features that are built on messages.</summary>
     public MessageSender Sender { get; }
+
+    public OverloadRule Overload { get; }
 
     public OwnDelivery Own { get; }
 
@@ -108,6 +113,9 @@ internal sealed class MessagingService : INodeService
 
     /// <summary>The number of sent requests and reliable messages that await their outcome. A message to several targets counts once for each target.</summary>
     public int InFlight => _lanes.Count + _legacySender.Count;
+
+    /// <summary>The memory that is charged to those calls.</summary>
+    public long PendingBytes => Overload.PendingBytes - _lanes.Context.FreeBytes;
 
     /// <summary>The number of other nodes for which this node keeps send state, such as sequence numbers.</summary>
     public int KnownPeers => _lanes.KnownPeers + _legacySender.KnownPeers + _numbers.Count;

@@ -226,6 +226,9 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 /// <summary>Forwards publications to a client, in the order of each publisher. It does not wait for one to be handled before it sends the next.</summary>
 internal sealed class ForwardingConsumer : TopicConsumer
 {
+    /// <summary>The rest of a publisher's timeout is for the answer that names a slow client.</summary>
+    private const double ShareOfTimeout = 0.9;
+
     public ForwardingConsumer(MessageSender sender, NodeInstance client, string? group)
         : base($"client {client.ToKey()}", (context, token) => ForwardAsync(sender, client, group, context, token), InOrder) =>
         (Client, OrdersOnlyStart) = (client, true);
@@ -247,7 +250,12 @@ internal sealed class ForwardingConsumer : TopicConsumer
             Origin = context.Sender,
             Number = context.PublicationNumber,
         };
-        var options = new SendOptions { Delivery = context.Delivery, Headers = context.Headers, FailsFast = true };
+        var options = new SendOptions { Delivery = context.Delivery, Headers = context.Headers, FailsFast = true, ContentType = context.Type };
+        if (context.WaitsUntil is { } deadline && sender.TimeToWaitAt(client, deadline) * ShareOfTimeout is var left && left > options.Timeout)
+        {
+            options = options with { Timeout = left };
+        }
+
         var result = await sender.SendAsync(
             Target.Node(client.Id), TopicMessage.Publication, MessagePayload.FromBytes(publication.Encode()), options, cancellationToken).ConfigureAwait(false);
         return result.Targets[0] switch

@@ -122,7 +122,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     public async Task<TopicInbox> OpenInboxAsync(string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default)
     {
         options = SubscribeOptions.Checked(options);
-        var inbox = new TopicInbox(pattern, options.InboxCapacity, _options.HandlerBytes, _stopped);
+        var inbox = new TopicInbox(pattern, new InboxBuffer(options, _options.HandlerBytes, _host.TimeProvider), _stopped);
         try
         {
             inbox.Attach(await AddAsync(pattern, inbox.Messages, options, cancellationToken).ConfigureAwait(false));
@@ -149,9 +149,14 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         TopicSyntax.ThrowIfInvalidTopic(topic);
         MessageTypeNumber.Checked(type);
         _messages.ThrowIfStopping();
+        options = _messages.Hosted.Complete(type, options);
+        if (_messages.Overload.Bounds(options.WhenFull))
+        {
+            options = options with { ContentType = type };
+        }
 
         // The task must not be a pooled one: programs may block on it, or await it twice.
-        return _publications.RunAsync(new(Target.All, topic, type, payload, _messages.Hosted.Complete(type, options)), cancellationToken).Preserve();
+        return _publications.RunAsync(new(Target.All, topic, type, payload, options), cancellationToken).Preserve();
     }
 
     /// <inheritdoc/>

@@ -25,7 +25,8 @@ public sealed record SubscribeOptions
     /// The largest number of publications that a <see cref="TopicInbox"/> holds, from 1 to 65 536. The total size of their payloads is limited by
     /// <see cref="MessagingOptions.HandlerBytes"/>. Default: 256.
     /// </summary>
-    public int InboxCapacity { get; init; } = TopicLimits.DefaultInboxCapacity;
+    /// <remarks>Further ones are refused. Between silos and their clients they wait instead, unless you set this.</remarks>
+    public int InboxCapacity { get => ChosenInboxCapacity ?? TopicLimits.DefaultInboxCapacity; init => ChosenInboxCapacity = value; }
 
     /// <summary>
     /// Specifies which publications the handler gets one at a time, such as those of the same publisher. An inbox always keeps the order of each publisher.
@@ -38,6 +39,8 @@ public sealed record SubscribeOptions
     /// <see cref="MessagingOptions.HandlerConcurrency"/> applies.
     /// </summary>
     public int? MaxConcurrency { get; init; }
+
+    internal int? ChosenInboxCapacity { get; private init; }
 
     internal HandlerOptions ForHandler => new() { Ordering = Ordering, MaxConcurrency = MaxConcurrency };
 

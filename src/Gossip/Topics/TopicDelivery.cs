@@ -42,7 +42,10 @@ internal sealed class TopicDelivery
     public async Task<Answer> DeliverOwnAsync(Publication publication, SendOptions options, CancellationToken cancellationToken)
     {
         var (time, answer) = (_host.TimeProvider, options.Delivery == Delivery.Reliable ? new OwnAnswer() : null);
-        var arrival = new Arrival(answer is null ? MessageMode.BestEffort : MessageMode.Reliable, options.Timeout, time.GetTicks(), answer);
+        var arrival = new Arrival(answer is null ? MessageMode.BestEffort : MessageMode.Reliable, options.Timeout, time.GetTicks(), answer)
+        {
+            MayWait = answer is not null && !options.IsImpatient,
+        };
         publication = publication with { Payload = publication.Payload.Copy() }; // a context stays valid after the publisher has reused its memory
         var id = (ulong)Interlocked.Increment(ref _lastOwnId);
         if (Deliver(new RoutedMessage(_host.Self, id, time.GetUtcNow(), options.Headers ?? MessageLimits.EmptyHeaders, arrival), publication) is { } refusal)
@@ -125,9 +128,10 @@ internal sealed class TopicDelivery
             Payload = publication.Payload,
             Topic = publication.Topic,
             PublicationNumber = publication.Number,
+            WaitsUntil = message.Arrival.MayWait && _messages.Overload.LetsMessagesWait ? message.Arrival.Deadline : null,
         };
         var (ungrouped, groups) = (publication.GroupsOnly ? [] : Match(publication.Topic).Ungrouped, publication.GroupRecipients);
-        if (batch is not null && !isForwarded && (ungrouped, groups) is ([var consumer], []) && consumer.HasRoom(context.HeldBytes))
+        if (batch is not null && !isForwarded && (ungrouped, groups) is ([var consumer], []) && consumer.Takes(context))
         {
             batch.Add(consumer, context, message.Arrival);
             return null;
@@ -144,9 +148,9 @@ internal sealed class TopicDelivery
     }
 
     private Answer? TryEnqueue(TopicConsumer consumer, MessageContext context, in Arrival arrival) =>
-        !consumer.HasRoom(context.HeldBytes) ? InboxFull
+        !consumer.Takes(context) ? InboxFull
         : _queue.TryEnqueue(new InboundMessage(consumer, context, arrival)) ? null
-        : _queue.GetRefusal(consumer, context);
+        : _queue.GetRefusal(consumer, context, arrival);
 
     private Answer? TryEnqueueInGroup(string group, MessageContext context, in Arrival arrival)
     {

@@ -1,6 +1,3 @@
-using System.Runtime.CompilerServices;
-using System.Threading.Channels;
-using Gossip.Messaging;
 using Gossip.Topics;
 
 namespace Gossip;
@@ -10,20 +7,21 @@ namespace Gossip;
 /// inbox. When the inbox is full, publications are refused, and their publishers get the reason. Created by <see cref="GossipTopics.OpenInboxAsync"/>.
 /// Disposal ends the subscription.
 /// </summary>
+/// <remarks>Between silos and their clients, publications wait for room instead, unless you set <see cref="SubscribeOptions.InboxCapacity"/>.</remarks>
 public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposable
 {
     internal const string FullReason =
         "the inbox of the subscription is full: see SubscribeOptions.InboxCapacity and MessagingOptions.HandlerBytes on the subscriber";
 
-    private readonly Buffer _buffer;
+    private readonly InboxBuffer _buffer;
     private readonly CancellationTokenRegistration _stopRegistration;
     private IAsyncDisposable? _subscription;
 
-    internal TopicInbox(string pattern, int capacity, long maxBytes, CancellationToken stopped)
+    internal TopicInbox(string pattern, InboxBuffer buffer, CancellationToken stopped)
     {
-        _buffer = new Buffer(capacity, maxBytes);
+        _buffer = buffer;
         Messages = new Consumer(pattern, _buffer);
-        _stopRegistration = stopped.UnsafeRegister(static buffer => ((Buffer)buffer!).Complete(), _buffer);
+        _stopRegistration = stopped.UnsafeRegister(static buffer => ((InboxBuffer)buffer!).Complete(), _buffer);
     }
 
     /// <summary>The number of publications waiting to be read.</summary>
@@ -44,6 +42,7 @@ public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposa
     /// <returns>A task that completes when the members have confirmed the removal, or after <see cref="SubscribeOptions.Timeout"/>.</returns>
     public async ValueTask DisposeAsync()
     {
+        _buffer.EndWaiting(); // the subscription ends only after its running calls
         if (Interlocked.Exchange(ref _subscription, null) is { } subscription)
         {
             await subscription.DisposeAsync().ConfigureAwait(false);
@@ -55,58 +54,12 @@ public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposa
 
     internal void Attach(IAsyncDisposable subscription) => _subscription = subscription;
 
-    private sealed class Consumer(string pattern, Buffer buffer) : TopicConsumer(pattern, buffer.AddAsync, InOrder)
+    private sealed class Consumer(string pattern, InboxBuffer buffer) : TopicConsumer(pattern, buffer.AddAsync, InOrder)
     {
         public override int? QueuedCount => buffer.Count;
 
         public override bool HasRoom(int size, int ahead = 0) => buffer.HasRoom(size, ahead);
-    }
 
-    /// <summary>The publications that wait to be read, limited in number and in bytes.</summary>
-    private sealed class Buffer(int capacity, long maxBytes)
-    {
-        private readonly Lock _gate = new();
-        private readonly Channel<MessageContext> _channel = Channel.CreateUnbounded<MessageContext>();
-        private int _count;
-        private long _bytes;
-
-        public int Count => _channel.Reader.Count;
-
-        /// <summary>Without the lock, the result is only a hint.</summary>
-        public bool HasRoom(int size, int ahead) => _count + ahead < capacity && _bytes + size <= maxBytes;
-
-        public ValueTask<MessagePayload> AddAsync(MessageContext context, CancellationToken cancellationToken)
-        {
-            lock (_gate)
-            {
-                if (!HasRoom(context.HeldBytes, ahead: 0))
-                {
-                    return Refuse(Answer.Refused(FullReason));
-                }
-
-                _count++;
-                _bytes += context.HeldBytes;
-            }
-
-            return _channel.Writer.TryWrite(context) ? default : Refuse(new Answer(SendOutcome.NoHandler, "the subscription has ended"));
-
-            static ValueTask<MessagePayload> Refuse(Answer answer) => ValueTask.FromException<MessagePayload>(new AnswerException(answer));
-        }
-
-        public void Complete() => _channel.Writer.TryComplete();
-
-        public async IAsyncEnumerable<MessageContext> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
-        {
-            await foreach (var context in _channel.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
-            {
-                lock (_gate)
-                {
-                    _count--;
-                    _bytes -= context.HeldBytes;
-                }
-
-                yield return context;
-            }
-        }
+        public override bool Takes(MessageContext context) => buffer.LetsWait(context) || HasRoom(context.HeldBytes);
     }
 }

@@ -171,7 +171,11 @@ internal sealed class TopicPublisher(
             var node = group.Candidate(turn, attempt);
             var message = publication.For(group.Name, node.Id);
             var recipient = Target.Recipient.Of(host.ViewFor(publication.Type), node.Id);
-            options = options with { FailsFast = attempt + 1 < group.Count || recipient.Member?.Role != Engine.SiloRole.Serving };
+            options = options with
+            {
+                FailsFast = attempt + 1 < group.Count || recipient.Member?.Role != Engine.SiloRole.Serving,
+                MovesOn = group.HasReadyAfter(attempt),
+            };
             var result = node == host.Self
                 ? (await delivery.DeliverOwnAsync(message, options, cancellationToken).ConfigureAwait(false)).ToResult(node)
                 : await SendAsync([recipient], message, options, cancellationToken).ConfigureAwait(false);

@@ -86,6 +86,9 @@ internal sealed class QueueGroupRoute(string name, ClusterMember[] members)
     /// <summary>Whether an outcome shows that no subscription began to handle the message, so that the group's next node may get it.</summary>
     public static bool AllowsFailover(SendOutcome outcome) => outcome is SendOutcome.Unreachable or SendOutcome.NoHandler or SendOutcome.Refused;
 
+    /// <summary>Whether a later attempt has a node that is likely to answer. Otherwise a call had better wait at a full one.</summary>
+    public bool HasReadyAfter(int attempt) => attempt + 1 < _alive.Length;
+
     /// <summary>Gets the node for an attempt, from 0 to <see cref="Count"/> - 1. <paramref name="turn"/> rises with each publication.</summary>
     public NodeInstance Candidate(int turn, int attempt) => attempt < _alive.Length
         ? _alive[((uint)turn + attempt) % _alive.Length]

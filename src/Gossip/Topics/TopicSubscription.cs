@@ -28,6 +28,9 @@ internal class TopicConsumer(string pattern, MessageHandler run, HandlerOptions 
     /// <summary>Whether a publication would fit the consumer's inbox now, after as many others as <paramref name="ahead"/> says.</summary>
     public virtual bool HasRoom(int size, int ahead = 0) => true;
 
+    /// <summary>Whether a publication would fit the consumer's inbox now, or may wait until it does.</summary>
+    public virtual bool Takes(MessageContext context) => true;
+
     public override void LogFailure(ILogger logger, MessageContext context, Exception error) =>
         logger.SubscriptionFailed(pattern, UntrustedText.Clean(context.Topic!), context.Sender, error);
 }

@@ -35,6 +35,9 @@ internal sealed class TestCluster
     /// <summary>The features of the nodes that are added.</summary>
     public string[] Features { get; init; } = [FeatureNames.ReceiptRows, FeatureNames.InterestChanges, FeatureNames.Lanes];
 
+    /// <summary>Whether the nodes that are added have the defaults of a silo.</summary>
+    public bool HasOrleans { get; set; }
+
     /// <summary>Creates some nodes. Without lanes they send as version 0.1 does.</summary>
     public static TestCluster Of(int count, int seed = 1, MessagingOptions? options = null, bool hasLanes = true)
     {

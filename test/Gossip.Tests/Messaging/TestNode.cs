@@ -26,6 +26,11 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
         Tags = [.. tags];
         TimeProvider = cluster.Clock;
         Views.Publish(new ClusterView(0, Describe(this), [Describe(this)]));
+        if (cluster.HasOrleans)
+        {
+            Types.AddCodec(new StandInForOrleans());
+        }
+
         Messages = new GossipMessaging(this, Types, options ??= new MessagingOptions(), cluster.StopTimeout);
         Topics = new GossipTopics(this, Messages.Service, options);
         Types.Register(200, TestJson.Default.Order);

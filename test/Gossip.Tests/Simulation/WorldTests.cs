@@ -43,6 +43,18 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [Long(IsPatient = true)]
     public Task Silos_that_vote_on_silence_wait_for_its_whole_time() => PlayAsync("deaths 1 12 silence");
 
+    [Fact]
+    [Long(IsPatient = true)]
+    public Task Messages_between_silos_follow_the_rule_for_overload() => PlayAsync("overload 1 6");
+
+    [Theory]
+    [Long(IsPatient = true)]
+    [InlineData("short-queue", "waits")]
+    [InlineData("shared-slots", "delays only its own")]
+    [InlineData("no-bound", "bounded")]
+    public async Task Breach_of_the_rule_for_overload_is_found(string bug, string rule) =>
+        Assert.Matches($"VIOLATION .*{rule}", (await world.RunAsync($"overload 1 2 {bug}")).Output);
+
     [Theory]
     [InlineData("unasked", "patience")]
     [InlineData("hasty", "patience")]

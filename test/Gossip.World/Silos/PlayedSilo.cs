@@ -1,3 +1,4 @@
+using Gossip.Tests.Messaging;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.World;
@@ -10,13 +11,15 @@ internal sealed class PlayedSilo : IMessageHost
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isClosed;
 
-    public PlayedSilo(NodeWorld world, int machine, bool isClient, IEnumerable<int> seeds) => (IsClient, Process) = (isClient, new NodeProcess(
+    public PlayedSilo(NodeWorld world, int machine, bool isClient, IEnumerable<int> seeds, MessagingOptions? limits = null) => (IsClient, Process) = (isClient, new NodeProcess(
         world,
         machine,
         disk: null,
         options =>
         {
             options.Client = isClient;
+            options.Messaging = limits ?? options.Messaging;
+            options.MessageTypes.AddCodec(new StandInForOrleans());
             seeds.ToList().ForEach(seed => options.Seeds.Add($"{world.Network.AddressOf(seed)}"));
             options.EncryptionKeys.Add(new string('7', 64));
             if (!isClient)

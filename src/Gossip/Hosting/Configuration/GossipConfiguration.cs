@@ -136,6 +136,7 @@ internal static partial class GossipConfiguration
         section.Size<long>(nameof(messaging.HandlerBytes), value => messaging.HandlerBytes = value);
         section.Size<int>(nameof(messaging.MaxMessageBytes), value => messaging.MaxMessageBytes = value);
         section.Number<int>(nameof(messaging.MaxPending), value => messaging.MaxPending = value);
+        section.Size<long>(nameof(messaging.MaxPendingBytes), value => messaging.MaxPendingBytes = value);
         section.Number<int>(nameof(messaging.SendQueue), value => messaging.SendQueue = value);
         section.Size<int>(nameof(messaging.RelayBytes), value => messaging.RelayBytes = value);
         section.Duration(nameof(messaging.BroadcastWindow), value => messaging.BroadcastWindow = value);

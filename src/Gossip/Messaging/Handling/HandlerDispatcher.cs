@@ -8,18 +8,11 @@ namespace Gossip.Messaging;
 /// enforce its handler's ordering and concurrency limit. Handlers get slots in turn, and extra slots are reserved for handlers with no running message. A slow
 /// or hanging handler therefore cannot starve the others, unless the extra slots run out, too.
 /// </remarks>
-internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMessage, ValueTask> run)
+internal sealed class HandlerDispatcher(OverloadRule rule, Func<InboundMessage, ValueTask> run)
 {
-    /// <summary>
-    /// Limits one handler's share of the queue. A handler may occupy at most this multiple of the space that is still free, counted both in messages and in
-    /// bytes.
-    /// </summary>
-    private const int MaxShareFactor = 7;
-
-    private readonly int _maxQueue = options.HandlerQueue;
-    private readonly long _maxBytes = options.HandlerBytes;
-    private readonly int _maxRunning = options.HandlerConcurrency;
-    private readonly int _maxThreads = options.HandlerThreads;
+    private readonly HandlerRoom _room = new(rule);
+    private readonly int _maxRunning = rule.Options.HandlerConcurrency;
+    private readonly int _maxThreads = rule.Options.HandlerThreads;
     private readonly Lock _gate = new();
     private readonly Queue<HandlerEntry> _readyHandlers = new(); // handlers with messages that only wait for a slot
     private readonly Queue<InboundMessage> _passed = new(); // messages that have just passed their last gate
@@ -30,13 +23,14 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     private int _running;
     private int _threads; // running handlers that occupy a thread, as opposed to being suspended in an await
     private int _waiting; // messages that wait for a slot or at a gate
-    private int _places; // the places that they take: copies of a message share one
-    private long _bytes; // the size of all waiting and running messages
     private bool _closed;
     private TaskCompletionSource? _idle;
 
     /// <summary>Gives threads to the slots that have got a message.</summary>
     private readonly WorkChain _chain = new(HandlerSlot.FlushAnswers);
+
+    /// <summary>Names this node in a refusal.</summary>
+    public Func<string> DescribeNode { get; init; } = static () => "the target";
 
     public int Running
     {
@@ -50,12 +44,12 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     }
 
     /// <summary>The number of waiting messages. It is read without the lock, so it can be slightly outdated.</summary>
-    public int Waiting => _places;
+    public int Waiting => _room.Places;
 
     public bool HasWaiting => _waiting > 0 || _chain.HasWaiting;
 
     /// <summary>Whether half of the queue is in use. Like <see cref="Waiting"/>, it is a hint.</summary>
-    public bool HasBacklog => _places > _maxQueue / 2;
+    public bool HasBacklog => _room.IsHalfFull;
 
     /// <summary>Whether a handler occupies a thread, or is about to start.</summary>
     public bool IsBusy => Volatile.Read(ref _threads) > 0;
@@ -64,16 +58,27 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     /// Whether a message of this size would be accepted now. Unless the caller holds the lock, the result is only a hint. Callers use the hint to avoid copying
     /// a message that would be refused.
     /// </summary>
-    public bool HasRoom(HandlerEntry handler, int size) => GetRefusalReason(handler, size) is null;
+    public bool HasRoom(HandlerEntry handler, int size, bool mayWait) => !_closed && FindShortage(handler, size, mayWait) == Shortage.None;
 
-    /// <summary>Gets the reason why a message of this size would be refused now, or null when there is room.</summary>
-    public string? GetRefusalReason(HandlerEntry handler, int size)
+    /// <summary>Gets the reason why a message of this size was refused.</summary>
+    public string GetRefusalReason(HandlerEntry handler, int size, bool mayWait)
     {
-        var freeBytes = _maxBytes - Volatile.Read(ref _bytes);
-        return _closed ? Refusal.Stopping
-            : size > freeBytes || handler.Bytes / MaxShareFactor > freeBytes ? Refusal.TargetBufferFull
-            : HasPlace(handler) || (handler.Waiting == 0 && HasSlot(handler)) || HasPlaceBesideBatches(handler) ? null
-            : Refusal.TargetQueueFull;
+        if (_closed)
+        {
+            return Refusal.Stopping;
+        }
+
+        if (mayWait && rule.LetsMessagesWait)
+        {
+            return Refusal.SlowHandler(DescribeNode());
+        }
+
+        return FindShortage(handler, size, mayWait) switch
+        {
+            Shortage.Bytes => Refusal.TargetBufferFull,
+            Shortage.Places => Refusal.TargetQueueFull,
+            _ => Refusal.Overloaded, // there is room again
+        };
     }
 
     /// <summary>Runs work after the handlers that have a slot. While they are quick, their thread does it.</summary>
@@ -84,9 +89,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     {
         lock (_gate)
         {
-            var fits = _bytes + bytes <= _maxBytes;
-            _bytes += fits ? bytes : 0;
-            return fits;
+            return _room.TryReserve(bytes);
         }
     }
 
@@ -109,11 +112,11 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     }
 
     /// <summary>Takes the place for a message that goes to several handlers. The caller then passes each copy to <see cref="TryEnqueue"/>.</summary>
-    public SharedPlace? TryShare(HandlerEntry account, int size, int copies)
+    public SharedPlace? TryShare(HandlerEntry account, MessageContext context, bool mayWait, int copies)
     {
         lock (_gate)
         {
-            return TryTakePlace(account, size) ? new SharedPlace(account, copies) : null;
+            return TryTakePlace(account, context, mayWait, copies) ? new SharedPlace(account, copies) : null;
         }
     }
 
@@ -146,6 +149,39 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         }
     }
 
+    /// <summary>Removes the messages at the front of each queue whose senders no longer wait. The caller answers them.</summary>
+    public List<InboundMessage> TakeExpired(long now)
+    {
+        List<InboundMessage> expired = [];
+        lock (_gate)
+        {
+            foreach (var handler in _gatedHandlers)
+            {
+                handler.TakeExpiredAtGates(now, expired);
+            }
+
+            foreach (var handler in _readyHandlers.ToArray())
+            {
+                while (handler.Ready.TryPeek(out var message) && message.Arrival.IsExpired(now))
+                {
+                    LeaveGates(message); // while it is still in the queue, so that the handler is not listed as ready twice
+                    expired.Add(handler.Ready.Dequeue());
+                }
+            }
+
+            foreach (var message in expired)
+            {
+                DecrementWaiting(message);
+                ReleaseBytes(message);
+            }
+
+            StartSlots(); // also takes the handlers without messages off the list
+            SignalWhenIdle();
+        }
+
+        return expired;
+    }
+
     /// <summary>Excludes a handler from <see cref="WhenIdle"/> until it ends, because the handler would otherwise wait for itself.</summary>
     public void Exclude(HandlerSlot slot)
     {
@@ -164,6 +200,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         lock (_gate)
         {
             _threads--;
+            slot.Messages[0].Handler.Threads--;
             if (slot.Messages[0].Handler.OrdersOnlyStart)
             {
                 slot.HasLeftGates = true;
@@ -174,11 +211,12 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         }
     }
 
-    public void Resume()
+    public void Resume(HandlerSlot slot)
     {
         lock (_gate)
         {
             _threads++;
+            slot.Messages[0].Handler.Threads++;
         }
     }
 
@@ -204,7 +242,8 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
                 .. _gatedHandlers.SelectMany(static handler => handler.TakeWaitingAtGates()),
             ];
             _readyHandlers.Clear();
-            _waiting = _places = 0;
+            _waiting = 0;
+            _room.ReleaseAllPlaces();
             return unstarted;
         }
     }
@@ -226,6 +265,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
             _running--;
             _threads--;
             last.Handler.Running--;
+            last.Handler.Threads--;
             if (last.Handler.HasGates && !slot.HasLeftGates)
             {
                 LeaveGates(last);
@@ -247,18 +287,20 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
         }
     }
 
-    /// <summary>
-    /// Whether the queue takes another message of a handler. <see cref="MaxShareFactor"/> limits one handler to 7/8 of the queue. The queue is a seventh
-    /// larger, so that one handler can still queue <see cref="MessagingOptions.HandlerQueue"/> messages.
-    /// </summary>
-    private bool HasPlace(HandlerEntry handler) =>
-        handler.Waiting / MaxShareFactor < (long)_maxQueue + (_maxQueue / MaxShareFactor) - _places;
-
-    /// <summary>
-    /// Whether a queue that looks full has room. A batch counts as waiting until its end, but each of its answers lets the sender send another message.
-    /// </summary>
-    private bool HasPlaceBesideBatches(HandlerEntry handler)
+    private Shortage FindShortage(HandlerEntry handler, int size, bool mayWait)
     {
+        var shortage = _room.FindShortage(handler, size, mayWait);
+        if (shortage != Shortage.Places)
+        {
+            return shortage;
+        }
+
+        if (handler.Waiting == 0 && HasSlot(handler))
+        {
+            return Shortage.None; // it starts at once
+        }
+
+        // A queue that looks full may have room. A batch counts as waiting until its end, but each of its answers lets the sender send another message.
         lock (_gate)
         {
             for (var i = 0; i < _allSlots.Count && _gatedHandlers.Count > 0; i++)
@@ -266,7 +308,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
                 Settle(_allSlots[i], _allSlots[i].Started);
             }
 
-            return HasPlace(handler);
+            return _room.FindShortage(handler, size, mayWait);
         }
     }
 
@@ -277,7 +319,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     private bool TryAccept(in InboundMessage message)
     {
         var handler = message.Handler;
-        if (message.Shared is null && !TryTakePlace(handler, message.Context.HeldBytes))
+        if (message.Shared is null && !TryTakePlace(handler, message.Context, message.Arrival.MayWait, copies: 1))
         {
             return false;
         }
@@ -305,26 +347,29 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     }
 
     /// <summary>
-    /// Whether a handler can get a slot. The limits are doubled for a handler with no running message, so that other handlers cannot starve it. The exception
+    /// Whether a handler can get a slot. A shared limit is doubled for a handler that uses none of it, so that other handlers cannot starve it. The exception
     /// is a concurrency of 1, which promises that messages are handled one at a time.
     /// </summary>
     private bool HasSlot(HandlerEntry handler)
     {
+        if (rule.IsConcurrencyPerHandler)
+        {
+            var maxThreads = handler.Threads == 0 ? 2 * _maxThreads : _maxThreads;
+            return handler.Running < _maxRunning && _threads < maxThreads;
+        }
+
         var multiplier = handler.Running == 0 && _maxRunning > 1 ? 2L : 1;
         return _running < _maxRunning * multiplier && _threads < _maxThreads * multiplier;
     }
 
-    private bool TryTakePlace(HandlerEntry account, int size)
+    private bool TryTakePlace(HandlerEntry account, MessageContext context, bool mayWait, int copies)
     {
-        if (!HasRoom(account, size))
+        if (!HasRoom(account, context.HeldBytes, mayWait))
         {
             return false;
         }
 
-        _bytes += size;
-        _places++;
-        account.Bytes += size;
-        account.Waiting++;
+        _room.Take(account, context, copies);
         return true;
     }
 
@@ -340,11 +385,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     private void ReleaseBytes(in InboundMessage message)
     {
         message.Handler.Unfinished--;
-        if (message.Shared is not { } shared || --shared.Unfinished == 0)
-        {
-            _bytes -= message.Context.HeldBytes;
-            (message.Shared?.Account ?? message.Handler).Bytes -= message.Context.HeldBytes;
-        }
+        _room.ReleaseBytes(message);
     }
 
     /// <summary>Releases the queue space of the messages that a slot has handled. Returns the last of these messages.</summary>
@@ -398,11 +439,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
     private void DecrementWaiting(in InboundMessage message)
     {
         _waiting--;
-        if (message.Shared is not { } shared || --shared.Unstarted == 0)
-        {
-            _places--;
-            (message.Shared?.Account ?? message.Handler).Waiting--;
-        }
+        _room.ReleasePlace(message);
     }
 
     private void LeaveGates(in InboundMessage message)
@@ -430,6 +467,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
             if (handler.Ready.Count == 0)
             {
                 _readyHandlers.Dequeue();
+                handler.Ready.ShrinkAfterBurst();
             }
             else if (_readyHandlers.Count > 1)
             {
@@ -442,6 +480,7 @@ internal sealed class HandlerDispatcher(MessagingOptions options, Func<InboundMe
                 _running++;
                 _threads++;
                 handler.Running++;
+                handler.Threads++;
                 return true;
             }
         }

@@ -57,6 +57,9 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// <summary>The number of slots that the handler uses.</summary>
     public int Running { get; set; }
 
+    /// <summary>The number of those slots that occupy a thread.</summary>
+    public int Threads { get; set; }
+
     /// <summary>The number of messages that wait for a slot or at a gate.</summary>
     public int Waiting { get; set; }
 
@@ -116,23 +119,52 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
             passed.Enqueue(next);
         }
 
+        if (LeaveKeyGate(message, out next))
+        {
+            passed.Enqueue(next);
+        }
+    }
+
+    /// <summary>Moves the expired messages at the front of each gate to a list.</summary>
+    public void TakeExpiredAtGates(long now, List<InboundMessage> expired)
+    {
+        foreach (var gate in _gatesByKey.Values)
+        {
+            while (gate.TryTakeExpired(now, out var message))
+            {
+                expired.Add(message);
+            }
+        }
+
+        while (_concurrencyGate is not null && _concurrencyGate.TryTakeExpired(now, out var message))
+        {
+            expired.Add(message);
+            _ = LeaveKeyGate(message, out _); // the next one cannot pass the handler's own gate either
+        }
+    }
+
+    /// <summary>Releases the gate of a message's key. Returns true if that lets another message pass all gates.</summary>
+    private bool LeaveKeyGate(in InboundMessage message, out InboundMessage next)
+    {
+        next = default;
         if (message.Key is not { } key || !_gatesByKey.TryGetValue(key, out var gate))
         {
-            return;
+            return false;
         }
 
         if (gate.Leave(out next))
         {
-            if (_concurrencyGate?.TryEnter(next) != false)
-            {
-                passed.Enqueue(next);
-            }
+            return _concurrencyGate?.TryEnter(next) != false;
         }
-        else if (gate.IsIdle)
+
+        if (gate.IsIdle)
         {
             _gatesByKey.Remove(key);
-            (_latest, _spare) = (default, gate.IsSmall ? gate : null);
+            _latest = default;
+            _spare = gate.IsSmall ? gate : null;
         }
+
+        return false;
     }
 
     /// <summary>

@@ -47,6 +47,7 @@ internal sealed class HandlerGate(int limit)
         }
 
         _inside--;
+        _waiting.ShrinkAfterBurst();
         return false;
     }
 
@@ -64,6 +65,19 @@ internal sealed class HandlerGate(int limit)
         }
 
         return count;
+    }
+
+    /// <summary>Removes the first waiting message, if its sender no longer waits.</summary>
+    public bool TryTakeExpired(long now, out InboundMessage message)
+    {
+        if (!_waiting.TryPeek(out message) || !message.Arrival.IsExpired(now))
+        {
+            return false;
+        }
+
+        _waiting.Dequeue();
+        _waiting.ShrinkAfterBurst();
+        return true;
     }
 
     /// <summary>Removes and returns the waiting messages.</summary>

@@ -48,7 +48,7 @@ internal sealed class HandlerInvocation(
             var arrival = message.Arrival;
             var series = instruments.Find(MessageOperation.Handle, context.Type, context.Topic);
             var now = arrival.Answers is null ? arrival.Arrived : host.TimeProvider.GetTicks();
-            if (stopped.IsCancellationRequested || (arrival.Answers is not null && now - arrival.Arrived >= arrival.Timeout.Ticks))
+            if (stopped.IsCancellationRequested || arrival.IsExpired(now))
             {
                 Finish(message, Answer.Refused(stopped.IsCancellationRequested ? Refusal.Stopping : Refusal.Expired));
                 return default;

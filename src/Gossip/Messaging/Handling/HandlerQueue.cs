@@ -14,14 +14,22 @@ namespace Gossip.Messaging;
 internal sealed class HandlerQueue(
     INodeContext host, HandlerDispatcher dispatcher, HandlerInvocation invocation, MessagingCounters counters, TimeSpan patience)
 {
+    /// <summary>Null where a number keeps the queues short.</summary>
+    public QueueSweeper? Sweeper { get; init; }
+
     /// <summary>Queues a message. Returns false, without answering, if there is no room or the handler is closed.</summary>
-    public bool TryEnqueue(in InboundMessage message) => dispatcher.TryEnqueue(message);
+    public bool TryEnqueue(in InboundMessage message)
+    {
+        var isQueued = dispatcher.TryEnqueue(message);
+        Sweeper?.Plan();
+        return isQueued;
+    }
 
     /// <summary>Queues a message for one or more handlers. If there is no room, returns the reason without answering.</summary>
     public Answer? TryEnqueue(HandlerEntry[] handlers, MessageContext context, in Arrival arrival) =>
         handlers is not [var only] ? TryEnqueueCopies(handlers, context, arrival)
         : TryEnqueue(new InboundMessage(only, context, arrival)) ? null
-        : GetRefusal(only, context);
+        : GetRefusal(only, context, arrival);
 
     /// <summary>Queues received messages, and answers those that find no room.</summary>
     public void EnqueueOrReject(ReadOnlySpan<InboundMessage> messages)
@@ -34,13 +42,14 @@ internal sealed class HandlerQueue(
                 uncounted += message.Context.Topic is null ? 1 : 0; // a publication counts when it is routed
             }
 
+            Sweeper?.Plan();
             counters.Received.Add(uncounted);
             if (messages[accepted..] is not [var refused, .. var rest])
             {
                 return;
             }
 
-            Reject(refused.Context.Sender, refused.Context.Id, refused.Arrival, GetRefusal(refused.Handler, refused.Context));
+            Reject(refused.Context.Sender, refused.Context.Id, refused.Arrival, GetRefusal(refused.Handler, refused.Context, refused.Arrival));
             messages = rest;
         }
     }
@@ -50,9 +59,9 @@ internal sealed class HandlerQueue(
     {
         // The place stays taken until the slowest handler begins, so it counts against that one's share of the queue.
         var slowest = handlers.MaxBy(static handler => handler.Unfinished)!;
-        if (dispatcher.TryShare(slowest, context.HeldBytes, handlers.Length) is not { } place)
+        if (dispatcher.TryShare(slowest, context, arrival.MayWait, handlers.Length) is not { } place)
         {
-            return GetRefusal(slowest, context);
+            return GetRefusal(slowest, context, arrival);
         }
 
         if (arrival.Answers is { } answers)
@@ -65,7 +74,7 @@ internal sealed class HandlerQueue(
         {
             if (!TryEnqueue(new InboundMessage(handler, context.Topic is null ? context.As(handler.Type) : context, arrival) { Shared = place }))
             {
-                Reject(context.Sender, context.Id, arrival, GetRefusal(handler, context));
+                Reject(context.Sender, context.Id, arrival, GetRefusal(handler, context, arrival));
             }
         }
 
@@ -73,8 +82,8 @@ internal sealed class HandlerQueue(
     }
 
     /// <summary>Gets the answer to a message that a handler did not accept.</summary>
-    public Answer GetRefusal(HandlerEntry handler, MessageContext context) => !handler.IsClosed
-        ? Answer.Refused(dispatcher.GetRefusalReason(handler, context.HeldBytes) ?? Refusal.Overloaded)
+    public Answer GetRefusal(HandlerEntry handler, MessageContext context, in Arrival arrival) => !handler.IsClosed
+        ? Answer.Refused(dispatcher.GetRefusalReason(handler, context.HeldBytes, arrival.MayWait))
         : context.Topic is null ? Answer.NoHandler(context.Type) : new Answer(SendOutcome.NoHandler, "the subscription has ended");
 
     /// <summary>Answers a message that reaches no handler.</summary>
@@ -97,7 +106,7 @@ internal sealed class HandlerQueue(
         var (unstarted, ended) = dispatcher.Close(handler, HandlerSlot.Current);
         foreach (var message in unstarted.Where(message => passOn?.Invoke(message) != true))
         {
-            Reject(message.Context.Sender, message.Context.Id, message.Arrival, GetRefusal(handler, message.Context));
+            Reject(message.Context.Sender, message.Context.Id, message.Arrival, GetRefusal(handler, message.Context, message.Arrival));
             message.Answers?.Outlet?.Send(mayDefer: false);
         }
 

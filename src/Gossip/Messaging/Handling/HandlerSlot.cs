@@ -175,6 +175,6 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     {
         dispatcher.Suspend(this);
         await running.AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // only a logging provider can throw here
-        dispatcher.Resume();
+        dispatcher.Resume(this);
     }
 }

@@ -8,6 +8,8 @@ namespace Gossip;
 /// <summary>A received message or request. It remains valid after the handler ends, because its memory is not reused.</summary>
 public sealed class MessageContext
 {
+    private const int HeaderOverhead = 128;
+
     private readonly MessageTypeRegistry _types;
 
     /// <summary>
@@ -51,7 +53,15 @@ public sealed class MessageContext
     public required Delivery Delivery { get; init; }
 
     /// <summary>The headers that the sender attached. Keys are case-sensitive.</summary>
-    public required IReadOnlyDictionary<string, string> Headers { get; init; }
+    public required IReadOnlyDictionary<string, string> Headers
+    {
+        get;
+        init
+        {
+            field = value;
+            HeaderBytes = value is { Count: > 0 } ? value.Sum(BytesOf) : 0;
+        }
+    }
 
     /// <summary>The content.</summary>
     public required MessagePayload Payload
@@ -68,8 +78,14 @@ public sealed class MessageContext
     /// <summary>The number that the publisher gave a publication, or 0.</summary>
     internal ulong PublicationNumber { get; init; }
 
+    /// <summary>For a publication that may wait for room, the end of its timeout on the monotonic clock. Otherwise null.</summary>
+    internal long? WaitsUntil { get; init; }
+
     /// <summary>The memory that the content holds in a queue, with all its forms.</summary>
     internal int HeldBytes { get; private init; }
+
+    /// <summary>About the memory that the headers hold.</summary>
+    internal int HeaderBytes { get; private init; }
 
     /// <summary>The size of the encoded content in bytes.</summary>
     public int Size => Payload.Size;
@@ -104,4 +120,6 @@ public sealed class MessageContext
         Headers = Headers,
         Payload = Payload,
     };
+
+    private static int BytesOf(KeyValuePair<string, string> header) => HeaderOverhead + (sizeof(char) * (header.Key.Length + header.Value.AsSpan().Length));
 }

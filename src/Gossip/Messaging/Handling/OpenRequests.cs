@@ -9,7 +9,8 @@ namespace Gossip.Messaging;
 internal sealed class OpenRequests
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<RequestKey, (CancellationTokenSource Source, long Deadline)> _open = [];
+    private readonly Dictionary<RequestKey, Request> _open = [];
+    private readonly DeadlineQueue<Request> _deadlines = new();
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
     private long _timerDueAt = long.MaxValue;
@@ -27,22 +28,22 @@ internal sealed class OpenRequests
     /// <summary>Creates the token source of a request. It fires when the sender cancels the request, the timeout expires, or the node stops.</summary>
     public CancellationTokenSource Open(in RequestKey key, long arrived, TimeSpan timeout)
     {
-        var source = new CancellationTokenSource();
-        var deadline = arrived + timeout.Ticks;
+        var request = new Request(key) { Deadline = arrived + timeout.Ticks };
         lock (_gate)
         {
             // A sender that has dropped its state for this node reuses sequence numbers.
             // Such a sender has stopped waiting for the earlier request with this number, so that request is cancelled.
-            if (!_open.TryAdd(key, (source, deadline)))
+            if (!_open.TryAdd(key, request))
             {
-                Cancel(_open[key].Source);
-                _open[key] = (source, deadline);
+                Abandon(_open[key]);
+                _open.Add(key, request);
             }
 
-            Arm(deadline);
+            _deadlines.Add(request);
+            Arm(request.Deadline);
         }
 
-        return source;
+        return request.Source;
     }
 
     /// <summary>Forgets a request that was handled or refused.</summary>
@@ -50,7 +51,16 @@ internal sealed class OpenRequests
     {
         lock (_gate)
         {
-            if (_open.Remove(key, out var request) && request.Source != source)
+            if (!_open.Remove(key, out var request))
+            {
+                return;
+            }
+
+            if (request.Source == source)
+            {
+                _deadlines.Remove(request);
+            }
+            else
             {
                 _open.Add(key, request); // the entry belongs to a later request with the same number
             }
@@ -62,9 +72,9 @@ internal sealed class OpenRequests
     {
         lock (_gate)
         {
-            if (_open.Remove(key, out var request))
+            if (_open.TryGetValue(key, out var request))
             {
-                Cancel(request.Source);
+                Abandon(request);
             }
         }
     }
@@ -95,21 +105,19 @@ internal sealed class OpenRequests
     /// <summary>Cancels the requests whose deadline is at or before <paramref name="time"/>. Returns the earliest remaining deadline.</summary>
     private long CancelUntil(long time)
     {
-        var next = long.MaxValue;
-        foreach (var (key, (source, deadline)) in _open)
+        while (_deadlines.TryPeekExpired(time, out var request))
         {
-            if (deadline <= time)
-            {
-                _open.Remove(key);
-                Cancel(source);
-            }
-            else if (deadline < next)
-            {
-                next = deadline;
-            }
+            Abandon(request);
         }
 
-        return next;
+        return _deadlines.EarliestDeadline;
+    }
+
+    private void Abandon(Request request)
+    {
+        _open.Remove(request.Key);
+        _deadlines.Remove(request);
+        Cancel(request.Source);
     }
 
     private void Arm(long deadline)
@@ -119,6 +127,13 @@ internal sealed class OpenRequests
             _timerDueAt = deadline;
             _timer.FireAfter(TimeSpan.FromTicks(deadline - _time.GetTicks()));
         }
+    }
+
+    private sealed class Request(RequestKey key) : Expiring
+    {
+        public RequestKey Key => key;
+
+        public CancellationTokenSource Source { get; } = new();
     }
 }
 

@@ -3,18 +3,10 @@ using Gossip.Wire;
 namespace Gossip.Messaging;
 
 /// <summary>Collects the answers (receipts and replies) to the other node's messages, so that several share a packet.</summary>
-internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox)
+internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, OverloadRule rule)
 {
-    /// <summary>
-    /// The size of unacknowledged answers, in bytes, at which new replies are dropped, as they would be on a full connection. The requests then time out.
-    /// </summary>
-    private const long MaxBytes = 64L << 20;
-
-    /// <summary>
-    /// The size of unacknowledged answers, in bytes, at which even answers without a payload are dropped. This limit is reached only when the other node
-    /// acknowledges nothing.
-    /// </summary>
-    private const long MaxBytesWithReceipts = MaxBytes + (8L << 20);
+    /// <summary>Answers without a payload may exceed the limit of replies by this much. That happens only when the other node acknowledges nothing.</summary>
+    private const long BytesForReceipts = 8L << 20;
 
     private const int AnswersPerClockRead = 8; // while batching, the host reads its clock only once per this many answers
 
@@ -31,13 +23,15 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox)
     /// <summary>The time at which the host's timer ends the batch, in case the next handler runs for a long time.</summary>
     public long WakeAt { get; private set; } = long.MaxValue;
 
+    private bool HasRoomForReceipt => lane.AnswerBytes < rule.ReplyBytes + BytesForReceipts;
+
     /// <summary>Whether <see cref="TryEnd"/> is worth calling. A hint, which a host may read while another thread uses the lane.</summary>
     public bool MayEnd(bool mayDefer) =>
         Volatile.Read(ref _unsent) is > 0 and var unsent && (!mayDefer || WakeAt == long.MaxValue || unsent % AnswersPerClockRead == 1);
 
     public void AddHandled(ulong sequence)
     {
-        if (lane.AnswerBytes < MaxBytesWithReceipts)
+        if (HasRoomForReceipt)
         {
             _handled.Add(sequence);
             _unsent++;
@@ -47,10 +41,19 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox)
     public void Add(MessageMode mode, ulong sequence, in Answer answer)
     {
         // TimedOut is not sent, because the requester detects the timeout itself.
-        if (answer.Outcome != SendOutcome.TimedOut && lane.AnswerBytes < (answer.Reply.Size == 0 ? MaxBytesWithReceipts : MaxBytes))
+        if (answer.Outcome == SendOutcome.TimedOut || !HasRoomForReceipt)
+        {
+            return;
+        }
+
+        if (answer.Reply.Size == 0 || lane.AnswerBytes < rule.ReplyBytes)
         {
             lane.Add(mode == MessageMode.Request ? MessageKind.Reply : MessageKind.Receipt, sequence, answer);
             _unsent++;
+        }
+        else if (rule.LetsMessagesWait) // otherwise the request times out, as it would on a full connection
+        {
+            Add(mode, sequence, Answer.Refused(Refusal.TooManyReplies));
         }
     }
 

@@ -1,10 +1,13 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>
-/// The calls to one node, from their beginning to their outcome. A call waits until it has one of the <see cref="MessagingOptions.MaxPending"/> slots. A
-/// message also waits for room in the other node's window. The call then starts: it is written into the outgoing lane.
+/// The calls to one node, from their beginning to their outcome. A call waits until it has one of the <see cref="MessagingOptions.MaxPending"/> slots, and the
+/// outgoing lane has room. A message also waits for the other node's window. The call then starts: it is written into the lane.
 /// </summary>
-internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWindow window, LaneOutbox outbox, StallDetector stall)
+/// <remarks>Only the end of a lane visits all calls. Nothing else may, because a paused node has many, and their senders wait for the lock meanwhile.</remarks>
+internal sealed class LaneCalls(LaneContext context, NodeInstance target, OutgoingLane lane, SendWindow window, LaneOutbox outbox, StallDetector stall)
 {
     /// <summary>The size of unsent and unacknowledged frames, in bytes, at which posted messages are refused.</summary>
     private const long MaxPostedBytes = 64L << 20;
@@ -12,16 +15,23 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
     /// <summary>The largest difference between the deadlines of posted messages that share a call.</summary>
     private const long SharedDeadlineTicks = TimeSpan.TicksPerMillisecond;
 
-    private readonly LinkedList<WaitingCall> _waiting = new();
+    private readonly WaitingCalls _waiting = new();
+    private readonly DeadlineQueue<PendingCall> _deadlines = new();
     private readonly Stack<PostedCall> _sparePosts = new();
     private CallRing _started = new();
     private ulong _lastPosted; // the sequence number of the latest PostedCall
+    private string? _noMemoryReason;
+
+    public CallAccounts Accounts { get; } = new(context);
+
+    /// <summary>The outcome of a call that <see cref="Accounts"/> has no room for.</summary>
+    public Answer NoMemory => Answer.Refused(_noMemoryReason ??= Refusal.SlowNode(context.Describe(target)));
 
     /// <summary>No call times out before this time.</summary>
     public long EarliestDeadline { get; private set; } = long.MaxValue;
 
     /// <summary>The number of messages and requests that wait for their outcome.</summary>
-    public int Count => _started.All.Sum(static call => call.Unanswered) + _waiting.Count;
+    public int Count { get; private set; }
 
     public bool IsEmpty => _started.Count == 0 && _waiting.Count == 0;
 
@@ -33,33 +43,39 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
     /// <summary>Whether a posted message would be sent without waiting, if there is a slot.</summary>
     public bool HasRoomToPost => _waiting.Count == 0 && window.HasSpace && lane.Bytes < MaxPostedBytes;
 
-    /// <summary>Whether the other node is silent, and its calls must leave the remaining slots to others. One call may always try to reach it.</summary>
-    private bool IsOverShare => stall.IsStalled && _started.Count > 0 && !context.HasSpareSlot;
-
     /// <summary>Starts a call. If a limit is reached, queues or refuses the call instead, and returns false.</summary>
     public bool Begin(PendingCall call, in LaneMessage message, QueueFullMode whenFull, LaneTime time)
     {
+        if (!TryCharge(call, message.SizeBound, whenFull))
+        {
+            outbox.Notify(call, NoMemory);
+            return false;
+        }
+
+        var ahead = _waiting.LastOf(call.Mode);
+        var hasSlot = ahead is not { HasSlot: false } && !IsOverShare(call, whenFull) && TryTakeSlot(call);
+        if (!hasSlot && whenFull == QueueFullMode.Fail)
+        {
+            Refund(call, slots: 0);
+            outbox.Notify(call, Answer.Refused(Refusal.TooManyPending));
+            return false;
+        }
+
+        Count++;
         call.Deadline = time.Now + call.Timeout.Ticks;
-        var hasSlot = _waiting.Last is not { Value.HasSlot: false } && !IsOverShare && context.TryAcquireSlot();
-        if (hasSlot && (call.Mode == MessageMode.Request || (_waiting.Count == 0 && window.HasSpace)))
+        ScheduleTimeout(call);
+        if (hasSlot && ahead is null && HasRoomFor(call.Mode))
         {
             Start(call, message, time);
             return true;
         }
 
-        if (!hasSlot && whenFull == QueueFullMode.Fail)
+        var encoded = message.ToEncoded(new DateTimeOffset(time.UtcTicks, TimeSpan.Zero)).Encoded;
+        _waiting.Add(new WaitingCall(call, encoded, whenFull, hasSlot));
+        outbox.Effects.IsStarved |= !hasSlot;
+        if (_waiting.FindExcess(context.MaxDroppable) is { } oldest)
         {
-            outbox.Notify(call, Answer.Refused(Refusal.TooManyPending));
-            return false;
-        }
-
-        var encoded = message.ToEncoded(new DateTimeOffset(time.UtcTicks, TimeSpan.Zero));
-        call.WaitingNode = _waiting.AddLast(new WaitingCall(call, encoded, whenFull == QueueFullMode.DropOldest) { HasSlot = hasSlot });
-        ScheduleTimeout(call);
-        if (!hasSlot)
-        {
-            DropOldest();
-            outbox.Effects.IsStarved = true;
+            End(oldest.Call, Answer.Refused(Refusal.Dropped));
         }
 
         return false;
@@ -74,6 +90,7 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
         }
 
         var (number, deadline) = (lane.Add(message, MessageMode.Reliable, time), time.Now + timeout.Ticks);
+        Count++;
         window.OnSent();
         context.Counters.Sent.Add();
         if (_started.Find(_lastPosted) is { Length: < CallRing.MaxLength } last && last.Number + (ulong)last.Length == number
@@ -95,23 +112,10 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
     public bool StartWaiting(LaneTime time)
     {
         var count = _waiting.Count;
-        while (_waiting.First is { Value: var first })
+        while (_waiting.Count > 0 && FindNextToStart() is { } next)
         {
-            if (!first.HasSlot && IsOverShare)
-            {
-                break; // the next packet or timer of this lane tries again
-            }
-
-            first.HasSlot = first.HasSlot || context.TryAcquireSlot();
-            outbox.Effects.IsStarved |= !first.HasSlot;
-            if (!first.HasSlot || (first.Call.Mode == MessageMode.Reliable && !window.HasSpace))
-            {
-                break;
-            }
-
-            _waiting.RemoveFirst();
-            first.Call.WaitingNode = null;
-            Start(first.Call, first.Message, time);
+            _waiting.Remove(next);
+            Start(next.Call, new LaneMessage(next.Message), time);
         }
 
         return _waiting.Count < count;
@@ -141,9 +145,12 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
     public void OnReceipt(ulong first, int count, List<PendingCall> ended)
     {
         var known = ended.Count;
-        outbox.Effects.FreedSlots += _started.RecordAnswer(first, count, ended);
+        var answered = _started.RecordAnswer(first, count, ended);
+        outbox.Effects.FreedSlots += answered;
+        Count -= answered;
         for (var i = known; i < ended.Count; i++)
         {
+            Forget(ended[i], hasSlot: true);
             if (ended[i] is PostedCall spare)
             {
                 _sparePosts.Push(spare);
@@ -154,28 +161,36 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
     /// <summary>Removes the call that a reply is for. The host notifies it.</summary>
     public PendingCall? TakeAnswered(ulong number)
     {
-        outbox.Effects.FreedSlots += _started.TryRemove(number, out var call) ? call.Unanswered : 0;
+        if (_started.TryRemove(number, out var call))
+        {
+            Forget(call, hasSlot: true);
+        }
+
         return call;
     }
 
     /// <summary>Ends the calls that have timed out. <paramref name="hasFailures"/> is whether the latest transmission failed.</summary>
     public void Expire(long now, bool hasFailures)
     {
-        EndStarted(Withdraw, call => call.Deadline > now ? null
-            : lane.Find(call.Number) is { IsKnownUndelivered: true } frame && (frame.Attempts > 0 || hasFailures) ? Answer.NoConnectionWithin(call.Timeout)
-            : Answer.NoneWithin(call.Timeout));
-        foreach (var waiting in _waiting.Where(waiting => waiting.Call.Deadline <= now).ToArray())
+        while (_deadlines.TryPeekExpired(now, out var call))
         {
-            End(waiting.Call, waiting.HasSlot ? Answer.NoneWithin(waiting.Call.Timeout) : Answer.NoSlotWithin(waiting.Call.Timeout));
+            Withdraw(call, OutcomeAtTimeout(call, hasFailures));
         }
 
-        var calls = _started.All.Concat(_waiting.Select(static waiting => waiting.Call));
-        EarliestDeadline = calls.Select(static call => call.Deadline).DefaultIfEmpty(long.MaxValue).Min();
+        EarliestDeadline = _deadlines.EarliestDeadline;
     }
 
     /// <summary>Ends the calls with <see cref="PendingCall.FailsFast"/> that have certainly not reached the network.</summary>
-    public void FailFast(int failures) =>
-        EndStarted(Withdraw, call => call.FailsFast && lane.Find(call.Number) is { IsKnownUndelivered: true } ? Answer.NoConnectionIn(failures) : null);
+    public void FailFast(int failures)
+    {
+        foreach (var number in lane.TakeUndeliveredToFailFast())
+        {
+            if (_started.Find(number) is { FailsFast: true } call)
+            {
+                Withdraw(call, Answer.NoConnectionIn(failures));
+            }
+        }
+    }
 
     /// <summary>Handles the refusal of a frame. The calls that the other node may have handled end with <see cref="SendOutcome.Left"/>.</summary>
     /// <param name="refused">The number of the refused frame, or 0 for none.</param>
@@ -183,15 +198,15 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
     public void OnRefused(ulong refused, Answer? ifUnhandled)
     {
         var firstRefused = lane.FirstRefused(refused);
-        EndStarted(End, call => lane.Find(call.Number)?.IsKnownUnhandled(firstRefused) == true ? ifUnhandled : Answer.MemberLeft);
+        EndStarted(call => lane.Find(call.Number)?.IsKnownUnhandled(firstRefused) == true ? ifUnhandled : Answer.MemberLeft);
     }
 
     public void EndAll(Answer answer)
     {
-        EndStarted(End, _ => answer);
-        while (_waiting.First is { } waiting)
+        EndStarted(_ => answer);
+        while ((_waiting.FirstOf(MessageMode.Reliable) ?? _waiting.FirstOf(MessageMode.Request)) is { } waiting)
         {
-            End(waiting.Value.Call, answer);
+            End(waiting.Call, answer);
         }
 
         _sparePosts.Clear();
@@ -205,9 +220,89 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
         _sparePosts.TrimExcess();
     }
 
+    private bool TryCharge(PendingCall call, int size, QueueFullMode whenFull)
+    {
+        if (!context.Rule.Bounds(whenFull) || call.Type == PartFormat.Type) // a large message is charged whole, before its parts
+        {
+            return true;
+        }
+
+        call.Charge = size + CallAccounts.Overhead;
+        return Accounts.TryCharge(call.Type, call.Charge);
+    }
+
+    private void Refund(PendingCall call, int slots)
+    {
+        if (call.Charge > 0)
+        {
+            Accounts.Refund(call.Type, call.Charge, slots);
+        }
+    }
+
+    /// <summary>Whether a call must leave the free slots to others.</summary>
+    private bool IsOverShare(PendingCall call, QueueFullMode whenFull)
+    {
+        if (context.Rule.LetsMessagesWait)
+        {
+            return whenFull != QueueFullMode.Wait && Accounts.SlotsOf(call.Type) >= context.Rule.Options.MaxPending;
+        }
+
+        return stall.IsStalled && _started.Count > 0 && !context.HasSpareSlot; // one call may always try to reach a silent node
+    }
+
+    private bool TryTakeSlot(PendingCall call)
+    {
+        var isTaken = context.TryAcquireSlot();
+        if (isTaken && call.Charge > 0)
+        {
+            Accounts.AddSlot(call.Type);
+        }
+
+        return isTaken;
+    }
+
+    private bool HasRoomFor(MessageMode mode) => !lane.IsFull && (mode == MessageMode.Request || window.LetsMessagePass);
+
+    private WaitingCall? FindNextToStart()
+    {
+        var message = FindReady(MessageMode.Reliable);
+        var request = FindReady(MessageMode.Request);
+        return message is null || request?.Call.Position < message.Call.Position ? request : message;
+    }
+
+    /// <summary>Gets a slot for the first waiting call of a kind, and returns that call if it can start.</summary>
+    private WaitingCall? FindReady(MessageMode mode)
+    {
+        var first = _waiting.FirstOf(mode);
+        if (first is { HasSlot: false })
+        {
+            if (IsOverShare(first.Call, first.WhenFull))
+            {
+                return null; // the next packet or timer of this lane tries again
+            }
+
+            if (!TryTakeSlot(first.Call))
+            {
+                outbox.Effects.IsStarved = true;
+                return null;
+            }
+
+            _waiting.GiveSlot(first);
+        }
+
+        return HasRoomFor(mode) ? first : null;
+    }
+
+    /// <summary>
+    /// Whether the other node must be told not to let a call wait. A message beyond the window is never refused for that: at a node that lifts no window, it
+    /// would have waited here.
+    /// </summary>
+    private bool MustMarkImpatient(PendingCall call) =>
+        call.IsImpatient && context.Rule.LetsMessagesWait && (call.Mode == MessageMode.Request || window.HasSpace);
+
     private void Start(PendingCall call, in LaneMessage message, LaneTime time)
     {
-        call.Number = lane.Add(message, call.Mode, time);
+        call.Number = lane.Add(message, call.Mode, time, MustMarkImpatient(call), call.FailsFast);
         _started.Add(call);
         if (call.Mode == MessageMode.Reliable)
         {
@@ -218,39 +313,38 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
         {
             context.Counters.Sent.Add();
         }
-
-        ScheduleTimeout(call);
     }
 
     private void ScheduleTimeout(PendingCall call)
     {
+        _deadlines.Add(call);
         if (call.Deadline < EarliestDeadline)
         {
             outbox.WakeBy(EarliestDeadline = call.Deadline);
         }
     }
 
-    /// <summary>
-    /// Drops the oldest message sent with <see cref="QueueFullMode.DropOldest"/>, if more than <see cref="MessagingOptions.SendQueue"/> such messages are
-    /// waiting for a slot.
-    /// </summary>
-    private void DropOldest()
+    private Answer OutcomeAtTimeout(PendingCall call, bool hasFailures)
     {
-        var droppable = _waiting.Where(static waiting => waiting is { MayBeDropped: true, HasSlot: false });
-        if (_waiting.Count > context.MaxDroppable && droppable.Count() > context.MaxDroppable)
+        if (call.WaitingNode is { Value.HasSlot: false })
         {
-            End(droppable.First().Call, Answer.Refused(Refusal.Dropped));
+            return Answer.NoSlotWithin(call.Timeout);
         }
+
+        var hasNoConnection = call.WaitingNode is null
+            ? lane.Find(call.Number) is { IsKnownUndelivered: true } frame && (frame.Attempts > 0 || hasFailures)
+            : lane.IsFull && hasFailures;
+        return hasNoConnection ? Answer.NoConnectionWithin(call.Timeout) : Answer.NoneWithin(call.Timeout);
     }
 
     /// <summary>Ends the started calls for which <paramref name="outcomeOf"/> has an outcome.</summary>
-    private void EndStarted(Action<PendingCall, Answer> end, Func<PendingCall, Answer?> outcomeOf)
+    private void EndStarted(Func<PendingCall, Answer?> outcomeOf)
     {
         foreach (var call in _started.All.ToArray())
         {
             if (outcomeOf(call) is { } answer)
             {
-                end(call, answer);
+                End(call, answer);
             }
         }
     }
@@ -264,17 +358,26 @@ internal sealed class LaneCalls(LaneContext context, OutgoingLane lane, SendWind
 
     private void End(PendingCall call, Answer answer)
     {
-        outbox.Effects.FreedSlots += call.WaitingNode is { Value.HasSlot: false } ? 0 : call.Unanswered;
-        if (call.WaitingNode is { } waiting)
-        {
-            _waiting.Remove(waiting);
-            call.WaitingNode = null;
-        }
-        else
+        var waiting = call.WaitingNode?.Value;
+        if (waiting is null)
         {
             _started.TryRemove(call.Number, out _);
         }
+        else
+        {
+            _waiting.Remove(waiting);
+        }
 
+        Forget(call, hasSlot: waiting is not { HasSlot: false });
         outbox.Notify(call, answer);
+    }
+
+    /// <summary>Gives back what an ended call still holds.</summary>
+    private void Forget(PendingCall call, bool hasSlot)
+    {
+        _deadlines.Remove(call);
+        Count -= call.Unanswered;
+        outbox.Effects.FreedSlots += hasSlot ? call.Unanswered : 0;
+        Refund(call, slots: hasSlot ? 1 : 0);
     }
 }

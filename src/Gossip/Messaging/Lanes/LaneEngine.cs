@@ -40,8 +40,8 @@ internal sealed class LaneEngine
         _backoff = new LaneBackoff(Outbox);
         _ackRequests = new AckRequests(Outbox);
         _stall = new StallDetector(Outbox);
-        Calls = new LaneCalls(context, _out, _window, Outbox, _stall);
-        Answers = new AnswerBatch(_out, Outbox);
+        Calls = new LaneCalls(context, target, _out, _window, Outbox, _stall);
+        Answers = new AnswerBatch(_out, Outbox, context.Rule);
     }
 
     public LaneOutbox Outbox { get; } = new();
@@ -55,6 +55,9 @@ internal sealed class LaneEngine
 
     /// <inheritdoc cref="LaneCalls.HasRoomToPost"/>
     public bool HasRoomToPost => !IsClosed && Calls.HasRoomToPost;
+
+    /// <inheritdoc cref="SendWindow.IsLifted"/>
+    public bool LetsMessagesWait => _window.IsLifted;
 
     /// <inheritdoc cref="OutgoingLane.HasBacklog"/>
     public bool HasBacklog => _out.HasBacklog;
@@ -161,6 +164,7 @@ internal sealed class LaneEngine
         }
 
         _lastUsedAt = now;
+        _window.IsLifted = header.LetsMessagesWait && _context.Rule.LetsMessagesWait;
         _ackRequests.OnArrival();
         _backoff.OnArrival();
         if (header.AckedLane == _out.Id)
@@ -426,6 +430,7 @@ internal sealed class LaneEngine
             IsAckRequested = isAckRequested,
             Probe = probe,
             ReadsBundles = _context.AsksForBundles,
+            LetsMessagesWait = _context.Rule.LetsMessagesWait,
             Window = _context.Window > SendWindow.MinSize ? _context.Window : 0,
         };
         lane.Write(ref writer);

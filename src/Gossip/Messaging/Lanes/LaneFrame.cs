@@ -35,6 +35,12 @@ internal sealed class LaneFrame(int size)
     /// <summary>The sequence number of the first message or request.</summary>
     public ulong FirstCall { get; set; }
 
+    /// <summary>The number of messages and requests that the lane got before this frame. Unlike <see cref="FirstCall"/>, every frame has it.</summary>
+    public ulong CallsBefore { get; init; }
+
+    /// <summary>Whether a call in the frame has <see cref="PendingCall.FailsFast"/>.</summary>
+    public bool MayFailFast { get; set; }
+
     /// <summary>The number of messages and requests in the frame.</summary>
     public int Calls { get; private set; }
 
@@ -43,9 +49,6 @@ internal sealed class LaneFrame(int size)
 
     /// <summary>The number of messages that were removed when the frame was cleared.</summary>
     public int Skipped { get; private set; }
-
-    /// <summary>Whether the frame contains answers or request cancellations.</summary>
-    public bool HasAnswers => AnswerSize > 0;
 
     /// <summary>The size of the answers and cancellations, in bytes.</summary>
     public int AnswerSize { get; private set; }

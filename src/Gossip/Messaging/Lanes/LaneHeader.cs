@@ -82,6 +82,10 @@ internal partial struct LaneHeader
     [Field(20)]
     public bool ReadsBundles { get; set; }
 
+    /// <summary>Whether the sender follows <see cref="OverloadRule.LetsMessagesWait"/>.</summary>
+    [Field(21)]
+    public bool LetsMessagesWait { get; set; }
+
     /// <summary>The step of a packet that only tests a path.</summary>
     [Field(19)]
     public PathProbe Probe { get; init; }

@@ -38,18 +38,25 @@ internal readonly struct LaneMessage
     /// <summary>Writes the message, and returns its size.</summary>
     /// <param name="destination">The free part of a frame.</param>
     /// <param name="created">The creation time in UTC ticks, or 0 to use the creation time of the frame.</param>
-    public int Write(Span<byte> destination, ulong created)
+    /// <param name="isImpatient">See <see cref="Envelope.IsImpatient"/>.</param>
+    public int Write(Span<byte> destination, ulong created, bool isImpatient = false)
     {
         var writer = new WireWriter(destination);
         writer.Key((int)MessageKind.Envelope, WireType.Bytes);
+        var mark = isImpatient ? Envelope.ImpatientMark : [];
         if (Encoded.IsEmpty)
         {
-            Envelope.WriteShort(ref writer, _mode, _type, _payload, created, _timeout);
+            Envelope.WriteShort(ref writer, _mode, _type, _payload, created, _timeout, mark.Length);
         }
         else
         {
-            writer.Varint((ulong)Encoded.Length);
+            writer.Varint((ulong)(Encoded.Length + mark.Length));
             writer.Raw(Encoded.Span);
+        }
+
+        if (isImpatient)
+        {
+            writer.Raw(mark);
         }
 
         return writer.Position;

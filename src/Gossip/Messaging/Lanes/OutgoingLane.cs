@@ -22,6 +22,11 @@ internal sealed class OutgoingLane(ulong id)
     /// <summary>The limit for sent, unacknowledged bytes. It is enough to keep a fast connection busy, and fits the send queue of a slow one.</summary>
     private const int MaxBytesInFlight = 4 << 20;
 
+    /// <summary>
+    /// The size of the calls in all frames, from which further ones wait outside. A frame can take twice its size, and keeps a call beyond its timeout.
+    /// </summary>
+    private const int MaxCallBytes = 4 * MaxBytesInFlight;
+
     private readonly List<LaneFrame> _frames = []; // the unacknowledged frames, in order
     private int _framesInFlight; // the number of frames at the start of _frames that are in flight
     private ulong _lastNumber;
@@ -45,7 +50,9 @@ internal sealed class OutgoingLane(ulong id)
     public bool HasFramesInFlight => _framesInFlight > 0;
 
     /// <summary>Whether any unacknowledged frame contains answers.</summary>
-    public bool HasAnswers => _frames.Exists(static frame => frame.HasAnswers);
+    public bool HasAnswers => AnswerBytes > 0;
+
+    public bool IsFull => Bytes - AnswerBytes >= MaxCallBytes;
 
     public bool HasUnsent => _framesInFlight < _frames.Count;
 
@@ -59,7 +66,7 @@ internal sealed class OutgoingLane(ulong id)
     public bool HasNext => HasUnsent && (_framesInFlight == 0 || _bytesInFlight < MaxBytesInFlight);
 
     /// <summary>Adds a message or request, and returns its sequence number.</summary>
-    public ulong Add(in LaneMessage message, MessageMode mode, LaneTime time)
+    public ulong Add(in LaneMessage message, MessageMode mode, LaneTime time, bool isImpatient = false, bool failsFast = false)
     {
         var frame = GetWritableFrame(message.SizeBound);
         var created = 0UL;
@@ -72,7 +79,8 @@ internal sealed class OutgoingLane(ulong id)
             created = (ulong)time.UtcTicks;
         }
 
-        Commit(frame, message.Write(frame.Free, created), mode);
+        Commit(frame, message.Write(frame.Free, created, isImpatient), mode);
+        frame.MayFailFast |= failsFast;
         UnsentCalls++;
         return ++_lastCall;
     }
@@ -161,7 +169,40 @@ internal sealed class OutgoingLane(ulong id)
     public bool IsInLastFrame(ulong call) => call >= _frames[^1].FirstCall;
 
     /// <summary>Finds the frame of a message or request. Returns null when that frame was acknowledged or cleared.</summary>
-    public LaneFrame? Find(ulong call) => _frames.Find(frame => call >= frame.FirstCall && call - frame.FirstCall < (ulong)frame.Calls);
+    public LaneFrame? Find(ulong call)
+    {
+        LaneFrame? nearest = null;
+        var low = 0;
+        var high = _frames.Count;
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            if (_frames[middle].CallsBefore < call)
+            {
+                nearest = _frames[middle];
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
+        }
+
+        return nearest is not null && call >= nearest.FirstCall && call - nearest.FirstCall < (ulong)nearest.Calls ? nearest : null;
+    }
+
+    /// <summary>Gets the calls of the frames with <see cref="LaneFrame.MayFailFast"/> that have certainly not reached the network, once.</summary>
+    public IEnumerable<ulong> TakeUndeliveredToFailFast()
+    {
+        foreach (var frame in _frames.Where(static frame => frame is { MayFailFast: true, IsKnownUndelivered: true }))
+        {
+            frame.MayFailFast = false;
+            for (var i = 0; i < frame.Calls; i++)
+            {
+                yield return frame.FirstCall + (ulong)i;
+            }
+        }
+    }
 
     /// <summary>Removes the content of all frames, when no caller is waiting for an outcome. The frames keep their numbers, so the lane can continue.</summary>
     public void Clear()
@@ -236,7 +277,7 @@ internal sealed class OutgoingLane(ulong id)
         }
 
         _lastSize = _frames.Count > _framesInFlight ? Math.Min(2 * _lastSize, SharedFrameSize) : Math.Max(_lastSize / 2, MinFrameSize); // grows with a backlog
-        var frame = new LaneFrame(Math.Max(size, _lastSize)) { Number = ++_lastNumber };
+        var frame = new LaneFrame(Math.Max(size, _lastSize)) { Number = ++_lastNumber, CallsBefore = _lastCall };
         _frames.Add(frame);
         return frame;
     }

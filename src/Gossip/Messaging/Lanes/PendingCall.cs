@@ -1,7 +1,9 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>A call: an outgoing message or request that awaits its outcome.</summary>
-internal abstract class PendingCall
+internal abstract class PendingCall : Expiring
 {
     public abstract MessageMode Mode { get; }
 
@@ -16,8 +18,14 @@ internal abstract class PendingCall
 
     public TimeSpan Timeout { get; set; }
 
-    /// <summary>The time at which the call times out, on the monotonic clock.</summary>
-    public long Deadline { get; set; }
+    /// <summary>The message type to which <see cref="CallAccounts"/> charges the call.</summary>
+    public int Type { get; set; }
+
+    /// <summary>The bytes that were charged, or 0.</summary>
+    public int Charge { get; set; }
+
+    /// <inheritdoc cref="Envelope.IsImpatient"/>
+    public bool IsImpatient { get; set; }
 
     /// <summary>Whether the call fails after a few failed attempts to connect, because its sender can try another target.</summary>
     public bool FailsFast { get; set; }
@@ -33,18 +41,6 @@ internal abstract class PendingCall
 
     /// <summary>Reports the outcome to the caller, which continues on another thread. The host calls it once, without a lock.</summary>
     public abstract void End(in Answer answer);
-}
-
-/// <summary>
-/// A call that is waiting to start, because <see cref="MessagingOptions.MaxPending"/> is reached or the target's flow-control window is full.
-/// </summary>
-/// <param name="Call">The call.</param>
-/// <param name="Message">The encoded message.</param>
-/// <param name="MayBeDropped">Whether the call may be dropped in favour of newer messages.</param>
-internal sealed record WaitingCall(PendingCall Call, LaneMessage Message, bool MayBeDropped)
-{
-    /// <summary>Whether the call already holds one of the <see cref="MessagingOptions.MaxPending"/> slots.</summary>
-    public bool HasSlot { get; set; }
 }
 
 /// <summary>

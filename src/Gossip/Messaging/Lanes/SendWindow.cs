@@ -12,6 +12,11 @@ internal sealed class SendWindow
 
     public bool HasSpace => _sent - _finished < (ulong)_size;
 
+    /// <summary>Whether both nodes let messages wait. The window then limits only posted messages, whose refusal nobody would see.</summary>
+    public bool IsLifted { get; set; }
+
+    public bool LetsMessagePass => IsLifted || HasSpace;
+
     public void OnSent() => _sent++;
 
     public void OnAcknowledged(in LaneHeader header) => (_finished, _size) = (Math.Clamp(header.Finished, _finished, _sent), Math.Max(header.Window, MinSize));

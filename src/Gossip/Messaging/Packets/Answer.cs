@@ -82,6 +82,13 @@ internal static class Refusal
     public const string Dropped = "dropped for a newer message: too many messages to this member were waiting (MessagingOptions.SendQueue)";
     public const string MissingParts = "some parts of the large payload are missing";
     public const string TooManyPending = "this node is at its limit of unfinished sends (MessagingOptions.MaxPending)";
+    public const string TooManyReplies =
+        "the request was handled, but too many replies to its sender are under way (MessagingOptions.MaxPendingBytes of the target)";
+
+    public static string SlowNode(string node) => $"{Overloaded}: {node} answers too slowly, and the calls that wait for it have used up their memory. "
+        + "Send less at once, or raise MessagingOptions.MaxPendingBytes on the sender";
+
+    public static string SlowHandler(string node) => $"{TargetBufferFull}. A handler of {node} is too slow. Send less at once, or raise that option there";
 
     public static string UnknownCodec(int id) =>
         $"{UnknownCodecPrefix} {id}: add it to GossipOptions.MessageTypes on every node that may receive it, or use another codec";

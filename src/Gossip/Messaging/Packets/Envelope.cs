@@ -23,6 +23,7 @@ internal ref partial struct Envelope
     private const int PayloadField = 10;
     private const int TimeoutField = 11;
     private const int NameField = 15;
+    private const int ImpatientField = 16;
 
     private const int MaxFixedSize = 80; // all fields except headers and payload bytes, with their keys and lengths
 
@@ -44,6 +45,12 @@ internal ref partial struct Envelope
     [Field(PayloadField, SkipsOtherTypes = true, Max = MessageLimits.MaxPayloadSize)]
     public ReadOnlySpan<byte> Payload { get; private set; }
 
+    /// <summary>
+    /// Whether the sender prefers a refusal to a wait beyond <see cref="MessagingOptions.HandlerQueue"/>: it can try another node, or its caller says so.
+    /// </summary>
+    [Field(ImpatientField)]
+    public bool IsImpatient { get; private init; }
+
     [Field(TypeField)]
     private int Number { get; set; }
 
@@ -61,6 +68,9 @@ internal ref partial struct Envelope
 
     [Field(14)]
     private int PartsCount { get; init; }
+
+    /// <summary>The bytes that set <see cref="IsImpatient"/> at the end of an encoded message: a key of two bytes, and the value.</summary>
+    public static ReadOnlySpan<byte> ImpatientMark => [0x80, (ImpatientField << WireWriter.WireTypeBits) >> 7, 1];
 
     public readonly int Type => Name >= MessageTypeNames.First ? Name : Number;
 
@@ -133,15 +143,16 @@ internal ref partial struct Envelope
 
     /// <summary>
     /// Writes a message in the short form, prefixed with its length. The short form is for messages that share a frame or a datagram. It omits default
-    /// values, and values that the header of the frame or datagram already contains.
+    /// values, and values that the header of the frame or datagram already contains. The length includes the bytes that the caller appends.
     /// </summary>
-    public static void WriteShort(ref WireWriter writer, MessageMode mode, int type, in MessagePayload payload, ulong created, TimeSpan timeout)
+    public static void WriteShort(
+        ref WireWriter writer, MessageMode mode, int type, in MessagePayload payload, ulong created, TimeSpan timeout, int appendedBytes = 0)
     {
         var milliseconds = timeout == MessageLimits.DefaultTimeout ? 0 : (int)Math.Max(1, timeout.TotalMilliseconds);
         var (number, name) = MessageTypeNames.Split(type);
         writer.Varint(
             (ulong)(SizeOf(mode == MessageMode.Request ? (int)mode : 0) + SizeOf(number) + SizeOf((int)payload.Kind) + SizeOf(payload.CompressorId)
-                + SizeOf(milliseconds) + SizeOf(name)
+                + SizeOf(milliseconds) + SizeOf(name) + appendedBytes
             + (created == 0 ? 0 : 1 + sizeof(ulong)) + 1 + WireWriter.SizeOfVarint((ulong)payload.Size) + payload.Size));
         writer.Number(ModeField, mode == MessageMode.Request ? (int)mode : 0);
         writer.Number(TypeField, number);

@@ -18,6 +18,9 @@ internal sealed class PartSender(LibraryRequestSender request, TimeProvider time
     /// </summary>
     private const int MaxPartsInFlight = 4;
 
+    /// <summary>The memory that the parts of one message take beside its payload. Each is held here and in its lane.</summary>
+    public const int BytesInFlight = 2 * MaxPartsInFlight * PartFormat.PartSize;
+
     /// <summary>The time after which a part is sent again, in case the part or its acknowledgement was lost with a connection.</summary>
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(5);
 

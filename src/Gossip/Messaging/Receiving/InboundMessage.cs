@@ -6,7 +6,16 @@ namespace Gossip.Messaging;
 /// <param name="Arrived">The monotonic ticks at which the message arrived.</param>
 /// <param name="Answers">The return path for the acknowledgement or reply. Null for a best-effort message, which is not answered.</param>
 /// <param name="Cancellation">Fires when a request is cancelled or times out, or when the node stops. Null unless this is a request.</param>
-internal readonly record struct Arrival(MessageMode Mode, TimeSpan Timeout, long Arrived, AnswerPath? Answers, CancellationTokenSource? Cancellation = null);
+internal readonly record struct Arrival(MessageMode Mode, TimeSpan Timeout, long Arrived, AnswerPath? Answers, CancellationTokenSource? Cancellation = null)
+{
+    /// <summary>Whether the sender prefers a wait beyond <see cref="MessagingOptions.HandlerQueue"/> to a refusal.</summary>
+    public bool MayWait { get; init; }
+
+    public long Deadline => Arrived + Timeout.Ticks;
+
+    /// <summary>Whether the sender has stopped waiting. A best-effort message never expires.</summary>
+    public bool IsExpired(long now) => Answers is not null && now >= Deadline;
+}
 
 /// <summary>An accepted message that is queued for its handler. This is a struct to avoid an allocation per message.</summary>
 /// <param name="handler">The handler.</param>
@@ -39,6 +48,8 @@ internal readonly struct InboundMessage(HandlerEntry handler, MessageContext con
 internal sealed class SharedPlace(HandlerEntry account, int copies)
 {
     public HandlerEntry Account => account;
+
+    public int Copies { get; } = copies;
 
     public int Unstarted { get; set; } = copies;
 

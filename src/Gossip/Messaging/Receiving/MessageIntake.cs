@@ -134,7 +134,7 @@ internal sealed class MessageIntake(
         // The library's own requests have a separate dispatcher, so that they never wait behind application handlers.
         var isLibraryRequest = verb == MessageVerb.Request && envelope.Type < MessageTypeNumber.FirstLibrary && handler!.Router is null;
         var targetDispatcher = isLibraryRequest ? libraryDispatcher : dispatcher;
-        if (!TryReadPayload(origin.Sender, envelope, targetDispatcher, handler!, out var payload, out var refusal))
+        if (!TryReadPayload(origin, envelope, targetDispatcher, handler!, out var payload, out var refusal))
         {
             Refuse(origin, envelope, refusal);
             return;
@@ -156,7 +156,10 @@ internal sealed class MessageIntake(
         var cancellation = envelope.Mode == MessageMode.Request
             ? invocation.Requests.Open(new RequestKey(origin.Sender, id, origin.Answers is LanePeer), origin.Arrived, envelope.Timeout)
             : null;
-        var arrival = new Arrival(envelope.Mode, envelope.Timeout, origin.Arrived, needsAnswer ? origin.Answers : null, cancellation);
+        var arrival = new Arrival(envelope.Mode, envelope.Timeout, origin.Arrived, needsAnswer ? origin.Answers : null, cancellation)
+        {
+            MayWait = origin.LetsWait(envelope),
+        };
         if (handler.Router is { } route)
         {
             counters.Received.Add();
@@ -219,14 +222,14 @@ internal sealed class MessageIntake(
     /// Gets the text of an overload refusal, which normally names the limit that was reached. The library's own requests are an exception: their text is just
     /// "overloaded". Those requests carry the parts of large messages, and a sender retries a part only on exactly that text.
     /// </summary>
-    private string GetOverloadReason(HandlerDispatcher targetDispatcher, HandlerEntry handler, int size) =>
-        targetDispatcher == libraryDispatcher ? Refusal.Overloaded : targetDispatcher.GetRefusalReason(handler, size) ?? Refusal.Overloaded;
+    private string GetOverloadReason(HandlerDispatcher targetDispatcher, HandlerEntry handler, int size, bool mayWait) =>
+        targetDispatcher == libraryDispatcher ? Refusal.Overloaded : targetDispatcher.GetRefusalReason(handler, size, mayWait);
 
     /// <summary>
     /// Reassembles the payload from its parts, and decompresses it. Checks for queue space first, so that a payload that does not fit is never decompressed.
     /// </summary>
     private bool TryReadPayload(
-        NodeInstance sender,
+        in MessageOrigin origin,
         in Envelope envelope,
         HandlerDispatcher targetDispatcher,
         HandlerEntry handler,
@@ -234,17 +237,18 @@ internal sealed class MessageIntake(
         [NotNullWhen(false)] out string? refusal)
     {
         payload = default;
+        var mayWait = origin.LetsWait(envelope);
         var size = parts.SizeOf(envelope.Parts, envelope.Payload.Length);
         byte[]? reassembled = null;
         refusal = !envelope.Parts.IsEmpty && size > parts.MaxMessage ? parts.TooLarge.Error
-            : !targetDispatcher.HasRoom(handler, size) ? GetOverloadReason(targetDispatcher, handler, size)
-            : !envelope.Parts.IsEmpty && !parts.TryReassemble(sender, envelope.Parts, envelope.Payload, out reassembled) ? Refusal.MissingParts
+            : !targetDispatcher.HasRoom(handler, size, mayWait) ? GetOverloadReason(targetDispatcher, handler, size, mayWait)
+            : !envelope.Parts.IsEmpty && !parts.TryReassemble(origin.Sender, envelope.Parts, envelope.Payload, out reassembled) ? Refusal.MissingParts
             : null;
         if (refusal is null && envelope.Compression != PayloadCompression.None
             && formats.Compression.GetRequiredSize(envelope.Compression, reassembled is null ? envelope.Payload : reassembled) is var requiredBytes
-            && !targetDispatcher.HasRoom(handler, requiredBytes))
+            && !targetDispatcher.HasRoom(handler, requiredBytes, mayWait))
         {
-            refusal = GetOverloadReason(targetDispatcher, handler, requiredBytes);
+            refusal = GetOverloadReason(targetDispatcher, handler, requiredBytes, mayWait);
         }
 
         return refusal is null && formats.TryDecode(envelope.Codec, envelope.Compression, envelope.Payload, reassembled, out payload, out refusal);
@@ -273,4 +277,11 @@ internal sealed class MessageIntake(
 /// <param name="IsSenderGone">Whether the cluster view shows that the sender has left, died or restarted.</param>
 /// <param name="IsAdmitted">Whether the packet has waited in a queue since before any stop, so that a stop does not refuse its messages.</param>
 internal readonly record struct MessageOrigin(
-    NodeInstance Sender, long Arrived, Transport.ITransportConnection? Connection, AnswerPath? Answers, bool IsSenderGone = false, bool IsAdmitted = false);
+    NodeInstance Sender, long Arrived, Transport.ITransportConnection? Connection, AnswerPath? Answers, bool IsSenderGone = false, bool IsAdmitted = false)
+{
+    /// <inheritdoc cref="LaneHeader.LetsMessagesWait"/>
+    public bool MayWait { get; init; }
+
+    /// <inheritdoc cref="Arrival.MayWait"/>
+    public bool LetsWait(in Envelope envelope) => MayWait && !envelope.IsImpatient;
+}

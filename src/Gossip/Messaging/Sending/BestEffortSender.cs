@@ -31,7 +31,7 @@ internal sealed class BestEffortSender(
         using var buffer = new RentedBuffer(Envelope.BodySizeBound(content, options.Headers));
         var writer = new WireWriter(buffer.Bytes);
         Envelope.WriteBody(ref writer, MessageMode.BestEffort, type, content, host.TimeProvider.GetUtcNow(), options.Headers, options.Timeout);
-        return SendAsync(recipient, buffer.Bytes.AsMemory(0, writer.Position), options, cancellationToken);
+        return SendAsync(recipient, type, buffer.Bytes.AsMemory(0, writer.Position), options, cancellationToken);
     }
 
     /// <summary>
@@ -65,12 +65,12 @@ internal sealed class BestEffortSender(
     /// Sends one encoded message. The caller may reuse the memory of <paramref name="body"/> when this method returns, even if the task has not completed.
     /// </summary>
     private ValueTask<SendResult> SendAsync(
-        Target.Recipient recipient, ReadOnlyMemory<byte> body, SendOptions options, CancellationToken cancellationToken)
+        Target.Recipient recipient, int type, ReadOnlyMemory<byte> body, SendOptions options, CancellationToken cancellationToken)
     {
         return TrySend(recipient, body, out var address, out var sent) switch
         {
             null => new ValueTask<SendResult>(sent!),
-            { Outcome: SendOutcome.TimedOut } => WaitAsync(SendFrameAsync(recipient, address, body, options, cancellationToken)),
+            { Outcome: SendOutcome.TimedOut } => WaitAsync(SendFrameAsync(recipient, type, address, body, options, cancellationToken)),
             { } answer => new ValueTask<SendResult>(answer.ToResult(recipient.Instance)),
         };
 
@@ -131,11 +131,17 @@ internal sealed class BestEffortSender(
     /// Waits for room in the peer's queue. The body is copied before the first wait, so the caller may reuse its memory after this method returns.
     /// </summary>
     private async Task<TargetResult> SendFrameAsync(
-        Target.Recipient recipient, DeliveryAddress address, ReadOnlyMemory<byte> body, SendOptions options, CancellationToken cancellationToken)
+        Target.Recipient recipient, int type, DeliveryAddress address, ReadOnlyMemory<byte> body, SendOptions options, CancellationToken cancellationToken)
     {
         if (options.WhenFull == QueueFullMode.Fail)
         {
             return new TargetResult(recipient.Instance, SendOutcome.Refused, Refusal.QueueFull);
+        }
+
+        using var hold = new MemoryHold(lanes.Find(recipient), options.ContentType ?? type, body.Length, options.WhenFull);
+        if (hold.Refusal is { } refusal)
+        {
+            return new TargetResult(recipient.Instance, refusal.Outcome, refusal.Error);
         }
 
         using var wait = spaceWaiter.Begin(recipient.Instance.Id, options.WhenFull, options.Timeout, cancellationToken);

@@ -20,7 +20,10 @@ internal class SendPart : PendingCall
 
     public void Begin(LanePeer peer, in LaneMessage message, SendOptions options, long now)
     {
-        (Peer, Timeout, FailsFast) = (peer, options.Timeout, options.FailsFast);
+        Peer = peer;
+        Timeout = options.Timeout;
+        FailsFast = options.FailsFast;
+        IsImpatient = options.IsImpatient;
         peer.Begin(this, message, options.WhenFull, now);
     }
 

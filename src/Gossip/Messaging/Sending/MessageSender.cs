@@ -36,6 +36,13 @@ internal sealed class MessageSender(
     /// <summary>Whether a target without recipients matches this node.</summary>
     public bool SkipsSender(Target target, int type) => Resolve(target.IncludingSelf(), type).Any(static recipient => recipient.IsLocal);
 
+    /// <summary>Gets the time until a deadline, if messages to a client wait for room there. Otherwise zero.</summary>
+    public TimeSpan TimeToWaitAt(NodeInstance client, long deadline)
+    {
+        var peer = lanes.Find(Target.Recipient.Of(host.View, client.Id).ResolveClient(host.Clients));
+        return peer is { Lane.Engine.LetsMessagesWait: true } ? TimeSpan.FromTicks(deadline - lanes.Now) : TimeSpan.Zero;
+    }
+
     /// <summary>Sends a message. Bad input throws at once, not through the returned task.</summary>
     public ValueTask<SendResult> SendAsync(Target target, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
@@ -148,12 +155,13 @@ internal sealed class MessageSender(
 
             if (isReliable && parts.IsEmpty)
             {
+                part.Type = options.ContentType ?? type;
                 Begin(part, recipient, message, options, now, token);
             }
             else
             {
                 _ = part.FollowAsync(isReliable
-                    ? SendLargeAsync(recipient, parts, content, message, options, token)
+                    ? SendLargeAsync(recipient, type, parts, content, message, options, token)
                     : bestEffort.SendAsync(recipient, type, content, options, token));
             }
         }
@@ -257,14 +265,15 @@ internal sealed class MessageSender(
                 type,
                 Encode(MessageMode.Request, type, content, options.Headers, options.Timeout, default),
                 options.Timeout,
-                options.FailsFast,
+                options,
                 cancellationToken);
     }
 
     private async ValueTask<(NodeInstance Target, Answer Answer)> RequestLargeAsync(
         Target.Recipient recipient, int type, MessagePayload content, RequestOptions options, CancellationToken cancellationToken)
     {
-        var partsResult = await SendPartsAsync(recipient.Instance, Parts.CreatePartList(content), content, options.Timeout, cancellationToken)
+        var whenFull = lanes.Context.Rule.RequestsWhenFull;
+        var partsResult = await SendPartsAsync(recipient, type, Parts.CreatePartList(content), content, options.Timeout, whenFull, cancellationToken)
             .ConfigureAwait(false);
         if (partsResult.Failure is { } failure)
         {
@@ -272,11 +281,11 @@ internal sealed class MessageSender(
         }
 
         var message = Encode(MessageMode.Request, type, content, options.Headers, partsResult.TimeLeft, partsResult.Parts);
-        return await RequestAsync(recipient, type, message, partsResult.TimeLeft, options.FailsFast, cancellationToken).ConfigureAwait(false);
+        return await RequestAsync(recipient, type, message, partsResult.TimeLeft, options, cancellationToken).ConfigureAwait(false);
     }
 
     private ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
-        in Target.Recipient recipient, int type, in LaneMessage message, TimeSpan timeout, bool failsFast, CancellationToken cancellationToken)
+        in Target.Recipient recipient, int type, in LaneMessage message, TimeSpan timeout, RequestOptions options, CancellationToken cancellationToken)
     {
         var isLibraryRequest = type is < MessageTypeNumber.FirstLibrary and not MessageTypeNumber.Publication;
         if (lanes.Find(recipient) is not { } peer)
@@ -285,8 +294,15 @@ internal sealed class MessageSender(
             return fallback.RequestAsync(recipient.Instance, body, timeout, isLibraryRequest, cancellationToken);
         }
 
-        var request = new LaneRequest(peer) { Timeout = timeout, FailsFast = failsFast, IsLibraryRequest = isLibraryRequest };
-        peer.Begin(request, message, QueueFullMode.Fail, lanes.Now);
+        var request = new LaneRequest(peer)
+        {
+            Type = options.ContentType ?? type,
+            Timeout = timeout,
+            FailsFast = options.FailsFast,
+            IsImpatient = options.MovesOn,
+            IsLibraryRequest = isLibraryRequest,
+        };
+        peer.Begin(request, message, peer.Rule.RequestsWhenFull, lanes.Now);
         return request.WaitAsync(cancellationToken);
     }
 
@@ -350,10 +366,16 @@ internal sealed class MessageSender(
     /// Sends the parts of a payload that is too large for one frame, but not its tail. Returns the remaining timeout, and the failure if there was one.
     /// </summary>
     private async ValueTask<(PartList Parts, TimeSpan TimeLeft, Answer? Failure)> SendPartsAsync(
-        NodeInstance to, PartList list, MessagePayload payload, TimeSpan timeout, CancellationToken cancellationToken)
+        Target.Recipient to, int type, PartList list, MessagePayload payload, TimeSpan timeout, QueueFullMode whenFull, CancellationToken cancellationToken)
     {
+        using var hold = new MemoryHold(lanes.Find(to), type, payload.Size + PartSender.BytesInFlight, whenFull);
+        if (hold.Refusal is { } refusal)
+        {
+            return (list, timeout, refusal);
+        }
+
         var start = host.TimeProvider.GetTicks();
-        var failure = await Parts.SendAsync(to, list, payload.Encoded, timeout, cancellationToken).ConfigureAwait(false);
+        var failure = await Parts.SendAsync(to.Instance, list, payload.Encoded, timeout, cancellationToken).ConfigureAwait(false);
         var remaining = timeout - host.TimeProvider.Since(start);
         return (list, remaining, failure
             ?? (remaining <= TimeSpan.Zero ? new Answer(SendOutcome.TimedOut, $"not all parts of the large payload arrived within {timeout}") : null));
@@ -361,20 +383,20 @@ internal sealed class MessageSender(
 
     /// <summary>Sends the parts of a payload that is too large for one frame, and then the message itself, which carries the payload's tail.</summary>
     private async ValueTask<SendResult> SendLargeAsync(
-        Target.Recipient to, PartList parts, MessagePayload payload, LaneMessage message, SendOptions options, CancellationToken token)
+        Target.Recipient to, int type, PartList parts, MessagePayload payload, LaneMessage message, SendOptions options, CancellationToken token)
     {
         if (to.Refusal is { } refusal)
         {
             return refusal.ToResult(to.Instance);
         }
 
-        var partsResult = await SendPartsAsync(to.Instance, parts, payload, options.Timeout, token).ConfigureAwait(false);
+        var partsResult = await SendPartsAsync(to, type, parts, payload, options.Timeout, options.WhenFull, token).ConfigureAwait(false);
         if (partsResult.Failure is { } failure)
         {
             return failure.ToResult(to.Instance);
         }
 
-        var tail = new JointSend<SendResult>(lanes.Callers, parts: 1, Unchanged);
+        var tail = new JointSend<SendResult>(lanes.Callers, parts: 1, Unchanged) { Type = type };
         Begin(tail, to, message, options with { Timeout = partsResult.TimeLeft }, lanes.Now, token);
         return await tail.WaitAsync(measurement: default, token).ConfigureAwait(false);
     }

@@ -6,7 +6,7 @@ namespace Gossip.Messaging;
 /// <summary>Starts the application's messages and requests on their <see cref="OutboundPath{TOptions, TResult}"/>.</summary>
 internal sealed class OutboundCalls(MessagingService messaging, INodeContext host)
 {
-    private static readonly SendOptions PostOptions = new() { WhenFull = QueueFullMode.Fail };
+    private static readonly SendOptions PostOptions = new() { WhenFull = QueueFullMode.Fail, IsPosted = true };
 
     private readonly OutboundPipeline _outbound = messaging.Outbound;
     private readonly MessageSender _sender = messaging.Sender;

@@ -24,7 +24,8 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
 
         (part.Timeout, part.Deadline) = (options.Timeout, now + options.Timeout.Ticks);
         var answers = part.Whole.Own = new OwnPart(part, this, host.TimeProvider);
-        if (TryEnqueue(type, payload, options.Headers, new Arrival(MessageMode.Reliable, options.Timeout, now, answers)) is { } refusal)
+        var arrival = new Arrival(MessageMode.Reliable, options.Timeout, now, answers) { MayWait = !options.IsImpatient };
+        if (TryEnqueue(type, payload, options.Headers, arrival) is { } refusal)
         {
             answers.End(refusal);
         }
@@ -40,7 +41,8 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
     public async ValueTask<Answer> RequestAsync(int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
     {
         var (answer, handling) = (new OwnAnswer(), new CancellationTokenSource()); // the handler may outlive this call
-        return TryEnqueue(type, payload, options.Headers, new Arrival(MessageMode.Request, options.Timeout, host.TimeProvider.GetTicks(), answer, handling))
+        var arrival = new Arrival(MessageMode.Request, options.Timeout, host.TimeProvider.GetTicks(), answer, handling) { MayWait = !options.MovesOn };
+        return TryEnqueue(type, payload, options.Headers, arrival)
             ?? await WaitAsync(answer, handling, options.Timeout, cancellationToken).ConfigureAwait(false);
     }
 

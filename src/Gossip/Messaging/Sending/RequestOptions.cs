@@ -31,5 +31,11 @@ public sealed record RequestOptions
     /// <inheritdoc cref="Messaging.PendingCall.FailsFast"/>
     internal bool FailsFast { get; init; }
 
+    /// <inheritdoc cref="SendOptions.MovesOn"/>
+    internal bool MovesOn { get; init; }
+
+    /// <inheritdoc cref="SendOptions.ContentType"/>
+    internal int? ContentType { get; init; }
+
     internal TimeSpan? ChosenTimeout { get; private init; }
 }

@@ -29,5 +29,17 @@ public sealed record SendOptions
     /// </summary>
     internal bool FailsFast { get; init; }
 
+    /// <summary>Whether the sender tries another target after a refusal.</summary>
+    internal bool MovesOn { get; init; }
+
+    /// <summary>Whether nobody learns the outcome, so that a refusal by the target would lose the message in silence.</summary>
+    internal bool IsPosted { get; init; }
+
+    /// <inheritdoc cref="Messaging.Envelope.IsImpatient"/>
+    internal bool IsImpatient => MovesOn || (WhenFull != QueueFullMode.Wait && !IsPosted);
+
+    /// <summary>For a call to a topic, the type of its content, because all such calls travel under one type.</summary>
+    internal int? ContentType { get; init; }
+
     internal TimeSpan? ChosenTimeout { get; private init; }
 }

@@ -19,6 +19,10 @@ internal sealed class OneOf(Target among, Func<ulong, int, int> choose) : Target
     /// <summary>Chooses a random recipient. It hashes the call counter, because a shared random number generator would need a lock.</summary>
     public static OneOf CreateRandom(Target among, ulong seed) => new(among, (call, count) => (int)(SeededRandom.Mix(seed + call) % (ulong)count));
 
+    public static bool IsFirstChoice(ClusterMember? member) => RankOf(member) == 0;
+
+    public Target Among => among;
+
     internal override bool MayIncludeSender => among.MayIncludeSender;
 
     internal override ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache) =>
@@ -41,7 +45,7 @@ internal sealed class OneOf(Target among, Func<ulong, int, int> choose) : Target
 
     private ImmutableArray<Recipient> Choose(ImmutableArray<Recipient> all)
     {
-        var candidates = all.RemoveAll(static recipient => RankOf(recipient.Member) != 0); // usually the same array
+        var candidates = all.RemoveAll(static recipient => !IsFirstChoice(recipient.Member)); // usually the same array
         if (candidates.IsEmpty && all.Min(static recipient => RankOf(recipient.Member)) is { } best)
         {
             candidates = all.RemoveAll(recipient => RankOf(recipient.Member) != best);

@@ -30,7 +30,7 @@ internal sealed class TopicRequestDelivery
     public async Task<Answer> RequestOwnAsync(Publication request, RequestOptions options, CancellationToken cancellationToken)
     {
         var (time, answer, cancellation) = (_host.TimeProvider, new OwnAnswer(), new CancellationTokenSource()); // the handler may outlive this call
-        var arrival = new Arrival(MessageMode.Request, options.Timeout, time.GetTicks(), answer, cancellation);
+        var arrival = new Arrival(MessageMode.Request, options.Timeout, time.GetTicks(), answer, cancellation) { MayWait = !options.MovesOn };
         request = request with { Payload = request.Payload.Copy() }; // a context stays valid after the caller has reused its memory
         var id = (ulong)Interlocked.Increment(ref _lastOwnId);
         return TryEnqueue(new RoutedMessage(_host.Self, id, time.GetUtcNow(), options.Headers ?? MessageLimits.EmptyHeaders, arrival), request)
@@ -78,13 +78,14 @@ internal sealed class TopicRequestDelivery
         var (consumers, refusal) = (NextOrder(request.Topic!), NoHandler);
         foreach (var consumer in consumers)
         {
-            var message = consumer is ForwardingConsumer ? ForClients(request, arrival, consumers) : new InboundMessage(consumer, request, arrival);
+            var attempt = arrival with { MayWait = arrival.MayWait && consumer == consumers[^1] };
+            var message = consumer is ForwardingConsumer ? ForClients(request, attempt, consumers) : new InboundMessage(consumer, request, attempt);
             if (_messages.Queue.TryEnqueue(message))
             {
                 return null;
             }
 
-            refusal = message.Handler.IsClosed ? refusal : _messages.Queue.GetRefusal(message.Handler, request);
+            refusal = message.Handler.IsClosed ? refusal : _messages.Queue.GetRefusal(message.Handler, request, message.Arrival);
         }
 
         return refusal;

@@ -64,7 +64,13 @@ internal sealed class TopicRequestPath(
         for (var attempt = 0; attempt < nodes.Count; attempt++)
         {
             var node = nodes.Candidate(turn, attempt);
-            var rest = options with { Timeout = TimeLeft(deadline), FailsFast = attempt + 1 < nodes.Count };
+            var rest = options with
+            {
+                Timeout = TimeLeft(deadline),
+                FailsFast = attempt + 1 < nodes.Count,
+                MovesOn = nodes.HasReadyAfter(attempt),
+                ContentType = request.Type,
+            };
             if (rest.Timeout <= TimeSpan.Zero)
             {
                 return (node, Answer.NoneWithin(options.Timeout));

@@ -134,7 +134,7 @@ public sealed class ClientLaneTests
         Assert.InRange(table.KnownPeers, 1, Limit);
     }
 
-    private LaneTable CreateTable() => new(_member, new Relay(_member, bytesPerSecond: 0, new(), null!, null!), new(), new(), new());
+    private LaneTable CreateTable() => new(_member, new Relay(_member, bytesPerSecond: 0, new(), null!, null!), new(), new(), new(new(), hasOrleans: false));
 
     private LanePeer Connect(LaneTable table, int number)
     {

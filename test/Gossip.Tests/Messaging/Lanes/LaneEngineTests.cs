@@ -36,6 +36,7 @@ public sealed class LaneEngineTests
             }
 
             Assert.True(side.Context.AreAllSlotsFree && side.Lane.IdleSince is not null);
+            Assert.Equal((0, side.Context.Rule.PendingBytes), (side.Lane.Calls.Count, side.Context.FreeBytes));
             Assert.InRange(side.MostUnfinished, 1, SendWindow.MinSize);
         }
     }
@@ -62,7 +63,7 @@ public sealed class LaneEngineTests
         {
             Random = new Random(seed);
             _faults = 0.05 + (Random.NextDouble() * 0.15);
-            var options = new MessagingOptions { MaxPending = seed % 3 == 0 ? 40 : 10_000 };
+            var options = new MessagingOptions { MaxPending = seed % 3 == 0 ? 40 : 10_000, MaxPendingBytes = 64 << 20 };
             Sides = [new Side(this, 0, options), new Side(this, 1, options)];
         }
 
@@ -126,7 +127,7 @@ public sealed class LaneEngineTests
         public Side(World world, int index, MessagingOptions options)
         {
             (_world, _index) = (world, index);
-            Context = new LaneContext(options, new MessagingCounters());
+            Context = new LaneContext(new OverloadRule(options, hasOrleans: false), new MessagingCounters());
             Lane = new LaneEngine(Context, new NodeInstance(new NodeId(1), 1));
         }
 

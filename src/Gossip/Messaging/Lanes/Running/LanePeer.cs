@@ -34,6 +34,8 @@ internal sealed class LanePeer : AnswerPath
     /// <inheritdoc cref="LaneHeader.ReadsBundles"/>
     public bool ReadsBundles { get; set; }
 
+    public OverloadRule Rule => _table.Context.Rule;
+
     public WorkChain Callers => _table.Callers;
 
     /// <summary>Sends the best-effort messages to the other node. They do not use the lanes.</summary>

@@ -10,7 +10,7 @@ namespace Gossip.Messaging;
 /// <summary>
 /// Keeps a <see cref="LanePeer"/> for each node with which this node exchanges messages, and shares the slots for calls among them. Thread-safe.
 /// </summary>
-internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounters counters, BackgroundWorkTracker backgroundWork, MessagingOptions options)
+internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounters counters, BackgroundWorkTracker backgroundWork, OverloadRule rule)
 {
     /// <summary>
     /// The largest number of peers that are kept for nodes outside the cluster view: clients, former members, and members not yet seen. At
@@ -33,7 +33,7 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
     /// <summary>The sender for the recipients that have no lane.</summary>
     public IFallbackSender? Fallback { get; init; }
 
-    public LaneContext Context { get; } = new(options, counters);
+    public LaneContext Context { get; } = new(rule, counters) { Describe = host.Describe };
 
     public BackgroundWorkTracker BackgroundWork => backgroundWork;
 
@@ -95,7 +95,7 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
             if (lane.Probe == PathProbe.None)
             {
                 peer.ReadsBundles = lane.ReadsBundles;
-                peer.Reader.OnPacket(lane, origin with { Answers = peer }, messages, intake);
+                peer.Reader.OnPacket(lane, origin with { Answers = peer, MayWait = lane.LetsMessagesWait }, messages, intake);
             }
             else
             {

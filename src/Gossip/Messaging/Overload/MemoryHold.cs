@@ -1,0 +1,49 @@
+namespace Gossip.Messaging;
+
+/// <summary>The charge for a message that waits outside its lane, such as a large one whose parts are under way. Disposal gives it back.</summary>
+internal readonly struct MemoryHold : IDisposable
+{
+    private readonly LaneDriver? _charged;
+    private readonly int _type;
+    private readonly int _bytes;
+
+    /// <summary>Tries to take the memory. Nothing is counted for a node of version 0.1, which has no <paramref name="peer"/>.</summary>
+    public MemoryHold(LanePeer? peer, int type, int size, QueueFullMode whenFull)
+    {
+        if (peer?.Rule.Bounds(whenFull) != true)
+        {
+            return;
+        }
+
+        _type = type;
+        _bytes = size + CallAccounts.Overhead;
+        lock (peer.Lane.Gate)
+        {
+            var calls = peer.Lane.Engine.Calls;
+            if (calls.Accounts.TryCharge(type, _bytes))
+            {
+                _charged = peer.Lane;
+            }
+            else
+            {
+                Refusal = calls.NoMemory;
+            }
+        }
+    }
+
+    /// <summary>The outcome of the message, if it may not wait.</summary>
+    public Answer? Refusal { get; }
+
+    public void Dispose()
+    {
+        if (_charged is null)
+        {
+            return;
+        }
+
+        lock (_charged.Gate)
+        {
+            _charged.Engine.Calls.Accounts.Refund(_type, _bytes, slots: 0);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+using Gossip.Primitives;
+
+namespace Gossip.Messaging;
+
+/// <summary>
+/// Refuses the waiting messages whose timeouts have passed. A handler that hangs never gets to them, so they would keep their memory. Thread-safe.
+/// </summary>
+internal sealed class QueueSweeper
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly HandlerDispatcher _dispatcher;
+    private readonly HandlerInvocation _invocation;
+    private readonly TimeProvider _time;
+    private readonly ITimer _timer; // needs no disposal: it is set only while messages wait, and a stop removes those
+    private bool _isPlanned;
+
+    public QueueSweeper(HandlerDispatcher dispatcher, HandlerInvocation invocation, TimeProvider time)
+    {
+        _dispatcher = dispatcher;
+        _invocation = invocation;
+        _time = time;
+        _timer = time.CreateTimer(static sweeper => ((QueueSweeper)sweeper!).Sweep(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Called after messages were queued.</summary>
+    public void Plan()
+    {
+        if (_dispatcher.Waiting > 0 && !Interlocked.Exchange(ref _isPlanned, true))
+        {
+            _timer.FireAfter(Interval);
+        }
+    }
+
+    private void Sweep()
+    {
+        var now = _time.GetTicks();
+        HashSet<AnswerPath?> outlets = [];
+        foreach (var message in _dispatcher.TakeExpired(now))
+        {
+            _invocation.Finish(message, Answer.Refused(Refusal.Expired));
+            outlets.Add(message.Answers?.Outlet);
+        }
+
+        foreach (var outlet in outlets)
+        {
+            outlet?.Send(mayDefer: false);
+        }
+
+        Interlocked.Exchange(ref _isPlanned, false); // a full fence: either this thread sees a new message, or that message's thread plans
+        Plan();
+    }
+}

@@ -1,0 +1,102 @@
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using Gossip.Messaging;
+using Gossip.Primitives;
+
+namespace Gossip.Topics;
+
+/// <summary>The publications of a <see cref="TopicInbox"/> that wait to be read, limited in number and in bytes. Thread-safe.</summary>
+internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeProvider time)
+{
+    private readonly Lock _gate = new();
+    private readonly Channel<MessageContext> _channel = Channel.CreateUnbounded<MessageContext>();
+    private bool _letsWait = options.ChosenInboxCapacity is null;
+    private TaskCompletionSource? _changed;
+    private int _count;
+    private long _bytes;
+
+    public int Count => _channel.Reader.Count;
+
+    /// <summary>Without the lock, the result is only a hint.</summary>
+    public bool HasRoom(int size, int ahead) => _count + ahead < options.InboxCapacity && _bytes + size <= maxBytes;
+
+    public bool LetsWait(MessageContext context) => _letsWait && context.WaitsUntil is not null;
+
+    /// <summary>The handler of the subscription. While it waits for room, the later publications of that publisher stay in the handler queue.</summary>
+    public async ValueTask<MessagePayload> AddAsync(MessageContext context, CancellationToken cancellationToken)
+    {
+        while (!TryTakeRoom(context, out var changed))
+        {
+            var left = TimeSpan.FromTicks((context.WaitsUntil - time.GetTicks()) ?? 0);
+            if (changed is null || left.TotalMilliseconds < 1) // a timer cannot wait for less
+            {
+                throw new AnswerException(Answer.Refused(TopicInbox.FullReason));
+            }
+
+            await changed.WaitAsync(left, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return _channel.Writer.TryWrite(context) ? default : throw new AnswerException(new Answer(SendOutcome.NoHandler, "the subscription has ended"));
+    }
+
+    /// <summary>Refuses the publications that wait for room, and lets no further one wait.</summary>
+    public void EndWaiting()
+    {
+        lock (_gate)
+        {
+            _letsWait = false;
+            SignalChange();
+        }
+    }
+
+    public void Complete()
+    {
+        EndWaiting();
+        _channel.Writer.TryComplete();
+    }
+
+    public async IAsyncEnumerable<MessageContext> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await foreach (var context in _channel.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+        {
+            lock (_gate)
+            {
+                _count--;
+                _bytes -= context.HeldBytes;
+                SignalChange();
+            }
+
+            yield return context;
+        }
+    }
+
+    /// <param name="context">The publication.</param>
+    /// <param name="changed">Completes when another attempt is worthwhile. Null if the publication need not or may not wait.</param>
+    private bool TryTakeRoom(MessageContext context, out Task? changed)
+    {
+        changed = null;
+        lock (_gate)
+        {
+            if (HasRoom(context.HeldBytes, ahead: 0))
+            {
+                _count++;
+                _bytes += context.HeldBytes;
+                return true;
+            }
+
+            if (LetsWait(context))
+            {
+                _changed ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+                changed = _changed.Task;
+            }
+
+            return false;
+        }
+    }
+
+    private void SignalChange()
+    {
+        _changed?.SetResult();
+        _changed = null;
+    }
+}
