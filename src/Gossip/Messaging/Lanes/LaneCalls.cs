@@ -64,7 +64,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
         Count++;
         call.Deadline = time.Now + call.Timeout.Ticks;
         ScheduleTimeout(call);
-        if (hasSlot && ahead is null && HasRoomFor(call.Mode))
+        if (hasSlot && ahead is null && HasRoomFor(call))
         {
             Start(call, message, time);
             return true;
@@ -261,7 +261,15 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
         return isTaken;
     }
 
-    private bool HasRoomFor(MessageMode mode) => !lane.IsFull && (mode == MessageMode.Request || window.LetsMessagePass);
+    private bool HasRoomFor(PendingCall call)
+    {
+        if (lane.IsFull && !call.IsPosted)
+        {
+            return false;
+        }
+
+        return call.Mode == MessageMode.Request || window.LetsMessagePass;
+    }
 
     private WaitingCall? FindNextToStart()
     {
@@ -290,7 +298,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
             _waiting.GiveSlot(first);
         }
 
-        return HasRoomFor(mode) ? first : null;
+        return first is not null && HasRoomFor(first.Call) ? first : null;
     }
 
     /// <summary>

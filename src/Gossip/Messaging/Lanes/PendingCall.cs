@@ -27,6 +27,9 @@ internal abstract class PendingCall : Expiring
     /// <inheritdoc cref="Envelope.IsImpatient"/>
     public bool IsImpatient { get; set; }
 
+    /// <summary>Whether the call has passed <see cref="LaneCalls.HasRoomToPost"/>, which allows a fuller lane.</summary>
+    public bool IsPosted { get; set; }
+
     /// <summary>Whether the call fails after a few failed attempts to connect, because its sender can try another target.</summary>
     public bool FailsFast { get; set; }
 
