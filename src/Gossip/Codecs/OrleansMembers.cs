@@ -58,5 +58,5 @@ internal static class OrleansMembers
     private static bool Uses(JsonPropertyInfo property, MemberInfo member) => property.AttributeProvider is MemberInfo written
         && (written.Name == member.Name || (written is PropertyInfo { GetMethod: { } getter } && member is FieldInfo field && LostField.Reads(getter, field)));
 
-    private static bool Has(MemberInfo member, string attribute) => member.CustomAttributes.Any(found => found.AttributeType.FullName == attribute);
+    public static bool Has(MemberInfo member, string attribute) => member.CustomAttributes.Any(found => found.AttributeType.FullName == attribute);
 }

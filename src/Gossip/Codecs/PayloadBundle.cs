@@ -2,6 +2,19 @@ using System.Buffers.Binary;
 
 namespace Gossip.Codecs;
 
+/// <summary>How the store keeps the two forms of a value.</summary>
+internal enum StoredLayout
+{
+    /// <summary>MessagePack with Orleans' form inside. Version 0.5 reads both, and earlier ones the MessagePack.</summary>
+    Whole,
+
+    /// <summary>The same, but Orleans' form refers to the texts of the other. Versions before 0.6 read the MessagePack.</summary>
+    Shared,
+
+    /// <summary>Orleans' form, and then MessagePack that refers to its texts. Versions before 0.6 see only Orleans' form.</summary>
+    OrleansFirst,
+}
+
 /// <summary>A value in the forms that its readers need. A <see cref="MessagePayload"/> shows only the common form, and carries the rest unseen.</summary>
 /// <param name="Common">The form for readers without Orleans, of another type, or of the bytes. It is Orleans' form if no other can hold the value.</param>
 /// <param name="Orleans">The form for a silo or an Orleans client that reads the value's type. Empty if there is no second form.</param>
@@ -15,6 +28,11 @@ internal sealed record PayloadBundle(MessagePayload Common, ReadOnlyMemory<byte>
 
     /// <summary>Whether version 0.4 wrote this value in Orleans' form, so that its silos expect that form.</summary>
     public bool WasOrleansOnly { get; init; }
+
+    /// <summary>Whether Orleans' form shows what a JSON converter of the application may hide, so that the store must not add that form.</summary>
+    public bool BypassesConverter { get; init; }
+
+    public StoredLayout Layout { get; init; }
 
     /// <summary>The size of the received bytes that the bundle refers to, with fields that this version skips.</summary>
     public int ReceivedBytes { get; init; }

@@ -54,11 +54,14 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         Gate = new NetworkGate(options.AllowedNetworks, Time, Logger);
         _context.Meter.Counter(
             "gossip.network.refused", "{item}", "Datagrams and connections refused because their source is outside AllowedNetworks.", () => Gate.Refused);
+        _context.Silos.IgnoresSilosWithoutNodes = options.UseVersion04Rules;
+        options.MessageTypes.UsesVersion04Rules = options.UseVersion04Rules;
+        options.MessageTypes.Warnings.Logger = Logger;
         Messages = new GossipMessaging(_context, options.MessageTypes, options.Messaging, options.StopTimeout);
         Topics = new GossipTopics(_context, Messages.Service, options.Messaging);
         Streams = new GossipStreams(_context, options.Streaming, Messages.Service);
         Locks = new GossipLocks(_context, GetCoordinationAsync, Messages.Service, options.AllowUpdates);
-        Store = new GossipStore(_context, GetCoordinationAsync, options.MessageTypes);
+        Store = new GossipStore(_context, GetCoordinationAsync, options.MessageTypes) { ReadUsage = () => CoordinationOrNull?.Monitor.Usage };
         _context.Meter.Counter("gossip.locks.renewals", "{renewal}",
             "Renewals of this node's lease. If the lease expires, the node loses all its locks.", () => CoordinationOrNull?.Host?.Locks.Renewals ?? 0);
         UsageMonitor.AddMetrics(_context.Meter, () => CoordinationOrNull?.Monitor.Usage);

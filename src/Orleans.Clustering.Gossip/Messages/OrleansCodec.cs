@@ -16,6 +16,8 @@ internal sealed class OrleansCodec(IServiceProvider services) : IMessageCodec
     /// <summary>Resolved at its first use, because codecs can need services that depend on the node.</summary>
     private Serializer Serializer => field ??= services.GetRequiredService<Serializer>();
 
+    private RootTypeNames Names => field ??= new(Serializer.SessionPool);
+
     public void Check<T>(JsonTypeInfo<T>? contract)
     {
         try
@@ -44,13 +46,15 @@ internal sealed class OrleansCodec(IServiceProvider services) : IMessageCodec
     {
         try
         {
-            return Serializer.Deserialize<T>(encoded.Span) ?? throw new PayloadException($"The payload is null instead of {typeof(T)}.");
+            return Serializer.Deserialize<T>(Names.WithOwnAssembly(encoded.Span, typeof(T)))
+                ?? throw new PayloadException($"The payload is null instead of {typeof(T)}.");
         }
         catch (Exception e) when (e is not PayloadException)
         {
             // The cause is not attached, because its text can quote what the other node sent.
             var cause = string.Concat(e.Message.Take(1000).Select(static letter => letter is >= ' ' and <= '~' ? letter : '?'));
-            throw new PayloadException($"Orleans' serializer cannot read the payload as {typeof(T)} ({e.GetType().Name}): {cause}");
+            var unknownType = e is TypeLoadException ? new TypeLoadException(cause) : null; // the node then tries the value's other form
+            throw new PayloadException($"Orleans' serializer cannot read the payload as {typeof(T)} ({e.GetType().Name}): {cause}", unknownType);
         }
     }
 

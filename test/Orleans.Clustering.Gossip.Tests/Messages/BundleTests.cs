@@ -1,7 +1,6 @@
 using System.Text;
 using Gossip;
 using Gossip.Coordination;
-using Gossip.Engine;
 using Gossip.Messaging;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
@@ -94,21 +93,6 @@ public sealed class BundleTests
     [Fact]
     public void Value_of_0_4_is_read_after_its_type_got_a_grain_reference() =>
         Assert.Equal(new WithGrain(7, null), Read<WithGrain>(_plain.EncodeValue(new Carrying<int>(7)).Payload));
-
-    [Fact]
-    public void Value_that_a_silo_of_0_4_would_get_changed_is_stored_in_its_form_while_one_runs()
-    {
-        var view = new ClusterView(new global::Gossip.ClusterMember(new NodeId(1))
-        {
-            FeatureFlags = NodeFeatures.All & ~NodeFeatures.SiloMessages,
-            Metadata = new(new Dictionary<string, MetadataValue> { [SiloAddressMetadata.SiloKey] = "old" }),
-        });
-
-        Assert.Equal(PayloadKind.Orleans, StoreEntry.Encode(new Hidden { Text = "kept" }, _silo, view).Kind);
-        Assert.Equal(PayloadKind.Orleans, StoreEntry.Encode(new Carrying<object>(7), _silo, view).Kind);
-        Assert.Equal(PayloadKind.MessagePack, StoreEntry.Encode(new Carrying<object>("tea"), _silo, view).Kind);
-        Assert.Equal(PayloadKind.MessagePack, StoreEntry.Encode(Local, _silo, view).Kind);
-    }
 
     [Fact]
     public void Chosen_codec_decides_alone()

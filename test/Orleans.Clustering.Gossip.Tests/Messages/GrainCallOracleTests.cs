@@ -48,14 +48,16 @@ public sealed class GrainCallOracleTests
         await BothAsync(ring);
         await BothAsync(Payment.Sample);
         await BothAsync(new Hidden { Text = "kept" });
-        await BothAsync(new Login { User = "ann", Password = "hunter2", WithoutId = 7 });
+        await BothAsync(new Login { User = "ann", Password = "hunter2" });
+        await BothAsync(new Login { User = "ann", Password = "hunter2", WithoutId = 7 }, isStored: false); // the store keeps it: see StoredValueTests
+        await BothAsync((new StoredValueTests.Secret("tea"), DateTime.UnixEpoch.ToLocalTime()), isStored: false);
         await BothAsync((new Uri("a%20b", UriKind.Relative), new Version(1, 2), IPAddress.IPv6Loopback, (SiloStatus)99));
         await BothAsync(cluster.Client.GetGrain<IEchoGrain>(7));
 
-        async Task BothAsync<T>(T value)
+        async Task BothAsync<T>(T value, bool isStored = true)
         {
-            await CheckAsync(new Carrying<T>(value), isStored: true);
-            await CheckAsync(new List<Carrying<T>> { new(value) }, isStored: true);
+            await CheckAsync(new Carrying<T>(value), isStored);
+            await CheckAsync(new List<Carrying<T>> { new(value) }, isStored);
             await CheckAsync(value, isStored: false); // a stored value needs an object for its second form
         }
 

@@ -24,18 +24,25 @@ public sealed class GossipStore : IGossipStore
     /// <summary>The longest <see cref="SetOptions.TimeToLive"/>: 100 years.</summary>
     internal static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(36_525);
 
+    private static readonly TimeSpan FactsLifetime = TimeSpan.FromMilliseconds(100);
+
     private readonly INodeContext _node;
+    private readonly StoredForms _forms;
     private readonly CoordinationSource _source;
     private readonly MessageTypeRegistry _types;
     private readonly SmallStoreEviction _eviction;
+    private volatile KnownFacts? _facts;
     private Counter _evictions;
     private bool _hasWarnedOfOneForm;
 
     internal GossipStore(INodeContext node, CoordinationSource source, MessageTypeRegistry types)
     {
         (_node, _source, _types, _eviction) = (node, source, types, new SmallStoreEviction(source));
+        _forms = new StoredForms(types, ReadFacts);
         node.Meter.Counter("gossip.store.evictions", "{entry}", "Entries of the cache that this node's writes evicted to make room.", () => _evictions.Value);
     }
+
+    internal Func<StoreUsage?> ReadUsage { get; init; } = static () => null;
 
     /// <inheritdoc/>
     public async Task<StoreEntry?> GetAsync(string key, CancellationToken cancellationToken = default)
@@ -76,7 +83,7 @@ public sealed class GossipStore : IGossipStore
 
     /// <inheritdoc/>
     public Task<StoreEntry?> SetAsync<T>(string key, T value, SetOptions? options = null, CancellationToken cancellationToken = default) =>
-        SetAsync(key, StoreEntry.Encode(value, _types, _node.Silos.View), options, cancellationToken);
+        SetAsync(key, _forms.Encode(value), options, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<bool> DeleteAsync(string key, long? ifVersion = null, CancellationToken cancellationToken = default)
@@ -138,7 +145,20 @@ public sealed class GossipStore : IGossipStore
     internal async ValueTask MakeRoomForCacheAsync(int bytes, CancellationToken cancellationToken) =>
         _evictions.Add(await _eviction.MakeRoomAsync(bytes, cancellationToken).ConfigureAwait(false));
 
-    private StoreTransaction CreateTransaction() => new(_types, _node.Silos.View);
+    private StoreTransaction CreateTransaction() => new(_forms);
+
+    /// <summary>Reading the facts visits all members, which is too slow for each write.</summary>
+    private StoreFacts ReadFacts()
+    {
+        var now = _node.TimeProvider.GetTicks();
+        var known = _facts;
+        if (known is null || known.View != _node.View || now >= known.ValidUntil)
+        {
+            _facts = known = new(_node.View, StoreFacts.Of(_node, ReadUsage()), now + FactsLifetime.Ticks);
+        }
+
+        return known.Facts;
+    }
 
     private StoreEntry? ToPublicEntry(StoredEntry? entry) => entry is null ? null : new StoreEntry(entry, _types);
 
@@ -194,4 +214,6 @@ public sealed class GossipStore : IGossipStore
                     + "Update all nodes to the library version that this node runs.", mayHaveHappened: false);
         }
     }
+
+    private sealed record KnownFacts(ClusterView View, StoreFacts Facts, long ValidUntil);
 }

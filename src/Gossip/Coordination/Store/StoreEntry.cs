@@ -53,35 +53,10 @@ public sealed class StoreEntry
             Value.Kind == PayloadKind.Text && !MessagePayload.IsBuiltInType<T>()
                 && long.TryParse(Value.Encoded.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
                 ? MessagePayload.FromValue(number)
-                : Value);
+                : Value,
+            ValueUse.Stored);
 
     /// <summary>Returns the key with the version, for logs.</summary>
     /// <returns>The text.</returns>
     public override string ToString() => $"{Key} (version {Version})";
-
-    /// <summary>Encodes the value of an entry. A whole number becomes text, which an increment can change, unless its type is registered.</summary>
-    internal static MessagePayload Encode<T>(T value, MessageTypeRegistry types, ClusterView view) =>
-        value is sbyte or byte or short or ushort or int or uint or long or (ulong and <= (ulong)long.MaxValue) && types.NumberOrNull<T>() is null
-            ? MessagePayload.FromText(string.Create(CultureInfo.InvariantCulture, $"{value}"))
-            : SpareOlderSilos<T>(types.EncodeValue(value).Payload, types, view);
-
-    /// <summary>A silo of version 0.4 reads only the common form. While one runs, a value that it would then get changed is stored as it stores it.</summary>
-    private static MessagePayload SpareOlderSilos<T>(MessagePayload payload, MessageTypeRegistry types, ClusterView view)
-    {
-        if (typeof(T) == typeof(MessagePayload) || payload.Bundle is not { WasOrleansOnly: true } bundle
-            || !view.Present.Any(PayloadReaders.IsSiloWithoutBundles))
-        {
-            return payload;
-        }
-
-        try
-        {
-            var asRead = types.Orleans?.Write(types.Decode<T>(bundle.Common), namesType: !bundle.Names.IsEmpty);
-            return asRead?.Encoded.Span.SequenceEqual(bundle.Orleans.Span) == true ? payload : bundle.SingleForm;
-        }
-        catch (PayloadException)
-        {
-            return bundle.SingleForm;
-        }
-    }
 }

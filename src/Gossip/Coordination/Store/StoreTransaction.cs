@@ -14,17 +14,16 @@ public class StoreTransaction
     /// <summary>The largest size of the changes of one transaction, in bytes: 2 883 584. A change's size is that of its key and its value, plus 48.</summary>
     public const int MaxSize = CoordinationLimits.SmallStoreBytes;
 
-    private readonly MessageTypeRegistry _types;
+    private readonly StoredForms _forms;
     private readonly List<StoreCondition> _conditions = [];
     private readonly Dictionary<string, StoreEdit> _edits = new(StringComparer.Ordinal);
     private readonly List<GossipLock> _locks = [];
-    private readonly ClusterView _view = ClusterView.Empty;
     private Dictionary<string, MessagePayload>? _bundles; // by key: the values in both forms, whereas the edits have one
 
     /// <summary>Creates an empty transaction, for a test of the callback that fills it.</summary>
-    public StoreTransaction() => _types = new MessageTypeRegistry();
+    public StoreTransaction() => _forms = new StoredForms(new MessageTypeRegistry(), static () => default);
 
-    internal StoreTransaction(MessageTypeRegistry types, ClusterView view) => (_types, _view) = (types, view);
+    internal StoreTransaction(StoredForms forms) => _forms = forms;
 
     /// <summary>The key of a value that has two forms, or null.</summary>
     internal string? BundledKey => _bundles?.Keys.First();
@@ -106,7 +105,7 @@ public class StoreTransaction
         }
 
         AddEdit(new SetEntry(key, value.Kind, value.Encoded, options.TimeToLive ?? default, options.BoundTo?.Token ?? 0), size);
-        if (bundle is { FirstObject: not null } or { WasOrleansOnly: true })
+        if (bundle is { FirstObject: not null, BypassesConverter: false } or { WasOrleansOnly: true })
         {
             (_bundles ??= new(StringComparer.Ordinal))[key] = StoredBundle.Pack(bundle);
         }
@@ -118,7 +117,7 @@ public class StoreTransaction
     /// <typeparam name="T">The type. It needs no registration, except with trimming.</typeparam>
     /// <inheritdoc cref="Set(string, MessagePayload, SetOptions?)"/>
     /// <exception cref="PayloadException">The value cannot be encoded, or could not be read back.</exception>
-    public virtual StoreTransaction Set<T>(string key, T value, SetOptions? options = null) => Set(key, StoreEntry.Encode(value, _types, _view), options);
+    public virtual StoreTransaction Set<T>(string key, T value, SetOptions? options = null) => Set(key, _forms.Encode(value), options);
 
     /// <summary>Removes an entry, if it exists.</summary>
     /// <param name="key">The key. A transaction can change each key only once.</param>
@@ -149,7 +148,7 @@ public class StoreTransaction
     /// <summary>Builds the write with both forms of its values. Throws <see cref="CoordinationLimitException"/> if only one form fits.</summary>
     internal WriteStore BuildWithBundles()
     {
-        var whole = new StoreTransaction(_types, _view);
+        var whole = new StoreTransaction(_forms);
         whole._conditions.AddRange(_conditions);
         foreach (var edit in _edits.Values)
         {

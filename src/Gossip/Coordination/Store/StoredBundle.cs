@@ -14,6 +14,7 @@ namespace Gossip.Coordination;
 /// The stored form of a <see cref="PayloadBundle"/>: its MessagePack, whose first object begins with one more member, which earlier versions skip. That
 /// member has the CRC-32C of the MessagePack, and then the rest of the bundle. So a program that edits the value leaves no outdated second form.
 /// </summary>
+/// <remarks>With <see cref="StoredLayout.OrleansFirst"/>, that member follows Orleans' form, whose reader ignores further bytes.</remarks>
 internal static class StoredBundle
 {
     /// <summary>The name <c>$orleans</c>, with a longer header than any writer chooses, so that no key of a user's dictionary equals it.</summary>
@@ -22,21 +23,97 @@ internal static class StoredBundle
     /// <summary>Gets the value to store. One without an object keeps only its common form: earlier versions could not read anything else.</summary>
     public static MessagePayload Pack(PayloadBundle bundle)
     {
+        try
+        {
+            var isOrleansFirst = bundle is { Layout: StoredLayout.OrleansFirst } or { FirstObject: null, WasOrleansOnly: true };
+            return isOrleansFirst ? PackOrleansFirst(bundle) : PackCommonFirst(bundle);
+        }
+        catch (Exception e) when (IsMalformed(e))
+        {
+            return bundle.SingleForm; // the bundle came from another node
+        }
+    }
+
+    /// <summary>Gets a stored value as its readers see it. Anything but a whole bundle stays as it is.</summary>
+    public static MessagePayload Open(PayloadKind kind, ReadOnlyMemory<byte> stored)
+    {
+        try
+        {
+            var bundle = kind switch
+            {
+                PayloadKind.MessagePack when stored.Span.IndexOf(Key) > 0 => OpenCommonFirst(stored),
+                PayloadKind.Orleans when stored.Span.EndsWith(Key) => OpenOrleansFirst(stored[..^Key.Length]),
+                _ => null,
+            };
+            return bundle is null ? new(kind, stored) : new(bundle);
+        }
+        catch (Exception e) when (IsMalformed(e))
+        {
+            return new(kind, stored); // its reader reports the damage
+        }
+    }
+
+    private static bool IsMalformed(Exception error) =>
+        error is MessagePack.MessagePackSerializationException or EndOfStreamException or OverflowException or ArgumentException;
+
+    /// <summary>Writes the checksum of the first form, and the rest of the bundle.</summary>
+    private static byte[] WriteRest(PayloadBundle bundle, ReadOnlySpan<byte> first, ReadOnlySpan<byte> pieces)
+    {
+        var fields = bundle with { Common = new(PayloadKind.MessagePack, default), Orleans = pieces.IsEmpty ? bundle.Orleans : default, FirstObject = null };
+        byte[] rest = [0, 0, 0, 0, .. BundleFormat.Encode(fields).Span, .. pieces];
+        BinaryPrimitives.WriteUInt32LittleEndian(rest, Crc32C.Append(0, first));
+        return rest;
+    }
+
+    private static PayloadBundle? ReadRest(ReadOnlyMemory<byte> rest, ReadOnlySpan<byte> first, out byte[]? second)
+    {
+        second = null;
+        var fields = rest[sizeof(uint)..];
+        if (BinaryPrimitives.ReadUInt32LittleEndian(rest.Span) != Crc32C.Append(0, first) || !BundleFormat.TryDecode(fields, out var bundle))
+        {
+            return null;
+        }
+
+        second = SharedTexts.Read(fields.Span, first);
+        return bundle;
+    }
+
+    private static MessagePayload PackOrleansFirst(PayloadBundle bundle)
+    {
+        var texts = SharedTexts.Find(bundle).ConvertAll(static text => text with { InFirst = text.InSecond, InSecond = text.InFirst });
+        var rest = WriteRest(bundle, bundle.Orleans.Span, SharedTexts.Write(bundle.Common.Encoded.Span, texts));
+        var size = new byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32LittleEndian(size, bundle.Orleans.Length);
+        byte[] stored = [.. bundle.Orleans.Span, .. rest, .. size, .. Key];
+        return new(PayloadKind.Orleans, stored);
+    }
+
+    private static PayloadBundle? OpenOrleansFirst(ReadOnlyMemory<byte> stored)
+    {
+        var size = BinaryPrimitives.ReadInt32LittleEndian(stored.Span[^sizeof(int)..]);
+        var bundle = ReadRest(stored[size..^sizeof(int)], stored.Span[..size], out var common);
+        return bundle is null || common is null
+            ? null
+            : bundle with { Common = new(PayloadKind.MessagePack, common), Orleans = stored[..size], Layout = StoredLayout.OrleansFirst };
+    }
+
+    private static MessagePayload PackCommonFirst(PayloadBundle bundle)
+    {
         var common = bundle.Common.Encoded;
         if (bundle.FirstObject is not { } position)
         {
             return bundle.Common;
         }
 
-        byte[] rest = [0, 0, 0, 0, .. BundleFormat.Encode(bundle with { Common = new(PayloadKind.MessagePack, default), FirstObject = null }).Span];
-        BinaryPrimitives.WriteUInt32LittleEndian(rest, Crc32C.Append(0, common.Span));
+        var pieces = bundle.Layout == StoredLayout.Shared ? SharedTexts.Write(bundle.Orleans.Span, SharedTexts.Find(bundle)) : [];
+        var rest = WriteRest(bundle, common.Span, pieces);
         var reader = new Reader(common[position..]);
         if (reader.NextMessagePackType != TokenType.Map || !reader.TryReadMapHeader(out var members))
         {
             return bundle.Common; // the position came from another node
         }
 
-        var output = new ArrayBufferWriter<byte>(bundle.Size + (2 * BundleFormat.MaxFraming));
+        var output = new ArrayBufferWriter<byte>(common.Length + rest.Length + BundleFormat.MaxFraming);
         var writer = new Writer(output);
         writer.WriteRaw(common.Span[..position]);
         writer.WriteMapHeader(members + 1);
@@ -47,21 +124,8 @@ internal static class StoredBundle
         return new(PayloadKind.MessagePack, output.WrittenMemory);
     }
 
-    /// <summary>Gets a stored value as its readers see it. Anything but a whole bundle stays as it is.</summary>
-    public static MessagePayload Open(PayloadKind kind, ReadOnlyMemory<byte> stored)
-    {
-        try
-        {
-            return kind == PayloadKind.MessagePack && stored.Span.IndexOf(Key) > 0 && Find(stored) is { } bundle ? new(bundle) : new(kind, stored);
-        }
-        catch (Exception e) when (e is MessagePack.MessagePackSerializationException or EndOfStreamException or OverflowException or ArgumentException)
-        {
-            return new(kind, stored); // its reader reports that it is no MessagePack
-        }
-    }
-
     /// <summary>Walks the tokens, because the bytes of the key can also be part of a text.</summary>
-    private static PayloadBundle? Find(ReadOnlyMemory<byte> stored)
+    private static PayloadBundle? OpenCommonFirst(ReadOnlyMemory<byte> stored)
     {
         for (var reader = new Reader(stored); !reader.End;)
         {
@@ -84,10 +148,13 @@ internal static class StoredBundle
                 writer.WriteMapHeader(members - 1);
                 writer.WriteRaw(stored.Span[(int)reader.Consumed..]);
                 writer.Flush();
-                return BinaryPrimitives.TryReadUInt32LittleEndian(rest.Span, out var checksum) && checksum == Crc32C.Append(0, common.WrittenSpan)
-                    && BundleFormat.TryDecode(rest[sizeof(uint)..], out var bundle)
-                    ? bundle with { Common = new(PayloadKind.MessagePack, common.WrittenMemory), FirstObject = position }
-                    : null;
+                if (ReadRest(rest, common.WrittenSpan, out var orleans) is not { } bundle)
+                {
+                    return null;
+                }
+
+                bundle = bundle with { Common = new(PayloadKind.MessagePack, common.WrittenMemory), FirstObject = position };
+                return orleans is null ? bundle : bundle with { Orleans = orleans, Layout = StoredLayout.Shared };
             }
         }
 

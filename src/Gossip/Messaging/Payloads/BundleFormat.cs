@@ -31,6 +31,9 @@ internal readonly ref partial struct BundleFormat
     [Field(6)]
     private bool WasOrleansOnly { get; init; }
 
+    [Field(16)]
+    private bool BypassesConverter { get; init; }
+
     public static ReadOnlyMemory<byte> Encode(PayloadBundle bundle)
     {
         var bytes = new byte[bundle.Size + MaxFraming];
@@ -43,6 +46,7 @@ internal readonly ref partial struct BundleFormat
             Names = bundle.Names.Span,
             FirstObjectPlusOne = (bundle.FirstObject + 1) ?? 0,
             WasOrleansOnly = bundle.WasOrleansOnly,
+            BypassesConverter = bundle.BypassesConverter,
         });
         return bytes.AsMemory(0, writer.Position);
     }
@@ -63,6 +67,7 @@ internal readonly ref partial struct BundleFormat
         {
             FirstObject = read.FirstObjectPlusOne > 0 && read.FirstObjectPlusOne <= read.Common.Length ? read.FirstObjectPlusOne - 1 : null,
             WasOrleansOnly = read.WasOrleansOnly,
+            BypassesConverter = read.BypassesConverter,
             ReceivedBytes = source.Length,
         };
         return isValid;

@@ -154,6 +154,11 @@ public sealed class MessageTypeRegistry
     /// <summary>Orleans' serializer, if the node has it.</summary>
     internal TypeCheckingCodec? Orleans => (TypeCheckingCodec?)FindCodec((int)PayloadKind.Orleans);
 
+    /// <inheritdoc cref="GossipOptions.UseVersion04Rules"/>
+    internal bool UsesVersion04Rules { get; set; }
+
+    internal RuleWarnings Warnings { get; } = new();
+
     /// <summary>Finds a type that this node has registered, sent or handled, by the number of its name.</summary>
     internal TypeFormat? FindByName(int name) => _byName.GetValueOrDefault(name);
 
@@ -182,11 +187,19 @@ public sealed class MessageTypeRegistry
     }
 
     /// <summary>Encodes a value that is stored or published. A topic selects the handlers, so the type needs no name.</summary>
-    internal (int Number, MessagePayload Payload) EncodeValue<T>(T value) => FormatOf<T>() is var format && Chosen(format) is { } number
-        ? (number, format.Encode(value))
-        : (MessageTypeNumber.Unregistered, MessagePayload.FromEncoded(value) ?? format.Encode(value));
+    internal (int Number, MessagePayload Payload) EncodeValue<T>(T value, ValueUse use = ValueUse.Sent)
+    {
+        var format = FormatOf<T>();
+        return Chosen(format) is { } number
+            ? (number, format.Encode(value, use))
+            : (MessageTypeNumber.Unregistered, MessagePayload.FromEncoded(value) ?? format.Encode(value, use));
+    }
 
-    internal T Decode<T>(in MessagePayload payload) => payload.TryReadBuiltInType<T>(out var value) ? value : FormatOf<T>().Decode(payload);
+    internal T Decode<T>(in MessagePayload payload, ValueUse use = ValueUse.Sent) =>
+        payload.TryReadBuiltInType<T>(out var value) ? value : FormatOf<T>().Decode(payload, use);
+
+    /// <inheritdoc cref="BundleReader{T}.IsCommonExact"/>
+    internal bool IsCommonExact<T>(PayloadBundle bundle) => FormatOf<T>().Reader?.IsCommonExact(bundle) == true;
 
     /// <summary>
     /// Decodes a value from a packet buffer that will be reused, so the bytes are copied first. A struct without references cannot refer to the copy

@@ -5,6 +5,13 @@ using Gossip.Codecs;
 
 namespace Gossip.Messaging;
 
+/// <summary>What a value is written or read for.</summary>
+internal enum ValueUse
+{
+    Sent,
+    Stored,
+}
+
 /// <summary>How a node writes and reads one type. Thread-safe.</summary>
 /// <param name="codec">The codec that the type was registered with, or null for the default one.</param>
 internal abstract class TypeFormat(IMessageCodec? codec)
@@ -27,11 +34,16 @@ internal abstract class TypeFormat(IMessageCodec? codec)
 internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered, JsonTypeInfo<T>? registered, IMessageCodec? codec) : TypeFormat(codec)
 {
     private readonly ConcurrentDictionary<Type, byte[]> _namesOfDerived = new(concurrencyLevel: 1, capacity: 1);
+    private readonly bool[] _isInspected = new bool[2]; // by ValueUse
     private byte[]? _ownNames;
     private volatile Plan? _plan;
     private volatile string? _orleansRefusal; // empty if Orleans knows the type
 
     public override Type Type => typeof(T);
+
+    /// <summary>Null unless this node reads the type with Orleans' serializer.</summary>
+    public BundleReader<T>? Reader =>
+        OrleansBeside(CurrentPlan) is { } orleans ? field ??= new(orleans, DecodeCommon, CurrentPlan.Types, types.Warnings) : null;
 
     private Plan CurrentPlan => PlanFor(Codec ?? types.DefaultCodec);
 
@@ -45,16 +57,16 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         }
     }
 
-    public MessagePayload Encode(T value)
+    public MessagePayload Encode(T value, ValueUse use = ValueUse.Sent)
     {
-        var borrowed = Borrow(value, out var buffer);
+        var borrowed = Borrow(value, out var buffer, use);
         var payload = buffer is null ? borrowed : borrowed.Copy();
         MessagePayload.Return(buffer);
         return payload;
     }
 
     /// <summary>Encodes a value, perhaps into a reusable buffer. The payload is then valid only until <see cref="MessagePayload.Return"/> is called.</summary>
-    public MessagePayload Borrow(T value, out ArrayBufferWriter<byte>? buffer)
+    public MessagePayload Borrow(T value, out ArrayBufferWriter<byte>? buffer, ValueUse use = ValueUse.Sent)
     {
         buffer = null;
         if (MessagePayload.TryFromBuiltInType(value, out var payload))
@@ -65,7 +77,13 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         var plan = CurrentPlan;
         if (OrleansBeside(plan) is { } orleans)
         {
-            return WriteBoth(value, plan, orleans);
+            var written = WriteBoth(value, plan, orleans);
+            if (written.Bundle is { Orleans.IsEmpty: false } both)
+            {
+                WarnOfDifferences(both, plan, use);
+            }
+
+            return written;
         }
 
         if (plan.Obstacle is { } obstacle)
@@ -81,22 +99,27 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
 
     public override object? DecodeObject(in MessagePayload payload) => Decode(payload);
 
-    public T Decode(in MessagePayload payload)
+    public T Decode(in MessagePayload payload, ValueUse use = ValueUse.Sent)
     {
-        if (payload.Bundle is { } bundle && bundle.IsOf(MessageTypeNames.NumberOf<T>()))
+        if (payload.Bundle is not { } bundle || !bundle.IsOf(MessageTypeNames.NumberOf<T>()))
         {
-            var exact = payload.Kind == PayloadKind.Orleans ? bundle.Common.Encoded : bundle.Orleans;
-            if (!exact.IsEmpty && OrleansBeside(CurrentPlan) is { } orleans)
-            {
-                return orleans.DecodeUnchecked<T>(exact);
-            }
-
-            if (FindDerived(bundle.EachName().FirstOrDefault()) is { } derived)
-            {
-                return (T)derived.DecodeObject(bundle.Common)!;
-            }
+            return DecodeOneForm(payload);
         }
 
+        if (payload.Kind == PayloadKind.Orleans && OrleansBeside(CurrentPlan) is { } orleans)
+        {
+            return orleans.DecodeUnchecked<T>(bundle.Common.Encoded);
+        }
+
+        var takesOrleansForm = !bundle.Orleans.IsEmpty && (bundle.WasOrleansOnly || !types.UsesVersion04Rules);
+        return takesOrleansForm && Reader is { } reader ? reader.Read(bundle, use) : DecodeCommon(bundle);
+    }
+
+    private T DecodeCommon(PayloadBundle bundle) =>
+        FindDerived(bundle.EachName().FirstOrDefault()) is { } derived ? (T)derived.DecodeObject(bundle.Common)! : DecodeOneForm(bundle.Common);
+
+    private T DecodeOneForm(in MessagePayload payload)
+    {
         var reader = (Codec?.Kind == payload.Kind ? Codec : types.FindCodec((int)payload.Kind)) ?? throw new PayloadException(
             payload.Kind == PayloadKind.Orleans
                 ? $"The payload was written by Orleans' serializer, so only a silo or an Orleans client can read it as {typeof(T)}."
@@ -116,12 +139,14 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
     private MessagePayload WriteBoth(T value, Plan plan, TypeCheckingCodec orleans)
     {
         var (names, writtenBefore, obstacle) = (NamesOf(value), OrleansMembers.Written, plan.Obstacle);
+        var hiddenBefore = JsonValueConverter.Hidden;
+        var writesBoth = plan.WritesBoth && !types.UsesVersion04Rules;
         MessagePayload? common = null, exact = null;
         int? firstObject = null;
         try
         {
             common = obstacle is not null ? null
-                : plan.WritesBoth ? MessagePackCodec.Default.EncodeBesideOrleans(value, plan.Contract, out firstObject)
+                : writesBoth ? MessagePackCodec.Default.EncodeBesideOrleans(value, plan.Contract, out firstObject)
                 : MessagePayload.From(value, plan.Codec, plan.Contract);
         }
         catch (PayloadException e)
@@ -132,7 +157,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         var wasOrleansOnly = common is null || plan.OrleansCarriesMore || (plan.HoldsObjects && OrleansMembers.Written != writtenBefore);
         try
         {
-            exact = plan.WritesBoth || wasOrleansOnly ? orleans.Write(value, namesType: names.Length > 0) : null;
+            exact = writesBoth || wasOrleansOnly ? orleans.Write(value, namesType: names.Length > 0) : null;
         }
         catch (PayloadException e) when (common is null)
         {
@@ -144,14 +169,49 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         }
 
         var only = exact ?? common!.Value;
-        return plan.WritesBoth && common is { } shown && exact is not null
-            ? new(new PayloadBundle(shown, only.Encoded, names) { FirstObject = firstObject, WasOrleansOnly = wasOrleansOnly })
-            : names.Length > 0 ? new(new PayloadBundle(only, Orleans: default, names)) : only;
+        if (writesBoth && common is { } shown && exact is not null)
+        {
+            return new(new PayloadBundle(shown, only.Encoded, names)
+            {
+                FirstObject = firstObject,
+                WasOrleansOnly = wasOrleansOnly,
+                BypassesConverter = JsonValueConverter.Hidden != hiddenBefore,
+            });
+        }
+
+        return names.Length > 0 ? new(new PayloadBundle(only, Orleans: default, names)) : only;
     }
 
-    private byte[] NamesOf(T value) => typeof(T).IsValueType || value!.GetType() == typeof(T)
-        ? _ownNames ??= MessageTypeNames.OfValue(typeof(T), typeof(T))
-        : _namesOfDerived.GetOrAdd(value.GetType(), static own => MessageTypeNames.OfValue(own, typeof(T)));
+    private void WarnOfDifferences(PayloadBundle bundle, Plan plan, ValueUse use)
+    {
+        if (bundle.BypassesConverter && (use == ValueUse.Sent || bundle.WasOrleansOnly))
+        {
+            types.Warnings.Warn(typeof(T), RuleDifference.BypassedConverter);
+        }
+
+        if (bundle.WasOrleansOnly || _isInspected[(int)use])
+        {
+            return;
+        }
+
+        _isInspected[(int)use] = true;
+        foreach (var type in plan.Types)
+        {
+            types.Warnings.Inspect(type, use);
+        }
+    }
+
+    private byte[] NamesOf(T value)
+    {
+        if (types.UsesVersion04Rules)
+        {
+            return [];
+        }
+
+        return typeof(T).IsValueType || value!.GetType() == typeof(T)
+            ? _ownNames ??= MessageTypeNames.OfValue(typeof(T), typeof(T))
+            : _namesOfDerived.GetOrAdd(value.GetType(), static own => MessageTypeNames.OfValue(own, typeof(T)));
+    }
 
     /// <summary>Finds a derived type that this node has registered, or that the contract lists. No name from the wire loads a type.</summary>
     private TypeFormat? FindDerived(int name)
@@ -181,7 +241,11 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
             var check = inspected.CreateCheck(contract);
             check.Check(typeof(T));
             var writesBoth = chosen == MessagePackCodec.Default && !check.Types.Any(MessagePackContracts.IsAnnotated);
-            return new Plan(chosen, plan.IsAlone, contract, writesBoth, check.OrleansCarriesMore, check.HoldsObjects) { Obstacle = check.Loss };
+            return new Plan(chosen, plan.IsAlone, contract, writesBoth, check.OrleansCarriesMore, check.HoldsObjects)
+            {
+                Obstacle = check.Loss,
+                Types = [.. check.Types],
+            };
         }
         catch (PayloadException e)
         {
@@ -204,6 +268,9 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         bool OrleansCarriesMore = false,
         bool HoldsObjects = false)
     {
+        /// <inheritdoc cref="ContractCheck.Types"/>
+        public Type[] Types { get; init; } = [];
+
         public PayloadException? Refusal { get; init; }
 
         /// <summary>Why the codec cannot write the type, or null.</summary>

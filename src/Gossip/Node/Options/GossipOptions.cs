@@ -241,6 +241,13 @@ public class GossipOptions
     /// </summary>
     public bool AllowLeaveRequests { get; set; }
 
+    /// <summary>Whether messages and stored values follow the rules of version 0.4 of this library. Set it on all nodes or on none. Default: false.</summary>
+    /// <remarks>
+    /// Silos then find the members of most values by name, whether or not they have <c>[Id]</c>. A message reaches only the handler of its declared type. A
+    /// send ignores the silos that run without this library.
+    /// </remarks>
+    public bool UseVersion04Rules { get; set; }
+
     /// <summary>
     /// Whether the node may listen on a non-loopback address without either <see cref="EncryptionKeys"/> or mutual TLS (see
     /// <see cref="TlsOptions.RequireClientCertificate"/>). Set it to true only in networks that only trusted machines can reach. It has no effect if

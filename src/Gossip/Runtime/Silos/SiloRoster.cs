@@ -16,6 +16,9 @@ internal sealed class SiloRoster(INodeContext node)
     /// <summary>Occurs when <see cref="View"/> has changed although that of gossip has not.</summary>
     public Action? Changed { get; set; }
 
+    /// <summary>Whether an active silo that gossip has never found is no target. Set before the node starts.</summary>
+    public bool IgnoresSilosWithoutNodes { get; set; }
+
     /// <summary>The view. In a cluster without silos, it is that of gossip.</summary>
     public ClusterView View => Latest.Judged;
 
@@ -95,7 +98,7 @@ internal sealed class SiloRoster(INodeContext node)
             {
                 missing.Add(seen[address] = last with { State = last.State == MemberState.Left ? MemberState.Left : MemberState.Dead });
             }
-            else if (state == MessageHostState.Active)
+            else if (state == MessageHostState.Active && !IgnoresSilosWithoutNodes)
             {
                 missing.Add(new ClusterMember(NodeId.Derive("silos", address)) { Name = address, State = MemberState.Dead, Role = SiloRole.Unknown });
             }

@@ -1,0 +1,30 @@
+using Gossip.Engine;
+using Gossip.Messaging;
+using Gossip.Runtime;
+
+namespace Gossip.Coordination;
+
+/// <summary>What a writer knows of the store and its readers when it chooses the forms of a value.</summary>
+/// <param name="IsHalfFull">Whether the application's entries could no longer all double.</param>
+/// <param name="HasSiloOf04">Whether a silo runs that finds Orleans' form only if that comes first.</param>
+/// <param name="HasOlderReader">Whether another node before 0.6 runs, which finds the MessagePack only if that comes first.</param>
+internal readonly record struct StoreFacts(bool IsHalfFull = false, bool HasSiloOf04 = false, bool HasOlderReader = false)
+{
+    public static StoreFacts Of(INodeContext node, StoreUsage? usage)
+    {
+        var members = node.Silos.View.Present;
+        return new(
+            IsHalfFull: usage?.Shares.Any(static share => share is { Name: "application" or "entries", Percent: >= 50 }) == true,
+            HasSiloOf04: members.Any(PayloadReaders.IsSiloWithoutBundles),
+            HasOlderReader: members.Any(static member => IsBefore06(member.FeatureFlags)) || node.ClientDirectory.Find(IsOlderClient) is not null);
+    }
+
+    private static bool IsBefore06(NodeFeatures features) => !features.HasFlag(NodeFeatures.Lifelines);
+
+    /// <summary>A client of 0.4 does not show whether it has Orleans, so it gets what its own version wrote.</summary>
+    private static bool IsOlderClient(NodeFeatures features)
+    {
+        var isOf04 = features.HasFlag(NodeFeatures.ProbeBypass) && !features.HasFlag(NodeFeatures.SiloMessages);
+        return features.HasFlag(NodeFeatures.Coordination) && IsBefore06(features) && !isOf04;
+    }
+}

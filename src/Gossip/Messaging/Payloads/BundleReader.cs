@@ -1,0 +1,100 @@
+using Gossip.Codecs;
+
+namespace Gossip.Messaging;
+
+/// <summary>Reads a value of two forms on a node with Orleans. Orleans' form decides, and the common one supplies what that cannot. Thread-safe.</summary>
+/// <param name="orleans">Orleans' serializer.</param>
+/// <param name="readCommon">Reads the common form.</param>
+/// <param name="contained">The type, and the types within it.</param>
+/// <param name="warnings">The warnings.</param>
+internal sealed class BundleReader<T>(TypeCheckingCodec orleans, Func<PayloadBundle, T> readCommon, Type[] contained, RuleWarnings warnings)
+{
+    /// <summary>The order of parameters is checked in this many values, and then ever more rarely, because the check reads the common form too.</summary>
+    private const int FirstChecks = 16;
+
+    private readonly bool _carriesAll = Array.TrueForAll(contained, OrleansFields.AreAllCarried);
+    private readonly string[] _parameters = Array.ConvertAll(OrleansFields.PositionalOf(typeof(T)), static property => property.Name);
+    private long _reads;
+
+    public T Read(PayloadBundle bundle, ValueUse use)
+    {
+        var reads = ++_reads; // a lost count does no harm
+        if (_parameters.Length > 1 && (reads <= FirstChecks || long.IsPow2(reads)))
+        {
+            CheckOrder(bundle);
+        }
+
+        T value;
+        try
+        {
+            value = orleans.DecodeUnchecked<T>(bundle.Orleans);
+        }
+        catch (PayloadException e) when (e.InnerException is TypeLoadException && !bundle.WasOrleansOnly)
+        {
+            return readCommon(bundle); // the writer has its own copy of a type, in an assembly that this program lacks
+        }
+
+        var needsFilling = use == ValueUse.Stored && !(_carriesAll && OrleansFields.AreAllCarried(value!.GetType()));
+        return needsFilling ? Fill(value, bundle) : value;
+    }
+
+    /// <summary>Whether the common form alone gives the same value, as far as Orleans can tell.</summary>
+    public bool IsCommonExact(PayloadBundle bundle)
+    {
+        try
+        {
+            return IsWrittenAs(readCommon(bundle), bundle.Orleans, namesType: !bundle.Names.IsEmpty);
+        }
+        catch (PayloadException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Version 0.4 stored members without <c>[Id]</c>. A program that reads such a value and writes it again must not erase them.</summary>
+    private T Fill(T value, PayloadBundle bundle)
+    {
+        T copy;
+        try
+        {
+            copy = readCommon(bundle);
+        }
+        catch (PayloadException)
+        {
+            return value; // the type has changed in a way that only Orleans can follow
+        }
+
+        var carried = orleans.Write(value, namesType: false).Encoded;
+        var filler = new MemberFiller();
+        object filled = value!;
+        filler.Fill(filled, copy);
+        if (!filler.IsComplete && IsWrittenAs(copy, carried))
+        {
+            return copy;
+        }
+
+        // Surrogates and settings of the build let Orleans carry fields that their attributes do not show.
+        return IsWrittenAs((T)filled, carried) ? (T)filled : orleans.DecodeUnchecked<T>(bundle.Orleans);
+    }
+
+    private bool IsWrittenAs(T value, ReadOnlyMemory<byte> expected, bool namesType = false) =>
+        orleans.Write(value, namesType).Encoded.Span.SequenceEqual(expected.Span);
+
+    private void CheckOrder(PayloadBundle bundle)
+    {
+        try
+        {
+            var names = (bundle.Common.ReadValue() as IDictionary<string, object?>)?.Keys ?? [];
+            var theirs = names.Intersect(_parameters, StringComparer.Ordinal).ToArray();
+            var isReordered = !theirs.SequenceEqual(_parameters.Intersect(theirs, StringComparer.Ordinal), StringComparer.Ordinal);
+            if (isReordered && !IsCommonExact(bundle)) // attributes can reorder the names too
+            {
+                warnings.Warn(typeof(T), RuleDifference.ParameterOrder);
+            }
+        }
+        catch (PayloadException)
+        {
+            // A common form that cannot be read without its type shows no order.
+        }
+    }
+}
