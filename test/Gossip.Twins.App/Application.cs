@@ -15,6 +15,8 @@ internal sealed class Application(IHost[] hosts)
 
     private SiloObserver? Observer => hosts[0].Services.GetService<SiloObserver>();
 
+    private BurstSender? Bursts => hosts[0].Services.GetService<BurstSender>();
+
     public async Task RunAsync()
     {
         using var reads = new ReadCounter();
@@ -62,7 +64,7 @@ internal sealed class Application(IHost[] hosts)
     private async Task PrintStatusAsync(List<Caller> callers, long reads)
     {
         var view = Observer is { } observer ? await observer.DescribeAsync(_round) : null;
-        var status = new Status(view, [.. callers.Select(static caller => caller.Traffic)], reads);
+        var status = new Status(view, [.. callers.Select(static caller => caller.Traffic)], reads, Bursts?.Ended ?? []);
         Console.WriteLine(Protocol.StatusPrefix + JsonSerializer.Serialize(status, StatusJson.Default.Status));
     }
 
@@ -85,6 +87,15 @@ internal sealed class Application(IHost[] hosts)
                     break;
                 case Command.ReadTable:
                     _ = Observer!.ReadTableAsync(number);
+                    break;
+                case Command.SendQuickJobs:
+                    _ = Bursts!.SendQuickAsync(_round, number);
+                    break;
+                case Command.SendHangingJobs:
+                    _ = Bursts!.SendHangingAsync(_round, number);
+                    break;
+                case Command.ReleaseJobs:
+                    hosts[0].Services.GetRequiredService<JobWorker>().Release(number);
                     break;
             }
         }

@@ -19,6 +19,8 @@ internal static class Hosts
         var redis = builder.Configuration["Redis"]!;
         builder.Services.AddSingleton<Activations>();
         builder.Services.AddSingleton<SiloObserver>();
+        builder.Services.AddSingleton<JobWorker>();
+        builder.Services.AddSingleton<BurstSender>();
         builder.UseOrleans(silo =>
         {
             silo.ConfigureEndpoints(address, EndpointOptions.DEFAULT_SILO_PORT, EndpointOptions.DEFAULT_GATEWAY_PORT);
@@ -30,11 +32,11 @@ internal static class Hosts
                 case Way.Beside:
                     silo.UseRedisClustering(redis);
                     silo.AddGossip(static options => options.Tags.Add(Tag));
-                    silo.AddGossipHandler<Greeting, GreetingHandler>();
+                    AddHandlers(silo);
                     break;
                 case Way.Alone:
                     silo.UseGossipClustering(static options => options.Tags.Add(Tag));
-                    silo.AddGossipHandler<Greeting, GreetingHandler>();
+                    AddHandlers(silo);
                     break;
             }
         });
@@ -65,6 +67,11 @@ internal static class Hosts
     }
 
     public static Way WayOf(IConfiguration configuration) => Enum.Parse<Way>(configuration[nameof(Way)]!);
+
+    private static void AddHandlers(ISiloBuilder silo) => silo
+        .AddGossipHandler<Greeting, GreetingHandler>()
+        .AddGossipHandler<QuickJob, JobHandler>()
+        .AddGossipHandler<HangingJob, JobHandler>();
 
     private static HostApplicationBuilder CreateBuilder(string[] settings)
     {

@@ -36,6 +36,21 @@ internal enum Command
 
     /// <summary>Reads the membership table at the end of the round with this number.</summary>
     ReadTable,
+
+    /// <summary>Gives this number of quick jobs to all silos at once.</summary>
+    SendQuickJobs,
+
+    /// <summary>Gives this number of jobs to all silos at once, which hang until <see cref="ReleaseJobs"/>.</summary>
+    SendHangingJobs,
+
+    /// <summary>Ends the hanging jobs of the round with this number.</summary>
+    ReleaseJobs,
+}
+
+internal enum JobKind
+{
+    Quick,
+    Hanging,
 }
 
 /// <summary>The constants and the clock that the program and its test share.</summary>
@@ -60,7 +75,10 @@ internal static class Protocol
 }
 
 /// <summary>The state of a process, which it prints each second after its start. <c>Reads</c> counts its reads from the voters.</summary>
-internal sealed record Status(SiloView? Silo, Traffic[] Traffic, long Reads);
+internal sealed record Status(SiloView? Silo, Traffic[] Traffic, long Reads, Burst[] Bursts);
+
+/// <summary>The jobs of one command, which have all ended, and the first error among them.</summary>
+internal sealed record Burst(int Round, JobKind Kind, int Failed, string? Error);
 
 /// <summary>A silo's view. <c>Changing</c> has the silos that are neither active nor dead.</summary>
 internal sealed record SiloView(string Address, string[] Active, string[] Changing, Voting? Voting, Activation[] Activations, TableCopy? Table);

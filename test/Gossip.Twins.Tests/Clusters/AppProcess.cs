@@ -49,6 +49,8 @@ internal sealed class AppProcess
         return app;
     }
 
+    public IEnumerable<Burst> BurstsOf(int round) => _status?.Bursts.Where(burst => burst.Round == round) ?? [];
+
     public bool WasHealthyAt(TimeSpan time) => RetiredAt is null || time < RetiredAt;
 
     public void Retire() => RetiredAt ??= Protocol.Now;

@@ -43,6 +43,7 @@ internal sealed class ClusterRound(TwinCluster cluster, Fault fault)
             Overlap = TwinComparison.LongestOverlap(activations.Where(activation => activation.Round == cluster.Round)),
             Trouble = _trouble?.Message,
             MessageTrouble = _messageTrouble,
+            FailedJobs = [.. FindFailedJobs()],
             Reads = reads - _earlierReads,
             HasLostMajority = _trouble is LostMajorityException,
         };
@@ -82,6 +83,12 @@ internal sealed class ClusterRound(TwinCluster cluster, Fault fault)
         await reader.SendAsync(Command.ReadTable, cluster.Round);
         await Recovery.WaitAsync(() => reader.View?.Table?.Round == cluster.Round ? null : $"{reader} cannot read the table");
     }
+
+    private IEnumerable<string> FindFailedJobs() =>
+        from silo in cluster.Silos
+        from burst in silo.BurstsOf(cluster.Round)
+        where burst.Failed > 0
+        select $"{burst.Failed} {burst.Kind} jobs of {silo} ({burst.Error})";
 
     private IEnumerable<string> FindVotes() =>
         from reader in cluster.Silos

@@ -66,6 +66,8 @@ internal sealed class FaultPlayer(TwinCluster cluster, Fault fault)
         FaultKind.ClientsBlocked => Firewall.BlockGossipAsync(cluster.Clients.Machine, RunNewClientsAsync),
         FaultKind.StopBlocked => StopBlockedAsync(),
         FaultKind.StopAll => StopAllAsync(),
+        FaultKind.Burst => new LoadPlayer(cluster).BurstAsync(),
+        FaultKind.SlowHandler => new LoadPlayer(cluster).HangAsync(fault.Length),
         _ => throw new NotSupportedException($"The fault {fault} cannot be played."),
     };
 

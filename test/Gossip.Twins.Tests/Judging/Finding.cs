@@ -8,9 +8,10 @@ internal enum Harm
     GrainTwice,
     NotHealed,
     MessagesFail,
+    JobsFail,
     ManyReads,
 
-    /// <summary>The control has not started well or not healed, so the scene shows nothing.</summary>
+    /// <summary>The control has not started well, not done its jobs or not healed, so the scene shows nothing.</summary>
     BrokenControl,
 }
 

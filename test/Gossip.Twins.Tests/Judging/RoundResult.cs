@@ -21,6 +21,9 @@ internal sealed record RoundResult
     /// <summary>Gets why messages kept failing while all grain calls worked, or null if they did not.</summary>
     public string? MessageTrouble { get; init; }
 
+    /// <summary>Gets the failures in bursts: of messages in our cluster, and of grain calls in the control.</summary>
+    public IReadOnlyList<string> FailedJobs { get; init; } = [];
+
     public long Reads { get; init; }
 
     /// <summary>Whether the fault has taken half of the voters or more for good.</summary>

@@ -71,6 +71,15 @@ internal static class TwinComparison
             yield return new Finding(Harm.MessagesFail, ours.MessageTrouble);
         }
 
+        if (control.FailedJobs.Count > 0)
+        {
+            yield return new Finding(Harm.BrokenControl, string.Join(", ", control.FailedJobs));
+        }
+        else if (ours.FailedJobs.Count > 0)
+        {
+            yield return new Finding(Harm.JobsFail, string.Join(", ", ours.FailedJobs));
+        }
+
         var allowedReads = (ReadFactor * control.Reads) + (SpareReadsOfSilo * scene.Silos) + (SpareReadsOfClient * Protocol.Clients);
         if (ours.Reads > allowedReads)
         {

@@ -46,6 +46,14 @@ public sealed class TwinComparisonTests
     public void Control_that_does_not_heal_fails_the_scene() => Assert.Equal([Harm.BrokenControl], Failures(Unharmed, new() { Trouble = Ruined.Trouble }));
 
     [Fact]
+    public void Failed_jobs_count_against_ours_unless_the_control_has_some()
+    {
+        var overloaded = new RoundResult { FailedJobs = ["refused"] };
+        Assert.Equal([Harm.JobsFail], Failures(overloaded, Unharmed, "Burst"));
+        Assert.Equal([Harm.BrokenControl], Failures(overloaded, overloaded, "Burst"));
+    }
+
+    [Fact]
     public void Twins_that_both_lose_a_process_at_the_start_fail_the_scene()
     {
         var crashed = new RoundResult { Lost = ["clients"] };

@@ -98,4 +98,10 @@ internal enum FaultKind
 
     /// <summary>All silos and clients stop at once, and start again.</summary>
     StopAll,
+
+    /// <summary>Each silo gives thousands of jobs at once to all silos.</summary>
+    Burst,
+
+    /// <summary>The jobs of one type hang on all silos: for the fault's length, and then until a burst of another type has ended.</summary>
+    SlowHandler,
 }

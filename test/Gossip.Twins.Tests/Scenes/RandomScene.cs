@@ -18,6 +18,9 @@ internal static class RandomScene
     /// <summary>Longer than the 90 s after which Orleans sends a keep-alive, as the limits of real firewalls are.</summary>
     private const int RouterMemory = 100;
 
+    /// <summary>Leaves two thirds of the timeout of the hanging calls for the burst beside them.</summary>
+    private const int LongestHang = 10;
+
     /// <summary>Half of the scenes have a plain network.</summary>
     private static readonly NetworkKind[] Networks =
         [NetworkKind.Plain, NetworkKind.Plain, NetworkKind.Plain, NetworkKind.NoUdp, NetworkKind.Sidecars, NetworkKind.SidecarsNoUdp];
@@ -61,6 +64,8 @@ internal static class RandomScene
         FaultKind.Reject or FaultKind.RejectIn or FaultKind.RejectAll or FaultKind.SidecarRestart => DrawUpTo(random, LongestRefusal),
         FaultKind.Reset or FaultKind.ResetAll or FaultKind.ResetOut or FaultKind.ResetInTurn or FaultKind.ResetTcp => DrawUpTo(random, LongestRefusal),
         FaultKind.Forget => RouterMemory,
+        FaultKind.Burst => 0,
+        FaultKind.SlowHandler => DrawUpTo(random, LongestHang),
         _ => DrawUpTo(random, LongestSilence),
     };
 
