@@ -5,7 +5,7 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// The activity source <c>Gossip</c>. It creates a span for each send, request and handler. The trace context in the message's headers links these spans
-/// across nodes. Without a listener, no span is created and no header is added.
+/// across nodes. Without a listener, here or at <see cref="IMessageHost.TraceSource"/>, no span is created and no header is added.
 /// </summary>
 internal static class GossipTracing
 {
@@ -53,7 +53,7 @@ internal static class GossipTracing
         error.Message);
 
     /// <summary>Adds the trace context and the baggage of a span to the headers, as far as the header limits allow.</summary>
-    public static IReadOnlyDictionary<string, string>? Inject(Activity? activity, IReadOnlyDictionary<string, string>? headers)
+    public static IReadOnlyDictionary<string, string>? Inject(Activity? activity, IReadOnlyDictionary<string, string>? headers, ClusterView view)
     {
         if (activity is null || headers?.Count + ContextHeaders > MessageLimits.MaxHeaders)
         {
@@ -62,24 +62,35 @@ internal static class GossipTracing
 
         var carrier = headers is null ? new(StringComparer.Ordinal) : new Dictionary<string, string>(headers, StringComparer.Ordinal);
         DistributedContextPropagator.Current.Inject(activity, carrier, static (carrier, key, value) => ((Dictionary<string, string>)carrier!)[key] = value);
-        if (MessageLimits.HeaderBytes(carrier) - MessageLimits.MaxHeaderBytes is > 0 and var excess && carrier.Remove(Baggage, out var baggage)
-            && TruncateBaggage(baggage, baggage.Length - excess) is { } truncated)
+        if (!LargeContexts.IsLarge(carrier))
+        {
+            return carrier;
+        }
+
+        var room = MessageLimits.MaxHeaderBytes;
+        if (LargeContexts.IsLarge(headers) || LargeContexts.AreReadByAll(view)) // a trace must not make a message too large for an older member
+        {
+            room += ContextHeader.SizeIn(headers);
+        }
+
+        var excess = MessageLimits.HeaderBytes(carrier) - room;
+        if (excess > 0 && carrier.Remove(Baggage, out var baggage) && TruncateBaggage(baggage, baggage.Length - excess) is { } truncated)
         {
             carrier[Baggage] = truncated;
         }
 
-        return carrier.Count <= MessageLimits.MaxHeaders && MessageLimits.HeaderBytes(carrier) <= MessageLimits.MaxHeaderBytes ? carrier : headers;
+        return carrier.Count <= MessageLimits.MaxHeaders && MessageLimits.HeaderBytes(carrier) <= room ? carrier : headers;
     }
 
     /// <summary>
     /// Starts the span of a handler as a child of the sender's span, and copies the sender's baggage. Returns null if there is no listener, or if a listener
     /// throws. The message is then handled without a trace.
     /// </summary>
-    public static Activity? StartHandle(MessageContext context, ILogger logger)
+    public static Activity? StartHandle(MessageContext context, ActivitySource? hostSource, ILogger logger)
     {
         try
         {
-            return StartHandle(context);
+            return StartHandle(context, Source.HasListeners() ? Source : hostSource);
         }
         catch (Exception e)
         {
@@ -88,18 +99,23 @@ internal static class GossipTracing
         }
     }
 
-    private static Activity? StartHandle(MessageContext context)
+    private static Activity? StartHandle(MessageContext context, ActivitySource? source)
     {
-        if (!Source.HasListeners() || context is { Type: MessageTypeNumber.CacheStatus, Verb: not MessageVerb.Request })
+        if (source is null || context is { Type: MessageTypeNumber.CacheStatus, Verb: not MessageVerb.Request })
         {
             return null;
         }
 
         var propagator = DistributedContextPropagator.Current;
         propagator.ExtractTraceIdAndState(context.Headers, GetHeader, out var parent, out var state);
-        _ = ActivityContext.TryParse(parent, state, isRemote: true, out var parentContext);
+        var hasParent = ActivityContext.TryParse(parent, state, isRemote: true, out var parentContext);
+        if (!hasParent && source != Source)
+        {
+            return null; // the host's listeners have not asked for traces of messages
+        }
+
         var kind = context.Verb == MessageVerb.Request ? ActivityKind.Server : ActivityKind.Consumer;
-        var activity = AddTags(Source.StartActivity("gossip.handle", kind, parentContext), context.Type, context.Topic)
+        var activity = AddTags(source.StartActivity("gossip.handle", kind, parentContext), context.Type, context.Topic)
             ?.SetTag("gossip.sender", context.Sender.ToKey());
         if (activity is not null)
         {

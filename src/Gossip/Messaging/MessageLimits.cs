@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Text;
 using System.Text.Unicode;
 using Gossip.Transport;
@@ -43,7 +44,7 @@ internal static class MessageLimits
         ArgumentOutOfRangeException.ThrowIfGreaterThan(timeout, MaxTimeout);
         if (headers is not null)
         {
-            CheckHeaders(headers);
+            CheckHeadersAndContext(headers);
         }
     }
 
@@ -55,14 +56,36 @@ internal static class MessageLimits
         return copy;
     }
 
-    private static void CheckHeaders(IReadOnlyDictionary<string, string> headers)
+    /// <summary>Checks the headers of a reply or a stream, which have no room for a context.</summary>
+    public static void CheckHeaders(IReadOnlyDictionary<string, string>? headers) => CheckHeaders(headers?.Count ?? 0, HeaderBytes(headers));
+
+    private static void CheckHeadersAndContext(IReadOnlyDictionary<string, string> headers)
     {
-        if (headers.Count > MaxHeaders)
+        var contextBytes = ContextHeader.SizeIn(headers);
+        if (contextBytes == 0)
         {
-            throw new MessageTooLargeException($"The message has {headers.Count} headers. Send at most {MaxHeaders}.");
+            CheckHeaders(headers);
+            return;
         }
 
-        if (HeaderBytes(headers) is > MaxHeaderBytes and var size)
+        var valueBytes = contextBytes - ContextHeader.Key.Length;
+        if (valueBytes > ContextHeader.MaxValueBytes)
+        {
+            throw new MessageTooLargeException($"The RequestContext has {Base64.GetMaxDecodedFromUtf8Length(valueBytes)} bytes. "
+                + $"The limit is {Base64.GetMaxDecodedFromUtf8Length(ContextHeader.MaxValueBytes)} bytes. Move large values into the message.");
+        }
+
+        CheckHeaders(headers.Count - 1, HeaderBytes(headers) - contextBytes);
+    }
+
+    private static void CheckHeaders(int count, int size)
+    {
+        if (count > MaxHeaders)
+        {
+            throw new MessageTooLargeException($"The message has {count} headers. Send at most {MaxHeaders}.");
+        }
+
+        if (size > MaxHeaderBytes)
         {
             throw new MessageTooLargeException($"The headers have {size} bytes. The limit is {MaxHeaderBytes} bytes. Move the rest into the payload.");
         }

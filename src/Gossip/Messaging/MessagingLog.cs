@@ -44,13 +44,6 @@ internal static partial class MessagingLog
             + "Let the handler end sooner, or raise GossipOptions.StopTimeout.")]
     public static partial void DisposalTimedOut(this ILogger logger, string handler, TimeSpan timeout);
 
-    [LoggerMessage(
-        410,
-        LogLevel.Warning,
-        "Messages are sent without the caller's context ({Header}, {Size} bytes), because they can have at most 32 headers with 4096 bytes in all. "
-        + "Move large values into the message.")]
-    public static partial void ContextLeftOut(this ILogger logger, string header, int size);
-
     [LoggerMessage(411, LogLevel.Information, "A request of type {Type} went to no member, because no other one matches: " + SendResult.OnlySender + ".")]
     public static partial void SenderSkipped(this ILogger logger, string type);
 

@@ -54,7 +54,7 @@ internal sealed class MessagingService : INodeService
         Own = new OwnDelivery(host, this);
         Sender = new MessageSender(host, _lanes, _legacySender, new(host, _lanes, options), compression, bestEffort, Own, maxMessageSize);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
-        _invocation = new HandlerInvocation(host, Pipeline, Sender.Readers, compression, Sender.Parts, maxMessageSize, stopped, Counters, Instruments);
+        _invocation = new HandlerInvocation(host, Pipeline, Hosted, Sender.Readers, compression, Sender.Parts, maxMessageSize, stopped, Counters, Instruments);
         _dispatcher = new HandlerDispatcher(options, _invocation.RunAsync);
         _libraryDispatcher = new HandlerDispatcher(new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency }, _invocation.RunAsync);
         Queue = new HandlerQueue(host, _dispatcher, _invocation, Counters, stopTimeout);

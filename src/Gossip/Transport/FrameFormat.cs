@@ -7,8 +7,11 @@ internal static class FrameFormat
 {
     public const int LengthSize = sizeof(uint);
 
-    /// <summary>The largest frame that a node sends, in bytes.</summary>
+    /// <summary>The largest frame that nodes of all versions accept, in bytes.</summary>
     public const int MaxSize = 4 << 20;
+
+    /// <summary>The bytes by which a frame can exceed <see cref="MaxSize"/>, so that the caller's context fits beside the largest payload.</summary>
+    public const int ContextRoom = 128 << 10;
 
     /// <summary>The largest payload of a frame. The rest is room for headers and encryption.</summary>
     public const int MaxPayloadSize = MaxSize - (8 << 10);

@@ -31,7 +31,7 @@ internal sealed record TransportOptions
     public int MaxDatagramSize { get; init; } = 1232;
 
     /// <summary>The largest packet that can be sent or received in a frame, in bytes.</summary>
-    public int MaxFrameSize { get; init; } = 4 * 1024 * 1024;
+    public int MaxFrameSize { get; init; } = FrameFormat.MaxSize + FrameFormat.ContextRoom;
 
     /// <summary>The size of a connection's send queue in bytes, including the bytes that are being written.</summary>
     public int SendQueueBytes { get; init; } = 8 * 1024 * 1024;

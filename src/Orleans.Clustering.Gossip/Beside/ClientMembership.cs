@@ -53,6 +53,9 @@ internal sealed partial class ClientMembership(IServiceProvider services, ILogge
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
+            Node.Messages.HostLink.ReportMembershipFailure(
+                $"This client knows no silo, because its call of IManagementGrain.GetHosts failed with {e.GetType().Name}: {e.Message} "
+                + $"Let your grain call filters allow {typeof(IMembershipCopyGrain).FullName}.");
             if (_last != Answer.Failed)
             {
                 _last = Answer.Failed;

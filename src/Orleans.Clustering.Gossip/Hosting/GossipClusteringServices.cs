@@ -39,6 +39,7 @@ internal static class GossipClusteringServices
     private static void AddMessages(IServiceCollection services)
     {
         services.AddSingleton<OrleansCodec>();
+        services.AddSingleton<CallFilterWarning>();
         services.AddSingleton<OrleansMessageHost>();
         services.AddSingleton<IMessageHost>(static provider => provider.GetRequiredService<OrleansMessageHost>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, HandlerLifecycle>();

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Orleans.Hosting;
 
 /// <summary>Adds handlers of gossip messages to a silo. They can call grains, and see the sender's <see cref="RequestContext"/>.</summary>
+/// <remarks>Messages pass no grain call filter. Authorize them with middleware (<see cref="GossipMessaging.Use"/>).</remarks>
 public static class GossipHandlerSiloBuilderExtensions
 {
     /// <summary>Handles the messages of a type while the silo is active. Each gets a <typeparamref name="THandler"/> in its own service scope.</summary>

@@ -1,24 +1,28 @@
+using System.Diagnostics;
 using Gossip;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Runs the application's handlers while the silo or client can call grains, with the <see cref="RequestContext"/> of each sender.</summary>
-internal sealed partial class OrleansMessageHost(OrleansCodec codec, IServiceProvider services, ILogger<OrleansMessageHost> logger) : IMessageHost
+internal sealed class OrleansMessageHost(OrleansCodec codec, CallFilterWarning filterWarning, IServiceProvider services) : IMessageHost
 {
-    /// <summary>Its value is the dictionary of the context, written by Orleans' serializer, as Base64.</summary>
-    private const string ContextHeader = "orleans.request-context";
-
     /// <summary>The bit of <see cref="_calls"/> that refuses further calls.</summary>
     private const int Closed = 1 << 30;
+
+    /// <summary>Has the name of Orleans' source for grain calls. A span without listeners is not exported, and its children would lack their parent.</summary>
+    private static readonly ActivitySource ApplicationSource = new("Microsoft.Orleans.Application");
+
+    /// <summary>The message that is passing the middleware, whose changes to the context must reach the handler.</summary>
+    private static readonly AsyncLocal<MessageContext?> InMiddleware = new();
 
     private readonly TaskCompletionSource<GossipNode?> _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _calls;
-    private bool _hasWarned;
+
+    public ActivitySource? TraceSource => ApplicationSource;
 
     /// <summary>Ends before the call of a grain that sends, so that its caller gets the result, which names the silent silo.</summary>
     public TimeSpan? DefaultTimeout => ResponseTimeout - TimeSpan.FromTicks(Math.Min(ResponseTimeout.Ticks / 10, TimeSpan.TicksPerSecond));
@@ -38,24 +42,12 @@ internal sealed partial class OrleansMessageHost(OrleansCodec codec, IServicePro
         return running == 0 ? Task.CompletedTask : _drained.Task;
     }
 
-    public KeyValuePair<string, string>? CaptureContext()
-    {
-        var entries = RequestContext.Entries;
-        if (!entries.Any())
-        {
-            return null;
-        }
+    public KeyValuePair<string, string>? CaptureContext() => RequestContextHeader.Capture(codec);
 
-        try
-        {
-            var values = new Dictionary<string, object>(entries, comparer: null);
-            return new(ContextHeader, Convert.ToBase64String(MessagePayload.From(values, codec).Encoded.Span));
-        }
-        catch (PayloadException e)
-        {
-            WarnOnce(e);
-            return null;
-        }
+    public void EnterMiddleware(MessageContext context)
+    {
+        RequestContextHeader.Restore(context, codec);
+        InMiddleware.Value = context;
     }
 
     public async ValueTask<MessagePayload?> RunAsync(MessageContext context, MessageNext handler, CancellationToken cancellationToken)
@@ -68,10 +60,10 @@ internal sealed partial class OrleansMessageHost(OrleansCodec codec, IServicePro
                 return null;
             }
 
-            RequestContext.Clear(); // unlike the import of nothing, it allocates no execution context
-            if (context.Headers.TryGetValue(ContextHeader, out var sent))
+            if (InMiddleware.Value != context)
             {
-                RequestContextExtensions.Import(ReadContext(sent));
+                filterWarning.OnUnguardedMessage();
+                RequestContextHeader.Restore(context, codec);
             }
 
             return await handler(context, cancellationToken).ConfigureAwait(false);
@@ -84,31 +76,4 @@ internal sealed partial class OrleansMessageHost(OrleansCodec codec, IServicePro
             }
         }
     }
-
-    private Dictionary<string, object>? ReadContext(string sent)
-    {
-        try
-        {
-            return codec.Decode<Dictionary<string, object>>(Convert.FromBase64String(sent), contract: null);
-        }
-        catch (Exception e) when (e is PayloadException or FormatException)
-        {
-            WarnOnce(e);
-            return null;
-        }
-    }
-
-    /// <summary>Earlier versions delivered messages whatever their context held, so they must not fail.</summary>
-    private void WarnOnce(Exception error)
-    {
-        if (!Interlocked.Exchange(ref _hasWarned, true))
-        {
-            LogContextLeftOut(error);
-        }
-    }
-
-    [LoggerMessage(EventId = 30, Level = LogLevel.Warning,
-        Message = "Messages lose their RequestContext while it has a value that Orleans cannot write or read. "
-            + "Give its type [GenerateSerializer], and reference it in both programs.")]
-    private partial void LogContextLeftOut(Exception error);
 }

@@ -10,7 +10,7 @@ public sealed class HostileInputTests
 {
     [Theory]
     [InlineData(0u)]
-    [InlineData((4u * 1024 * 1024) + 1)]
+    [InlineData((4224u * 1024) + 1)]
     [InlineData(uint.MaxValue)]
     public async Task Frame_of_a_forbidden_size_closes_only_its_connection(uint length)
     {

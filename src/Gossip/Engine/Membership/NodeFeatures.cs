@@ -38,8 +38,11 @@ internal enum NodeFeatures : ulong
     /// <summary>The node answers on lifelines, and takes the notice that its silo was declared dead.</summary>
     Lifelines = 256,
 
+    /// <summary>The node accepts the caller's context beyond the limits of a message's headers, and frames that are larger by that context.</summary>
+    LargeContexts = 512,
+
     /// <summary>All features of this version of the library.</summary>
-    All = KeyChanges | ReceiptRows | Coordination | InterestChanges | Lanes | LargeStore | ProbeBypass | SiloMessages | Lifelines,
+    All = KeyChanges | ReceiptRows | Coordination | InterestChanges | Lanes | LargeStore | ProbeBypass | SiloMessages | Lifelines | LargeContexts,
 }
 
 /// <summary>The feature names that <see cref="ClusterMember.Features"/> reports.</summary>
@@ -54,6 +57,7 @@ internal static class FeatureNames
     public const string ProbeBypass = "probe-bypass";
     public const string SiloMessages = "silo-messages";
     public const string Lifelines = "lifelines";
+    public const string LargeContexts = "large-contexts";
 
     private const int Bits = 64;
 
@@ -80,6 +84,7 @@ internal static class FeatureNames
                     NodeFeatures.ProbeBypass => ProbeBypass,
                     NodeFeatures.SiloMessages => SiloMessages,
                     NodeFeatures.Lifelines => Lifelines,
+                    NodeFeatures.LargeContexts => LargeContexts,
                     _ => string.Create(CultureInfo.InvariantCulture, $"feature-{bit}"), // a feature of a later version
                 });
             }

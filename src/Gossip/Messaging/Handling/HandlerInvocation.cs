@@ -10,6 +10,7 @@ namespace Gossip.Messaging;
 internal sealed class HandlerInvocation(
     INodeContext host,
     InboundPipeline pipeline,
+    HostedMessages hosted,
     PayloadReaders readers,
     PayloadCompression compression,
     PartSender parts,
@@ -56,7 +57,7 @@ internal sealed class HandlerInvocation(
 
             var token = arrival.Cancellation?.Token ?? stopped.Token;
             var measurement = series?.Begin(context.Size, now) ?? default;
-            return IsObserved && context.Type >= MessageTypeNumber.FirstLibrary
+            return (IsObserved || MayContinueTrace(context)) && context.Type >= MessageTypeNumber.FirstLibrary
                 ? new ValueTask(RunObservedAsync(message, measurement, token))
                 : Respond(message, Invoke(message.Handler.Run, context, token), measurement, token);
         }
@@ -156,6 +157,8 @@ internal sealed class HandlerInvocation(
 
     private bool IsObserved => GossipTracing.HasListeners || host.Hooks.WantsHandlers();
 
+    private bool MayContinueTrace(MessageContext context) => hosted.FindTraceSource(context.Type) is not null && context.Headers.Count > 0;
+
     private void AnswerInline(InlineRequestHandler handler, in MessageOrigin origin, in Envelope envelope)
     {
         var reply = readers.For(origin.Sender.Id, handler(origin.Sender, BundleFormat.CommonOf((PayloadKind)envelope.Codec, envelope.Payload)));
@@ -191,7 +194,7 @@ internal sealed class HandlerInvocation(
         try
         {
             // The library's own messages bypass the middleware.
-            return context.Type < MessageTypeNumber.FirstLibrary ? handler(context, token) : pipeline.RunAsync(handler, context, token);
+            return context.Type < MessageTypeNumber.FirstLibrary ? handler(context, token) : hosted.RunAsync(pipeline, handler, context, token);
         }
         catch (Exception e)
         {
@@ -204,7 +207,7 @@ internal sealed class HandlerInvocation(
     {
         try
         {
-            using var activity = GossipTracing.StartHandle(message.Context, host.Logger);
+            using var activity = GossipTracing.StartHandle(message.Context, hosted.FindTraceSource(message.Context.Type), host.Logger);
             var running = host.Hooks.RunAsync(host.TimeProvider, message.Context, () => Invoke(message.Handler.Run, message.Context, token));
             await FinishAsync(message, running, measurement, activity, token).ConfigureAwait(false);
         }

@@ -1,4 +1,4 @@
-using Gossip.Primitives;
+using System.Diagnostics;
 using Gossip.Runtime;
 
 namespace Gossip.Messaging;
@@ -6,9 +6,7 @@ namespace Gossip.Messaging;
 /// <summary>Passes the application's messages through the node's <see cref="IMessageHost"/>, if it has one.</summary>
 internal sealed class HostedMessages(INodeContext node)
 {
-    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
-
-    private long _warnsAgainAt = long.MinValue;
+    private ActivitySource? _traceSource;
     private SendOptions? _sending;
     private RequestOptions? _requesting;
 
@@ -19,6 +17,7 @@ internal sealed class HostedMessages(INodeContext node)
         set
         {
             field = value;
+            _traceSource = value?.TraceSource;
             if (value?.DefaultTimeout is { Ticks: > 0 } timeout)
             {
                 timeout = timeout < MessageLimits.MaxTimeout ? timeout : MessageLimits.MaxTimeout;
@@ -40,23 +39,24 @@ internal sealed class HostedMessages(INodeContext node)
 
     public KeyValuePair<string, string>? CaptureContext(int type) => type >= MessageTypeNumber.Unregistered ? Host?.CaptureContext() : null;
 
-    /// <summary>Adds the caller's context to a message's headers. One that does not fit is left out, because earlier versions sent such messages.</summary>
-    public IReadOnlyDictionary<string, string>? AddContext(IReadOnlyDictionary<string, string>? headers, KeyValuePair<string, string> context)
-    {
-        var all = new Dictionary<string, string>(headers ?? MessageLimits.EmptyHeaders, StringComparer.Ordinal) { [context.Key] = context.Value };
-        if (all.Count <= MessageLimits.MaxHeaders && MessageLimits.HeaderBytes(all) <= MessageLimits.MaxHeaderBytes)
-        {
-            return all;
-        }
+    /// <summary>Gets the host's source of spans, if it has listeners and the type is the application's.</summary>
+    public ActivitySource? FindTraceSource(int type) => type >= MessageTypeNumber.Unregistered && _traceSource?.HasListeners() == true ? _traceSource : null;
 
-        if (node.TimeProvider.GetTicks() is var now && now >= _warnsAgainAt)
-        {
-            _warnsAgainAt = now + WarningInterval.Ticks;
-            node.Logger.ContextLeftOut(context.Key, context.Value.Length);
-        }
+    /// <summary>Gets the caller's span, if the host's own calls would continue its trace.</summary>
+    public Activity? FindCallerSpan(int type) => FindTraceSource(type) is null ? null : Activity.Current;
 
-        return headers;
-    }
+    /// <summary>Whether a message needs headers for the caller's context or trace.</summary>
+    public bool AddsHeaders(int type) => FindCallerSpan(type) is not null || CaptureContext(type).HasValue;
+
+    /// <summary>Adds the trace of a message's own span, or else that of the caller's span.</summary>
+    public IReadOnlyDictionary<string, string>? AddTrace(int type, Activity? span, IReadOnlyDictionary<string, string>? headers) =>
+        GossipTracing.Inject(span ?? FindCallerSpan(type), headers, node.View);
+
+    /// <summary>Runs the middleware and the handler. With a host, the middleware sees the sender's context.</summary>
+    public ValueTask<MessagePayload> RunAsync(InboundPipeline pipeline, MessageHandler handler, MessageContext context, CancellationToken token) =>
+        !pipeline.IsEmpty && Host is { } host && context.Type >= MessageTypeNumber.Unregistered
+            ? RunInContextAsync(host, pipeline, handler, context, token)
+            : pipeline.RunAsync(handler, context, token);
 
     public MessageHandler Wrap(MessageHandler handler)
     {
@@ -70,5 +70,13 @@ internal sealed class HostedMessages(INodeContext node)
 
         async ValueTask<MessagePayload> RunAsync(MessageContext context, CancellationToken token) =>
             await host.RunAsync(context, next, token).ConfigureAwait(false) ?? throw new AnswerException(Answer.Refused(Refusal.Stopping));
+    }
+
+    /// <summary>An async method, so that the sender's context ends with it.</summary>
+    private static async ValueTask<MessagePayload> RunInContextAsync(
+        IMessageHost host, InboundPipeline pipeline, MessageHandler handler, MessageContext context, CancellationToken token)
+    {
+        host.EnterMiddleware(context);
+        return await pipeline.RunAsync(handler, context, token).ConfigureAwait(false);
     }
 }

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Diagnostics;
 
 namespace Gossip;
 
@@ -13,11 +14,25 @@ public interface IMessageHost
     /// <remarks>The value <c>stopping</c> says that the node is about to stop.</remarks>
     const string PausedKey = Runtime.SiloRules.PausedKey;
 
+    /// <summary>The key of the header for the caller's context. Its value can have 128 KiB, beside the limits of the other headers.</summary>
+    const string ContextKey = Messaging.ContextHeader.Key;
+
+    /// <summary>The source of the host's own spans. Its listeners get the spans of handlers while the source <c>Gossip</c> has none. Read once.</summary>
+    ActivitySource? TraceSource => null;
+
     /// <summary>The timeout of the messages, requests and publications whose options set none. Null for the library's 5 s. Read once.</summary>
     TimeSpan? DefaultTimeout => null;
 
     /// <summary>Gets a header with the caller's ambient context, for a message that is being sent. Null if there is none.</summary>
+    /// <exception cref="PayloadException">The context cannot be written. The message is not sent.</exception>
     KeyValuePair<string, string>? CaptureContext();
+
+    /// <summary>Makes the sender's context the ambient one for the middleware. Called before <see cref="RunAsync"/>, if the node has middleware.</summary>
+    /// <param name="context">The message.</param>
+    /// <exception cref="PayloadException">The context cannot be read. The message fails.</exception>
+    void EnterMiddleware(MessageContext context)
+    {
+    }
 
     /// <summary>Runs a handler as soon as the host can serve it.</summary>
     /// <param name="context">The message.</param>

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Gossip.Messaging;
 
 namespace Gossip;
 
@@ -9,6 +10,8 @@ namespace Gossip;
 public sealed class MessageContext
 {
     private readonly MessageTypeRegistry _types;
+    private readonly int _payloadBytes;
+    private readonly int _contextBytes;
 
     /// <summary>
     /// Creates a context for tests that call a handler directly. The context describes a reliable message with no content and no headers. Set the properties
@@ -51,13 +54,25 @@ public sealed class MessageContext
     public required Delivery Delivery { get; init; }
 
     /// <summary>The headers that the sender attached. Keys are case-sensitive.</summary>
-    public required IReadOnlyDictionary<string, string> Headers { get; init; }
+    public required IReadOnlyDictionary<string, string> Headers
+    {
+        get;
+        init
+        {
+            field = value;
+            _contextBytes = ContextHeader.SizeIn(value) * sizeof(char);
+        }
+    }
 
     /// <summary>The content.</summary>
     public required MessagePayload Payload
     {
         get;
-        init => (field, HeldBytes) = (value, value.Bundle is { } bundle ? Math.Max(bundle.Size, bundle.ReceivedBytes) : value.Size);
+        init
+        {
+            field = value;
+            _payloadBytes = value.Bundle is { } bundle ? Math.Max(bundle.Size, bundle.ReceivedBytes) : value.Size;
+        }
     }
 
     /// <summary>What the node's <see cref="IMessageHost"/> keeps with the message for its own methods.</summary>
@@ -68,8 +83,9 @@ public sealed class MessageContext
     /// <summary>The number that the publisher gave a publication, or 0.</summary>
     internal ulong PublicationNumber { get; init; }
 
-    /// <summary>The memory that the content holds in a queue, with all its forms.</summary>
-    internal int HeldBytes { get; private init; }
+    /// <summary>The memory that the message holds in a queue: all forms of its content, and the caller's context.</summary>
+    /// <remarks>The context counts only up to the size of one frame's payload, because a queue may have just the room for the largest payload.</remarks>
+    internal int HeldBytes => Math.Max(_payloadBytes, Math.Min(_payloadBytes + _contextBytes, MessageLimits.MaxPayloadSize));
 
     /// <summary>The size of the encoded content in bytes.</summary>
     public int Size => Payload.Size;

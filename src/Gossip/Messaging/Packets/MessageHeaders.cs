@@ -15,6 +15,7 @@ internal ref struct MessageHeaders(IReadOnlyDictionary<string, string>? outgoing
     private int _field;
     private int _count;
     private int _bytes;
+    private bool _hasContext;
 
     public readonly IReadOnlyDictionary<string, string>? Outgoing => outgoing;
 
@@ -44,15 +45,26 @@ internal ref struct MessageHeaders(IReadOnlyDictionary<string, string>? outgoing
     {
         _message = message;
         _field = field;
-        return MessageHeader.TryRead(encoded, out var header)
-            && ++_count <= MessageLimits.MaxHeaders
-            && (_bytes += header.Key.Length + header.Value.Length) <= MessageLimits.MaxHeaderBytes;
+        if (!MessageHeader.TryRead(encoded, out var header))
+        {
+            return false;
+        }
+
+        if (!_hasContext && ContextHeader.IsKey(header.Key))
+        {
+            _hasContext = true;
+            return header.Value.Length <= ContextHeader.MaxValueBytes;
+        }
+
+        _count++;
+        _bytes += header.Key.Length + header.Value.Length;
+        return _count <= MessageLimits.MaxHeaders && _bytes <= MessageLimits.MaxHeaderBytes;
     }
 
     /// <summary>Decodes the received headers.</summary>
     public readonly IReadOnlyDictionary<string, string> Read()
     {
-        if (_count == 0)
+        if (_count == 0 && !_hasContext)
         {
             return MessageLimits.EmptyHeaders;
         }

@@ -187,10 +187,14 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
         _routes[member] = relayId;
     }
 
+    /// <summary>Any member can be the relay, and one before version 0.6 closes the connection at such a frame.</summary>
+    private bool FitsWithContext(ReadOnlySpan<byte> packet) =>
+        packet.Length + RelayFrame.Overhead <= MessageLimits.MaxFrameSize + FrameFormat.ContextRoom && LargeContexts.AreReadByAll(host.View);
+
     /// <summary>Wraps a packet, and sends it on a connection, or else to a member. Returns false if it would not fit in a frame.</summary>
     private bool TrySend(ITransportConnection? connection, ClusterMember? to, MessageKind kind, NodeInstance target, ReadOnlySpan<byte> packet)
     {
-        if (packet.Length + RelayFrame.Overhead > MessageLimits.MaxFrameSize)
+        if (packet.Length + RelayFrame.Overhead > MessageLimits.MaxFrameSize && !FitsWithContext(packet))
         {
             return false;
         }

@@ -28,6 +28,11 @@ internal sealed class BestEffortSender(
             return new(isSent ? outbox.SentResult : outbox.NotSentResult);
         }
 
+        if (LargeContexts.IsTooLargeFor(recipient, options.Headers, host))
+        {
+            return new(LargeContexts.Refusal.ToResult(recipient.Instance));
+        }
+
         using var buffer = new RentedBuffer(Envelope.BodySizeBound(content, options.Headers));
         var writer = new WireWriter(buffer.Bytes);
         Envelope.WriteBody(ref writer, MessageMode.BestEffort, type, content, host.TimeProvider.GetUtcNow(), options.Headers, options.Timeout);
@@ -40,6 +45,11 @@ internal sealed class BestEffortSender(
     public async ValueTask<Answer?> TryBroadcastAsync(
         int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
+        if (LargeContexts.IsLarge(options.Headers) && !LargeContexts.AreReadByAll(host.View))
+        {
+            return null;
+        }
+
         using var wait = spaceWaiter.Begin(default, QueueFullMode.Wait, options.Timeout, cancellationToken);
         try
         {

@@ -137,6 +137,12 @@ internal sealed class MessageSender(
                 continue;
             }
 
+            if (LargeContexts.IsTooLargeFor(recipient, options.Headers, host))
+            {
+                _ = part.FollowAsync(new(LargeContexts.Refusal.ToResult(recipient.Instance)));
+                continue;
+            }
+
             if (differ || !isEncoded)
             {
                 content = ContentFor(differ ? to.Slice(i, 1) : to[i..], payload, options.MayCompress);
@@ -247,6 +253,11 @@ internal sealed class MessageSender(
         if (!recipient.IsPresent && recipient.Refusal is { } refusal)
         {
             return new((recipient.Instance, refusal));
+        }
+
+        if (LargeContexts.IsTooLargeFor(recipient, options.Headers, host))
+        {
+            return new((recipient.Instance, LargeContexts.Refusal));
         }
 
         var content = ContentFor([recipient], payload, options.MayCompress);

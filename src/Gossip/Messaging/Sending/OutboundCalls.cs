@@ -48,7 +48,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
     {
         messaging.ThrowIfStopping();
         var series = _instruments.Find(MessageOperation.Send, type, topic: null);
-        var isObserved = !_outbound.IsEmpty || GossipTracing.HasListeners || series is { IsSampleDue: true } || messaging.Hosted.CaptureContext(type).HasValue;
+        var isObserved = !_outbound.IsEmpty || GossipTracing.HasListeners || series is { IsSampleDue: true } || messaging.Hosted.AddsHeaders(type);
         var isPosted = _sender.TryPost(to, type, payload, messaging.Hosted.Complete(type, (SendOptions?)null).Timeout, isObserved);
         if (isPosted == true)
         {
@@ -82,6 +82,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
     public Target.Recipient ChooseOne(Target target, int type)
     {
         messaging.ThrowIfStopping();
+        messaging.HostLink.ThrowIfSilosAreUnknown(target, type);
         return _sender.Resolve(Target.Random(target), type) is [{ Instance.Id.IsNone: false } chosen] ? chosen
             : throw new MemberUnreachableException(_sender.SkipsSender(target, type)
                 ? $"No other member matches the target of the request: {SendResult.OnlySender}."
@@ -97,6 +98,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         messaging.ThrowIfStopping();
+        messaging.HostLink.ThrowIfSilosAreUnknown(target, type);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var recipients = target.IsGroup ? Audience.Awaited(_sender.Resolve(target, type), out _) : _sender.Resolve(target, type);
         var requests = recipients.Select(recipient => AskAsync(recipient, linkedSource.Token)).ToArray();

@@ -16,6 +16,7 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     private readonly OutboundPipeline _middleware = messaging.Outbound;
     private readonly TimeProvider _time = messaging.Time;
     private readonly HostedMessages _hosted = messaging.Hosted;
+    private readonly MessageHostLink _hostLink = messaging.HostLink;
     private readonly PayloadReaders _readers = messaging.Sender.Readers;
 
     /// <summary>Starts a call. All errors are reported through the returned task.</summary>
@@ -101,6 +102,7 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
 
         try
         {
+            _hostLink.ThrowIfSilosAreUnknown(call.Target, call.Type);
             return _hosted.CaptureContext(call.Type) is { } context
                 ? StartTracedAsync(AddContext(call, context), ref measurement, cancellationToken)
                 : StartTracedAsync(call, ref measurement, cancellationToken);
@@ -118,11 +120,14 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     private OutboundCall<TOptions> AddContext(in OutboundCall<TOptions> call, KeyValuePair<string, string> context)
     {
         var message = Describe(call);
-        return call with { Options = Apply(call.Options, message with { Headers = _hosted.AddContext(message.Headers, context) }) };
+        var headers = new Dictionary<string, string>(message.Headers ?? MessageLimits.EmptyHeaders, StringComparer.Ordinal) { [context.Key] = context.Value };
+        return call with { Options = Apply(call.Options, message with { Headers = headers }) };
     }
 
     private ValueTask<TResult> StartTracedAsync(in OutboundCall<TOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken) =>
-        GossipTracing.HasListeners ? TraceAsync(call, cancellationToken) : Start(call, ref measurement, cancellationToken);
+        GossipTracing.HasListeners || _hosted.FindCallerSpan(call.Type) is not null
+            ? TraceAsync(call, cancellationToken)
+            : Start(call, ref measurement, cancellationToken);
 
     private async ValueTask<TResult> TraceAsync(OutboundCall<TOptions> call, CancellationToken cancellationToken)
     {
@@ -132,7 +137,7 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
         try
         {
             var message = Describe(call);
-            var options = Apply(call.Options, message with { Headers = GossipTracing.Inject(activity, message.Headers) });
+            var options = Apply(call.Options, message with { Headers = _hosted.AddTrace(call.Type, activity, message.Headers) });
             CallMeasurement none = default;
             var result = await Start(call with { Options = options }, ref none, cancellationToken).ConfigureAwait(false);
             if (FindFailure(result) is var (outcome, error))

@@ -12,6 +12,7 @@ public sealed class MessageHostLink
     private readonly INodeContext _node;
     private readonly SiloNotices _notices;
     private volatile Tuple<ClusterView, ClusterMember[]>? _silos;
+    private volatile string? _membershipFailure;
 
     internal MessageHostLink(INodeContext node, SiloNotices notices) => (_node, _notices) = (node, notices);
 
@@ -38,6 +39,15 @@ public sealed class MessageHostLink
     {
         ArgumentNullException.ThrowIfNull(states);
         _node.Silos.Follow(states);
+        _membershipFailure = null;
+    }
+
+    /// <summary>Records why Orleans' membership cannot be read, until the next <see cref="Follow"/>.</summary>
+    /// <param name="cause">The text of the <see cref="MemberUnreachableException"/> that the application's calls throw while the node knows no silo.</param>
+    public void ReportMembershipFailure(string cause)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(cause);
+        _membershipFailure = cause;
     }
 
     /// <summary>Waits until another silo says that Orleans has declared this silo dead. It repeats that while this silo runs.</summary>
@@ -53,4 +63,13 @@ public sealed class MessageHostLink
 
     /// <summary>Makes all senders go on without this node. Call it before the handlers close. It waits for a silent node for 2 s.</summary>
     public Task EndServingAsync(CancellationToken cancellationToken) => _notices.GiveAsync(isStopping: true, cancellationToken);
+
+    /// <summary>Prevents an empty result, which would say that no silo matches the target.</summary>
+    internal void ThrowIfSilosAreUnknown(Target target, int type)
+    {
+        if (_membershipFailure is { } cause && type >= MessageTypeNumber.Unregistered && !target.IsSingleNode && !_node.Silos.HasSilos)
+        {
+            throw new MemberUnreachableException(cause);
+        }
+    }
 }
