@@ -55,7 +55,7 @@ internal sealed class MessagingService : INodeService
         Own = new OwnDelivery(host, this);
         Sender = new MessageSender(host, _lanes, _legacySender, new(host, _lanes, options), compression, bestEffort, Own, maxMessageSize);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
-        _invocation = new HandlerInvocation(host, Pipeline, Sender.Readers, compression, Sender.Parts, maxMessageSize, stopped, Counters, Instruments);
+        _invocation = new HandlerInvocation(host, Pipeline, Hosted, Sender.Readers, compression, Sender.Parts, maxMessageSize, stopped, Counters, Instruments);
         var libraryLimits = new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency, HandlerBytes = MessageLimits.DefaultHandlerBytes };
         _dispatcher = new HandlerDispatcher(Overload, _invocation.RunAsync) { DescribeNode = () => host.Describe(host.Self) };
         _libraryDispatcher = new HandlerDispatcher(new OverloadRule(libraryLimits, Overload.LetsMessagesWait), _invocation.RunAsync);

@@ -103,7 +103,7 @@ internal sealed class HandlerRoom(OverloadRule rule)
 
     /// <summary>Where no number limits the queue, even an empty message must take bytes.</summary>
     private long BytesOf(MessageContext context, int copies) => rule.LetsMessagesWait
-        ? (long)context.HeldBytes + context.HeaderBytes + MessageOverhead + (copies * CopyOverhead)
+        ? (long)context.BytesWithHeaders + MessageOverhead + (copies * CopyOverhead)
         : context.HeldBytes;
 
     private bool HasPlace(HandlerEntry handler)
