@@ -7,7 +7,9 @@ namespace Gossip.Codecs;
 /// <summary>Gives a value that Orleans has read the fields that only its copy from MessagePack has. That copy is a tree, so the walk ends.</summary>
 internal sealed class MemberFiller
 {
-    /// <summary>False if the value has objects that cannot be changed in place, such as those in a set.</summary>
+    private static readonly Type?[] InOrderOfAdding = [typeof(HashSet<>), typeof(Queue<>), typeof(LinkedList<>)];
+
+    /// <summary>False if the value has objects that cannot be changed in place, such as the keys of a map.</summary>
     public bool IsComplete { get; private set; } = true;
 
     /// <summary>Changes <paramref name="value"/>. For a struct, that is its box.</summary>
@@ -16,6 +18,8 @@ internal sealed class MemberFiller
         switch (value, copy)
         {
             case (null or string or byte[], _) or (_, null):
+                break;
+            case (IEnumerable, _) when IsDefault(value) || IsDefault(copy): // an ImmutableArray without an array cannot be read
                 break;
             case (IDictionary map, IDictionary copies):
                 FillValues(map, copies);
@@ -36,6 +40,23 @@ internal sealed class MemberFiller
         _ => [],
     };
 
+    private static Type? DefinitionOf(object value) => value.GetType().IsGenericType ? value.GetType().GetGenericTypeDefinition() : null;
+
+    private static bool HasOrderOfCopy(object collection) => collection is IList or ITuple || InOrderOfAdding.Contains(DefinitionOf(collection));
+
+    private static bool MayLackFields(Type type) => OrleansFields.Of(type).Length > 0 || Array.Exists(type.GenericTypeArguments, MayLackFields);
+
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The library itself calls both methods of a HashSet.")]
+    private static void Refill(object set, object?[] elements)
+    {
+        var add = set.GetType().GetMethod(nameof(HashSet<>.Add))!;
+        set.GetType().GetMethod(nameof(HashSet<>.Clear))!.Invoke(set, []);
+        foreach (var element in elements)
+        {
+            add.Invoke(set, [element]);
+        }
+    }
+
     private static bool IsOwnStruct(object? value) => value is ValueType && OrleansFields.Of(value.GetType()).Length > 0;
 
     [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "A structure needs no constructor.")]
@@ -45,7 +66,7 @@ internal sealed class MemberFiller
     private void FillFields(object value, object copy)
     {
         var fields = OrleansFields.Of(copy.GetType());
-        IsComplete &= fields.Length > 0 || !copy.GetType().IsGenericType; // such as a KeyValuePair
+        IsComplete &= fields.Length > 0 || !MayLackFields(copy.GetType()); // such as a KeyValuePair
         foreach (var (field, _, role) in fields)
         {
             var own = field.GetValue(value);
@@ -79,10 +100,9 @@ internal sealed class MemberFiller
 
     private void FillElements(object collection, object?[] elements, object?[] copies)
     {
-        // Other collections may have another order than their copy, or depend on the hash codes of their elements.
-        if (collection is not (IList or ITuple) || elements.Length != copies.Length)
+        if (elements.Length != copies.Length || !HasOrderOfCopy(collection))
         {
-            IsComplete = false;
+            IsComplete &= !elements.Any(static element => element is not null && MayLackFields(element.GetType()));
             return;
         }
 
@@ -97,6 +117,11 @@ internal sealed class MemberFiller
             {
                 IsComplete &= !IsOwnStruct(elements[i]);
             }
+        }
+
+        if (DefinitionOf(collection) == typeof(HashSet<>))
+        {
+            Refill(collection, elements); // their hash codes may have changed
         }
     }
 }

@@ -11,7 +11,7 @@ public interface IGossipMessaging
     /// <param name="cancellationToken">Stops retrying. Targets that already have the message may still handle it.</param>
     /// <returns>The outcome at each target. A failed delivery does not throw, so check <see cref="SendResult.Succeeded"/>.</returns>
     /// <exception cref="MessageTypeException">The type cannot be serialized, or the type number is out of range.</exception>
-    /// <exception cref="PayloadException">The object, or Orleans' <c>RequestContext</c>, cannot be encoded.</exception>
+    /// <exception cref="PayloadException">The object cannot be encoded.</exception>
     /// <exception cref="MessageTooLargeException">
     /// The payload exceeds its limit (see <see cref="GossipMessaging.MaxMessageSize"/> and <see cref="MessagingOptions.MaxMessageBytes"/>), or the headers
     /// exceed their limits (32 headers, 4096 bytes), or Orleans' <c>RequestContext</c> exceeds 96 KiB.

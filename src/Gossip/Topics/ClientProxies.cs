@@ -250,7 +250,7 @@ internal sealed class ForwardingConsumer : TopicConsumer
             Origin = context.Sender,
             Number = context.PublicationNumber,
         };
-        var options = new SendOptions { Delivery = context.Delivery, Headers = context.Headers, FailsFast = true, ContentType = context.Type };
+        var options = new SendOptions { Delivery = context.Delivery, Headers = context.Headers, FailsFast = true, Topic = context.Topic };
         if (context.WaitsUntil is { } deadline && sender.TimeToWaitAt(client, deadline) * ShareOfTimeout is var left && left > options.Timeout)
         {
             options = options with { Timeout = left };

@@ -29,6 +29,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     private readonly PublicationPath _publications;
     private readonly TopicRequestDelivery _requestDelivery;
     private readonly TopicRequestPath _requests;
+    private readonly CancellationToken _stopping;
     private readonly CancellationToken _stopped;
 
     internal GossipTopics(INodeContext host, MessagingService messages, MessagingOptions options)
@@ -41,6 +42,9 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         _viewFollower = new ViewFollower(_host, Refresh, _stopped);
         (messages.Notices.OwnSubscriptions, messages.Notices.LearnSubscriptionsAsync) = (() => _local.Version, _tracker.LearnAsync);
         host.Silos.Changed += _viewFollower.OnViewChanged;
+        var stopping = new CancellationTokenSource(); // has no timer, so it needs no disposal
+        _stopping = stopping.Token;
+        messages.BeforeStop(_ => stopping.CancelAsync());
         var proxies = new ClientProxies(_host, messages.Sender, _local, _announcer, _stopped);
         _publisher = new TopicPublisher(_host, messages.Sender, _local, _delivery, _tracker, Counters);
         Handover = new ProxyHandover(_host, messages, proxies, _tracker, _publisher.Readers);
@@ -122,7 +126,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     public async Task<TopicInbox> OpenInboxAsync(string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default)
     {
         options = SubscribeOptions.Checked(options);
-        var inbox = new TopicInbox(pattern, new InboxBuffer(options, _options.HandlerBytes, _host.TimeProvider), _stopped);
+        var inbox = new TopicInbox(pattern, new InboxBuffer(options, _options.HandlerBytes, _host.TimeProvider, _stopping), _stopped);
         try
         {
             inbox.Attach(await AddAsync(pattern, inbox.Messages, options, cancellationToken).ConfigureAwait(false));
@@ -152,7 +156,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         options = _messages.Hosted.Complete(type, options);
         if (_messages.Overload.Bounds(options.WhenFull))
         {
-            options = options with { ContentType = type };
+            options = options with { Topic = topic };
         }
 
         // The task must not be a pooled one: programs may block on it, or await it twice.

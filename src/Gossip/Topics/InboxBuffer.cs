@@ -6,7 +6,7 @@ using Gossip.Primitives;
 namespace Gossip.Topics;
 
 /// <summary>The publications of a <see cref="TopicInbox"/> that wait to be read, limited in number and in bytes. Thread-safe.</summary>
-internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeProvider time)
+internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeProvider time, CancellationToken stopping)
 {
     private readonly Lock _gate = new();
     private readonly Channel<MessageContext> _channel = Channel.CreateUnbounded<MessageContext>();
@@ -20,7 +20,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeP
     /// <summary>Without the lock, the result is only a hint.</summary>
     public bool HasRoom(int size, int ahead) => _count + ahead < options.InboxCapacity && _bytes + size <= maxBytes;
 
-    public bool LetsWait(MessageContext context) => _letsWait && context.WaitsUntil is not null;
+    public bool LetsWait(MessageContext context) => _letsWait && context.WaitsUntil is not null && !stopping.IsCancellationRequested;
 
     /// <summary>The handler of the subscription. While it waits for room, the later publications of that publisher stay in the handler queue.</summary>
     public async ValueTask<MessagePayload> AddAsync(MessageContext context, CancellationToken cancellationToken)
@@ -33,7 +33,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeP
                 throw new AnswerException(Answer.Refused(TopicInbox.FullReason));
             }
 
-            await changed.WaitAsync(left, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changed.WaitAsync(left, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return _channel.Writer.TryWrite(context) ? default : throw new AnswerException(new Answer(SendOutcome.NoHandler, "the subscription has ended"));

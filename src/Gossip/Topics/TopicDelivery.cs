@@ -128,7 +128,7 @@ internal sealed class TopicDelivery
             Payload = publication.Payload,
             Topic = publication.Topic,
             PublicationNumber = publication.Number,
-            WaitsUntil = message.Arrival.MayWait && _messages.Overload.LetsMessagesWait ? message.Arrival.Deadline : null,
+            WaitsUntil = message.Arrival.MayWait && _messages.Overload.LetsHandlersWait ? message.Arrival.Deadline : null,
         };
         var (ungrouped, groups) = (publication.GroupsOnly ? [] : Match(publication.Topic).Ungrouped, publication.GroupRecipients);
         if (batch is not null && !isForwarded && (ungrouped, groups) is ([var consumer], []) && consumer.Takes(context))

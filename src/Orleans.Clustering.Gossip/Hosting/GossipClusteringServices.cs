@@ -41,6 +41,7 @@ internal static class GossipClusteringServices
         services.AddSingleton<OrleansCodec>();
         services.AddSingleton<CallFilterWarning>();
         services.AddSingleton<OrleansMessageHost>();
+        services.AddSingleton<RequestContextHeader>();
         services.AddSingleton<IMessageHost>(static provider => provider.GetRequiredService<OrleansMessageHost>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, HandlerLifecycle>();
         services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>, HandlerLifecycle>();

@@ -7,7 +7,7 @@ using Orleans.Configuration;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Runs the application's handlers while the silo or client can call grains, with the <see cref="RequestContext"/> of each sender.</summary>
-internal sealed class OrleansMessageHost(OrleansCodec codec, CallFilterWarning filterWarning, IServiceProvider services) : IMessageHost
+internal sealed class OrleansMessageHost(RequestContextHeader contextHeader, CallFilterWarning filterWarning, IServiceProvider services) : IMessageHost
 {
     /// <summary>The bit of <see cref="_calls"/> that refuses further calls.</summary>
     private const int Closed = 1 << 30;
@@ -42,11 +42,11 @@ internal sealed class OrleansMessageHost(OrleansCodec codec, CallFilterWarning f
         return running == 0 ? Task.CompletedTask : _drained.Task;
     }
 
-    public KeyValuePair<string, string>? CaptureContext() => RequestContextHeader.Capture(codec);
+    public KeyValuePair<string, string>? CaptureContext() => contextHeader.Capture();
 
     public void EnterMiddleware(MessageContext context)
     {
-        RequestContextHeader.Restore(context, codec);
+        contextHeader.Restore(context);
         InMiddleware.Value = context;
     }
 
@@ -63,7 +63,7 @@ internal sealed class OrleansMessageHost(OrleansCodec codec, CallFilterWarning f
             if (InMiddleware.Value != context)
             {
                 filterWarning.OnUnguardedMessage();
-                RequestContextHeader.Restore(context, codec);
+                contextHeader.Restore(context);
             }
 
             return await handler(context, cancellationToken).ConfigureAwait(false);

@@ -1,13 +1,16 @@
 using Gossip;
+using Microsoft.Extensions.Logging;
 
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Carries the <see cref="RequestContext"/> in a header: its dictionary, written by Orleans' serializer, as Base64.</summary>
-internal static class RequestContextHeader
+/// <remarks>A value that Orleans cannot write or read fails no message, because released versions have delivered such messages.</remarks>
+internal sealed partial class RequestContextHeader(OrleansCodec codec, ILogger<OrleansMessageHost> logger)
 {
-    private const string Advice = "Give the types of its values [GenerateSerializer], and reference them in both programs.";
+    private bool _hasWarnedOfWriting;
+    private bool _hasWarnedOfReading;
 
-    public static KeyValuePair<string, string>? Capture(OrleansCodec codec)
+    public KeyValuePair<string, string>? Capture()
     {
         var entries = RequestContext.Entries;
         if (!entries.Any())
@@ -17,16 +20,15 @@ internal static class RequestContextHeader
 
         try
         {
-            var values = new Dictionary<string, object>(entries, comparer: null);
-            return new(IMessageHost.ContextKey, Convert.ToBase64String(MessagePayload.From(values, codec).Encoded.Span));
+            return Write(entries);
         }
-        catch (PayloadException e)
+        catch (PayloadException)
         {
-            throw new PayloadException($"The RequestContext cannot be sent. {Advice} {e.Message}", e);
+            return Write(entries.Where(CanWrite));
         }
     }
 
-    public static void Restore(MessageContext message, OrleansCodec codec)
+    public void Restore(MessageContext message)
     {
         RequestContext.Clear(); // unlike the import of nothing, it allocates no execution context
         if (!message.Headers.TryGetValue(IMessageHost.ContextKey, out var sent))
@@ -40,7 +42,38 @@ internal static class RequestContextHeader
         }
         catch (Exception e) when (e is PayloadException or FormatException)
         {
-            throw new PayloadException($"The sender's RequestContext cannot be read. {Advice} {e.Message}", e);
+            if (!Interlocked.Exchange(ref _hasWarnedOfReading, true))
+            {
+                LogLeftOut("their RequestContext, because Orleans cannot read a value", e);
+            }
         }
     }
+
+    private KeyValuePair<string, string> Write(IEnumerable<KeyValuePair<string, object>> entries)
+    {
+        var values = new Dictionary<string, object>(entries, comparer: null);
+        return new(IMessageHost.ContextKey, Convert.ToBase64String(MessagePayload.From(values, codec).Encoded.Span));
+    }
+
+    private bool CanWrite(KeyValuePair<string, object> entry)
+    {
+        try
+        {
+            _ = Write([entry]);
+            return true;
+        }
+        catch (PayloadException e)
+        {
+            if (!Interlocked.Exchange(ref _hasWarnedOfWriting, true))
+            {
+                LogLeftOut($"the value '{entry.Key}' of their RequestContext, because Orleans cannot write it", e);
+            }
+
+            return false;
+        }
+    }
+
+    [LoggerMessage(EventId = 30, Level = LogLevel.Warning,
+        Message = "Messages lose {Loss}. Give its type [GenerateSerializer], and reference it in both programs. This is logged once.")]
+    private partial void LogLeftOut(string loss, Exception error);
 }

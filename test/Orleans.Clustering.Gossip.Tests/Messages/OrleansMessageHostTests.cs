@@ -32,15 +32,11 @@ public sealed class OrleansMessageHostTests
         RequestContext.Set("token", new string('x', 96 << 10));
         await AssertEachCallThrowsAsync<MessageTooLargeException>(client, silo);
 
-        RequestContext.Set("token", new Unserializable());
-        await Assert.ThrowsAnyAsync<Exception>(() => grain.GetAsync("token"));
-        await AssertEachCallThrowsAsync<PayloadException>(client, silo);
+        RequestContext.Set("token", "kept");
+        RequestContext.Set("local", new Unserializable());
+        await AssertEachCallSeesAsync("kept", client, silo);
 
         RequestContext.Clear();
-        var unreadable = new SendOptions { Headers = new Dictionary<string, string> { [IMessageHost.ContextKey] = "AAAA" } };
-        var result = await client.Messages.SendAsync(Silos, Type, MessagePayload.Empty, unreadable, Token);
-        Assert.Contains("RequestContext cannot be read", Assert.Single(result.Targets).Error, StringComparison.Ordinal);
-
         foreach (var length in (int[])[1500, 3000, 95 << 10])
         {
             var token = new Random(length).GetHexString(length);

@@ -38,7 +38,8 @@ public sealed class SiloMessageTests
         RequestContext.Set("token", new string('x', 5000));
         await ExpectAsync(await client.Messages.SendAsync(Target.Tag("web").IncludingSelf(), message, Sending, Token), "7, ann/12/paid, ");
         RequestContext.Clear();
-        await ExpectAsync(await client.Messages.SendAsync(Target.All, message, Sending, Token), "7, , ");
+        var unreadable = Sending with { Headers = new Dictionary<string, string> { ["orleans.request-context"] = "AAAA" } };
+        await ExpectAsync(await client.Messages.SendAsync(Target.All, message, unreadable, Token), "7, , ");
         Assert.Equal([grain], (await first.Store.SetAsync<List<object>>("grains", [grain], Token))!.Read<List<object>>());
 
         first.Messages.HandleRequest<Payment, Payment>(static (payment, _, _) => new(payment));

@@ -53,6 +53,8 @@ public sealed class StoredValueTests
 
         Check(shipped);
         Check(new[] { shipped });
+        Check(new HashSet<Shipped> { shipped });
+        Check(new Queue<Shipped>([shipped]));
         Check(new List<Point> { point });
         Check(new Dictionary<string, Point> { ["a"] = point });
         Check(new Carrying<Point?>(point));
@@ -68,6 +70,15 @@ public sealed class StoredValueTests
             Assert.Equal(value, updated.Value);
             Assert.Equal(DateTimeKind.Local, updated.At.Kind);
         }
+    }
+
+    [Fact]
+    public void Collection_that_a_later_version_of_a_type_adds_is_no_obstacle()
+    {
+        var bundle = _silo.Encode(new Timed<Point>(new() { Y = 2 }, Local)).Payload.Bundle!;
+        byte[] renamed = [.. BitConverter.GetBytes(_silo.NumberOf<Grown>()), .. bundle.Orleans.Span[sizeof(int)..]];
+
+        Assert.Equal(2, Read<Grown>(StoredBundle.Pack(bundle with { Orleans = renamed })).Value.Y);
     }
 
     [Fact]
@@ -87,7 +98,7 @@ public sealed class StoredValueTests
     [Fact]
     public void Half_full_store_gets_a_second_form_only_where_it_is_needed()
     {
-        var small = new Carrying<int>(7);
+        var small = new Carrying<Dictionary<int, int>>(new() { [1] = 7 });
         var needed = new Timed<string>(LongText, Local);
         Assert.NotNull(Read<MessagePayload>(Store(small)).Bundle);
         Assert.Equal(StoredLayout.Whole, Read<MessagePayload>(Store(needed)).Bundle!.Layout); // as version 0.5 reads it
@@ -159,6 +170,9 @@ public sealed class StoredValueTests
 
     [GenerateSerializer]
     internal sealed record Timed<T>(T Value, DateTime At);
+
+    [GenerateSerializer]
+    internal sealed record Grown(Point Value, DateTime At, ImmutableArray<int> Added);
 
     [GenerateSerializer]
     [JsonConverter(typeof(Reverser))]

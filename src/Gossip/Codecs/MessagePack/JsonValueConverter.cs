@@ -11,7 +11,7 @@ internal sealed class JsonValueConverter(JsonTypeInfo info) : MessagePackConvert
 {
     private readonly JsonElementConverter _json = new();
     private readonly bool _isOfUser = !UserCode.IsLibrary(info.Converter.GetType());
-    private readonly FieldInfo? _onlyField = FindOnlyField(info.Type);
+    private readonly FieldInfo[] _fields = FindFields(info.Type);
 
     /// <summary>How many values this thread has written by converters that may hide their content, as by encrypting it.</summary>
     [field: ThreadStatic]
@@ -37,15 +37,28 @@ internal sealed class JsonValueConverter(JsonTypeInfo info) : MessagePackConvert
     internal override object ReadObject(ref MessagePackReader reader) =>
         ((JsonElement)_json.ReadObject(ref reader)).Deserialize(info) ?? throw reader.Error($"found nil instead of {info.Type}");
 
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Without its field, a type counts as hidden.")]
-    private static FieldInfo? FindOnlyField(Type type)
-    {
-        var fields = type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic);
-        return fields.Length == 1 && (type.IsValueType || type.BaseType == typeof(object)) ? fields[0] : null;
-    }
+    /// <summary>Empty for a type whose base may have further ones.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Without its fields, a type counts as hidden.")]
+    private static FieldInfo[] FindFields(Type type) =>
+        type.IsValueType || type.BaseType == typeof(object) ? type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic) : [];
 
-    /// <summary>Whether the JSON is just the one field of a value, as for a typed id.</summary>
-    private bool ShowsAll(JsonElement json, object value) => value.GetType() == Type
-        && _onlyField?.GetValue(value) is (IConvertible or Guid) and var content
-        && json.ToString() == Convert.ToString(content, CultureInfo.InvariantCulture);
+    private static string[] WordsOf(JsonElement json) => json.ValueKind switch
+    {
+        JsonValueKind.Object => [.. json.EnumerateObject().Select(static member => member.Value.ToString())],
+        JsonValueKind.Array => [.. json.EnumerateArray().Select(static item => item.ToString())],
+        _ => [json.ToString(), .. json.ToString().Split(' ')],
+    };
+
+    /// <summary>Whether the JSON has each field of a value in plain, as for a typed id or an amount of money.</summary>
+    private bool ShowsAll(JsonElement json, object value)
+    {
+        if (_fields.Length == 0 || value.GetType() != Type)
+        {
+            return false;
+        }
+
+        var words = WordsOf(json);
+        return _fields.Select(field => field.GetValue(value)).All(content =>
+            content is IConvertible or Guid && words.Contains(Convert.ToString(content, CultureInfo.InvariantCulture), StringComparer.Ordinal));
+    }
 }

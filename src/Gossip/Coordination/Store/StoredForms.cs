@@ -34,6 +34,11 @@ internal sealed class StoredForms(MessageTypeRegistry types, Func<StoreFacts> re
             return bundle.Common;
         }
 
+        if (facts is { HasOlderReader: true, HasSiloOf04: false, IsHalfFull: false })
+        {
+            return new(bundle); // as version 0.5 writes it
+        }
+
         var sharedBytes = bundle.Orleans.Length < MinSharedBytes ? 0 : SharedTexts.Find(bundle).Sum(static text => text.Length);
         var isWorthSharing = sharedBytes >= MinSharedBytes;
         if (!isWorthSharing && !facts.IsHalfFull && !bundle.WasOrleansOnly)

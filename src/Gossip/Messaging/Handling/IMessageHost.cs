@@ -24,12 +24,10 @@ public interface IMessageHost
     TimeSpan? DefaultTimeout => null;
 
     /// <summary>Gets a header with the caller's ambient context, for a message that is being sent. Null if there is none.</summary>
-    /// <exception cref="PayloadException">The context cannot be written. The message is not sent.</exception>
     KeyValuePair<string, string>? CaptureContext();
 
     /// <summary>Makes the sender's context the ambient one for the middleware. Called before <see cref="RunAsync"/>, if the node has middleware.</summary>
     /// <param name="context">The message.</param>
-    /// <exception cref="PayloadException">The context cannot be read. The message fails.</exception>
     void EnterMiddleware(MessageContext context)
     {
     }

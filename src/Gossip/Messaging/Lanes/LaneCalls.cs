@@ -222,20 +222,20 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
 
     private bool TryCharge(PendingCall call, int size, QueueFullMode whenFull)
     {
-        if (!context.Rule.Bounds(whenFull) || call.Type == PartFormat.Type) // a large message is charged whole, before its parts
+        if (!context.Rule.Bounds(whenFull) || call.Kind.Type == PartFormat.Type) // a large message is charged whole, before its parts
         {
             return true;
         }
 
         call.Charge = size + CallAccounts.Overhead;
-        return Accounts.TryCharge(call.Type, call.Charge);
+        return Accounts.TryCharge(call.Kind, call.Charge);
     }
 
     private void Refund(PendingCall call, int slots)
     {
         if (call.Charge > 0)
         {
-            Accounts.Refund(call.Type, call.Charge, slots);
+            Accounts.Refund(call.Kind, call.Charge, slots);
         }
     }
 
@@ -244,7 +244,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     {
         if (context.Rule.LetsMessagesWait)
         {
-            return whenFull != QueueFullMode.Wait && Accounts.SlotsOf(call.Type) >= context.Rule.Options.MaxPending;
+            return whenFull != QueueFullMode.Wait && Accounts.SlotsOf(call.Kind) >= context.Rule.Options.MaxPending;
         }
 
         return stall.IsStalled && _started.Count > 0 && !context.HasSpareSlot; // one call may always try to reach a silent node
@@ -255,7 +255,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
         var isTaken = context.TryAcquireSlot();
         if (isTaken && call.Charge > 0)
         {
-            Accounts.AddSlot(call.Type);
+            Accounts.AddSlot(call.Kind);
         }
 
         return isTaken;
@@ -301,12 +301,17 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
         return first is not null && HasRoomFor(first.Call) ? first : null;
     }
 
-    /// <summary>
-    /// Whether the other node must be told not to let a call wait. A message beyond the window is never refused for that: at a node that lifts no window, it
-    /// would have waited here.
-    /// </summary>
-    private bool MustMarkImpatient(PendingCall call) =>
-        call.IsImpatient && context.Rule.LetsMessagesWait && (call.Mode == MessageMode.Request || window.HasSpace);
+    /// <summary>Whether the other node must be told not to let a call wait.</summary>
+    private bool MustMarkImpatient(PendingCall call)
+    {
+        if (!context.Rule.LetsMessagesWait)
+        {
+            return false;
+        }
+
+        // WhenFull has never refused a message beyond the window: such a message has waited for it.
+        return call.MovesOn || (call.IsImpatient && window.HasSpace);
+    }
 
     private void Start(PendingCall call, in LaneMessage message, LaneTime time)
     {

@@ -18,14 +18,17 @@ internal abstract class PendingCall : Expiring
 
     public TimeSpan Timeout { get; set; }
 
-    /// <summary>The message type to which <see cref="CallAccounts"/> charges the call.</summary>
-    public int Type { get; set; }
+    /// <summary>The kind to which <see cref="CallAccounts"/> charges the call.</summary>
+    public CallKind Kind { get; set; }
 
     /// <summary>The bytes that were charged, or 0.</summary>
     public int Charge { get; set; }
 
     /// <inheritdoc cref="Envelope.IsImpatient"/>
     public bool IsImpatient { get; set; }
+
+    /// <inheritdoc cref="SendOptions.MovesOn"/>
+    public bool MovesOn { get; set; }
 
     /// <summary>Whether the call has passed <see cref="LaneCalls.HasRoomToPost"/>, which allows a fuller lane.</summary>
     public bool IsPosted { get; set; }

@@ -2,49 +2,63 @@ using System.Runtime.InteropServices;
 
 namespace Gossip.Messaging;
 
+/// <summary>The calls that one handler is likely to get: those of a message type, or those to a topic.</summary>
+internal readonly record struct CallKind(int Type, string? Topic = null);
+
 /// <summary>
-/// What the unfinished calls to one node take, by message type. The node gets a share of <see cref="OverloadRule.PendingBytes"/>, and each type a share of
-/// that. So a slow node leaves room for other nodes, and its slow handler for its other handlers. Not thread-safe.
+/// What the unfinished calls to one node take, by kind. The node gets a share of <see cref="OverloadRule.PendingBytes"/>, and each type a share of that. So a
+/// slow node leaves room for other nodes, and its slow handler for its other handlers. Not thread-safe.
 /// </summary>
+/// <remarks>All topics together count as one type, of which each gets a share, because one subscription can have any number of them.</remarks>
 internal sealed class CallAccounts(LaneContext context)
 {
     /// <summary>About the size of a call's objects and of the task that its caller awaits.</summary>
     public const int Overhead = 512;
 
-    private readonly Dictionary<int, Account> _accounts = [];
+    private readonly Dictionary<CallKind, Account> _accounts = [];
     private long _bytes;
+    private long _topicBytes;
 
     /// <summary>Takes memory for a call. The only call of its type always gets it, whatever its size and whatever others have taken.</summary>
-    public bool TryCharge(int type, int bytes)
+    public bool TryCharge(CallKind kind, int bytes)
     {
-        ref var account = ref CollectionsMarshal.GetValueRefOrAddDefault(_accounts, type, out var hasCalls);
-        var roomOfNode = RoomOf(_bytes, context.FreeBytes);
-        if (hasCalls && bytes > RoomOf(account.Bytes, roomOfNode))
+        var room = RoomOf(_bytes, context.FreeBytes);
+        var bytesOfKind = _accounts.GetValueOrDefault(kind).Bytes;
+        var bytesOfType = bytesOfKind;
+        if (kind.Topic is not null)
+        {
+            room = RoomOf(_topicBytes, room);
+            bytesOfType = _topicBytes;
+        }
+
+        if (bytesOfType > 0 && bytes > RoomOf(bytesOfKind, room))
         {
             return false;
         }
 
-        account.Bytes += bytes;
+        CollectionsMarshal.GetValueRefOrAddDefault(_accounts, kind, out _).Bytes += bytes;
+        _topicBytes += kind.Topic is null ? 0 : bytes;
         _bytes += bytes;
         context.TakeBytes(bytes);
         return true;
     }
 
-    public int SlotsOf(int type) => _accounts.GetValueOrDefault(type).Slots;
+    public int SlotsOf(CallKind kind) => _accounts.GetValueOrDefault(kind).Slots;
 
     /// <summary>Counts the slot of a call that was charged.</summary>
-    public void AddSlot(int type) => CollectionsMarshal.GetValueRefOrNullRef(_accounts, type).Slots++;
+    public void AddSlot(CallKind kind) => CollectionsMarshal.GetValueRefOrNullRef(_accounts, kind).Slots++;
 
-    public void Refund(int type, int bytes, int slots)
+    public void Refund(CallKind kind, int bytes, int slots)
     {
-        ref var account = ref CollectionsMarshal.GetValueRefOrNullRef(_accounts, type);
+        ref var account = ref CollectionsMarshal.GetValueRefOrNullRef(_accounts, kind);
         account.Bytes -= bytes;
         account.Slots -= slots;
         if (account.Bytes == 0)
         {
-            _accounts.Remove(type);
+            _accounts.Remove(kind);
         }
 
+        _topicBytes -= kind.Topic is null ? 0 : bytes;
         _bytes -= bytes;
         context.ReturnBytes(bytes);
     }

@@ -4,23 +4,23 @@ namespace Gossip.Messaging;
 internal readonly struct MemoryHold : IDisposable
 {
     private readonly LaneDriver? _charged;
-    private readonly int _type;
+    private readonly CallKind _kind;
     private readonly int _bytes;
 
     /// <summary>Tries to take the memory. Nothing is counted for a node of version 0.1, which has no <paramref name="peer"/>.</summary>
-    public MemoryHold(LanePeer? peer, int type, int size, QueueFullMode whenFull)
+    public MemoryHold(LanePeer? peer, CallKind kind, int size, QueueFullMode whenFull)
     {
         if (peer?.Rule.Bounds(whenFull) != true)
         {
             return;
         }
 
-        _type = type;
+        _kind = kind;
         _bytes = size + CallAccounts.Overhead;
         lock (peer.Lane.Gate)
         {
             var calls = peer.Lane.Engine.Calls;
-            if (calls.Accounts.TryCharge(type, _bytes))
+            if (calls.Accounts.TryCharge(kind, _bytes))
             {
                 _charged = peer.Lane;
             }
@@ -43,7 +43,7 @@ internal readonly struct MemoryHold : IDisposable
 
         lock (_charged.Gate)
         {
-            _charged.Engine.Calls.Accounts.Refund(_type, _bytes, slots: 0);
+            _charged.Engine.Calls.Accounts.Refund(_kind, _bytes, slots: 0);
         }
     }
 }

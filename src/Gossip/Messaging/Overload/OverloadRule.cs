@@ -36,6 +36,9 @@ internal sealed class OverloadRule
     /// <summary>Whether each handler has <see cref="MessagingOptions.HandlerConcurrency"/> to itself. Otherwise all share it.</summary>
     public bool IsConcurrencyPerHandler { get; }
 
+    /// <summary>Whether a handler of the library, such as that of an inbox, may wait for room. It must take no other handler's slot meanwhile.</summary>
+    public bool LetsHandlersWait => LetsMessagesWait && IsConcurrencyPerHandler;
+
     /// <summary>The memory for received messages that wait or run.</summary>
     public long HandlerBytes { get; }
 

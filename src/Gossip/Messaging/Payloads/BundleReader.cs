@@ -61,6 +61,7 @@ internal sealed class BundleReader<T>(TypeCheckingCodec orleans, Func<PayloadBun
         }
         catch (PayloadException)
         {
+            WarnOfUnfilled();
             return value; // the type has changed in a way that only Orleans can follow
         }
 
@@ -74,7 +75,19 @@ internal sealed class BundleReader<T>(TypeCheckingCodec orleans, Func<PayloadBun
         }
 
         // Surrogates and settings of the build let Orleans carry fields that their attributes do not show.
-        return IsWrittenAs((T)filled, carried) ? (T)filled : orleans.DecodeUnchecked<T>(bundle.Orleans);
+        var isUnchanged = IsWrittenAs((T)filled, carried);
+        if (!filler.IsComplete || !isUnchanged)
+        {
+            WarnOfUnfilled();
+        }
+
+        return isUnchanged ? (T)filled : orleans.DecodeUnchecked<T>(bundle.Orleans);
+    }
+
+    private void WarnOfUnfilled()
+    {
+        var withoutId = contained.SelectMany(OrleansFields.Of).Where(static field => field.Role == FieldRole.WithoutId);
+        warnings.WarnOfMembers(typeof(T), RuleDifference.UnfilledMember, withoutId.Select(static field => field.Name));
     }
 
     private bool IsWrittenAs(T value, ReadOnlyMemory<byte> expected, bool namesType = false) =>

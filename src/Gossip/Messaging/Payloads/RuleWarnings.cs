@@ -10,6 +10,7 @@ namespace Gossip.Messaging;
 internal enum RuleDifference
 {
     MemberWithoutId,
+    UnfilledMember,
     JsonCallback,
     IgnoredParameter,
     ParameterOrder,
@@ -60,6 +61,8 @@ internal sealed partial class RuleWarnings
     {
         RuleDifference.MemberWithoutId => $"loses {members} in messages between silos, as in a grain call. "
             + $"Give each an [Id] in a type with [GenerateSerializer], or mark it with [field: NonSerialized]{OrOldRules}",
+        RuleDifference.UnfilledMember => $"may lack {members} when it is read from the store, because its two forms cannot be matched. "
+            + $"Give each an [Id]{OrOldRules}",
         RuleDifference.JsonCallback => $"may lack {members} in messages between silos, because Orleans does not call OnDeserialized. "
             + $"Compute such members when they are read{OrOldRules}",
         RuleDifference.IgnoredParameter => $"reveals {members} in messages and in the store, because Orleans writes parameters despite [JsonIgnore]. "
@@ -77,7 +80,7 @@ internal sealed partial class RuleWarnings
     [LoggerMessage(420, LogLevel.Warning, "{Type} {Explanation} This is logged once for each type.")]
     private static partial void LogDifference(ILogger logger, Type type, string explanation);
 
-    private void WarnOfMembers(Type type, RuleDifference difference, IEnumerable<string> names)
+    public void WarnOfMembers(Type type, RuleDifference difference, IEnumerable<string> names)
     {
         if (string.Join(", ", names) is { Length: > 0 } members)
         {

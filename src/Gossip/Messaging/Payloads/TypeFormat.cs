@@ -43,7 +43,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
 
     /// <summary>Null unless this node reads the type with Orleans' serializer.</summary>
     public BundleReader<T>? Reader =>
-        OrleansBeside(CurrentPlan) is { } orleans ? field ??= new(orleans, DecodeCommon, CurrentPlan.Types, types.Warnings) : null;
+        OrleansBeside(CurrentPlan) is { } orleans ? field ??= new(orleans, DecodeCommonForOrleans, CurrentPlan.Types, types.Warnings) : null;
 
     private Plan CurrentPlan => PlanFor(Codec ?? types.DefaultCodec);
 
@@ -101,6 +101,12 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
 
     public T Decode(in MessagePayload payload, ValueUse use = ValueUse.Sent)
     {
+        if (use == ValueUse.Stored && types.Orleans is not null && payload.Bundle is null)
+        {
+            using var comparers = new DefaultComparers();
+            return DecodeOneForm(payload);
+        }
+
         if (payload.Bundle is not { } bundle || !bundle.IsOf(MessageTypeNames.NumberOf<T>()))
         {
             return DecodeOneForm(payload);
@@ -113,6 +119,12 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
 
         var takesOrleansForm = !bundle.Orleans.IsEmpty && (bundle.WasOrleansOnly || !types.UsesVersion04Rules);
         return takesOrleansForm && Reader is { } reader ? reader.Read(bundle, use) : DecodeCommon(bundle);
+    }
+
+    private T DecodeCommonForOrleans(PayloadBundle bundle)
+    {
+        using var comparers = new DefaultComparers();
+        return DecodeCommon(bundle);
     }
 
     private T DecodeCommon(PayloadBundle bundle) =>

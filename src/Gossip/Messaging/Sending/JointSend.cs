@@ -24,6 +24,7 @@ internal class SendPart : PendingCall
         Timeout = options.Timeout;
         FailsFast = options.FailsFast;
         IsImpatient = options.IsImpatient;
+        MovesOn = options.MovesOn;
         IsPosted = options.IsPosted;
         peer.Begin(this, message, options.WhenFull, now);
     }

@@ -161,7 +161,7 @@ internal sealed class MessageSender(
 
             if (isReliable && parts.IsEmpty)
             {
-                part.Type = options.ContentType ?? type;
+                part.Kind = new(type, options.Topic);
                 Begin(part, recipient, message, options, now, token);
             }
             else
@@ -307,10 +307,10 @@ internal sealed class MessageSender(
 
         var request = new LaneRequest(peer)
         {
-            Type = options.ContentType ?? type,
+            Kind = new(type, options.Topic),
             Timeout = timeout,
             FailsFast = options.FailsFast,
-            IsImpatient = options.MovesOn,
+            MovesOn = options.MovesOn,
             IsLibraryRequest = isLibraryRequest,
         };
         peer.Begin(request, message, peer.Rule.RequestsWhenFull, lanes.Now);
@@ -379,7 +379,7 @@ internal sealed class MessageSender(
     private async ValueTask<(PartList Parts, TimeSpan TimeLeft, Answer? Failure)> SendPartsAsync(
         Target.Recipient to, int type, PartList list, MessagePayload payload, TimeSpan timeout, QueueFullMode whenFull, CancellationToken cancellationToken)
     {
-        using var hold = new MemoryHold(lanes.Find(to), type, payload.Size + PartSender.BytesInFlight, whenFull);
+        using var hold = new MemoryHold(lanes.Find(to), new(type), payload.Size + PartSender.BytesInFlight, whenFull);
         if (hold.Refusal is { } refusal)
         {
             return (list, timeout, refusal);
@@ -407,7 +407,7 @@ internal sealed class MessageSender(
             return failure.ToResult(to.Instance);
         }
 
-        var tail = new JointSend<SendResult>(lanes.Callers, parts: 1, Unchanged) { Type = type };
+        var tail = new JointSend<SendResult>(lanes.Callers, parts: 1, Unchanged) { Kind = new(type) };
         Begin(tail, to, message, options with { Timeout = partsResult.TimeLeft }, lanes.Now, token);
         return await tail.WaitAsync(measurement: default, token).ConfigureAwait(false);
     }

@@ -34,8 +34,8 @@ public sealed record RequestOptions
     /// <inheritdoc cref="SendOptions.MovesOn"/>
     internal bool MovesOn { get; init; }
 
-    /// <inheritdoc cref="SendOptions.ContentType"/>
-    internal int? ContentType { get; init; }
+    /// <inheritdoc cref="SendOptions.Topic"/>
+    internal string? Topic { get; init; }
 
     internal TimeSpan? ChosenTimeout { get; private init; }
 }

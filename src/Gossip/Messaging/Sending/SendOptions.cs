@@ -38,8 +38,8 @@ public sealed record SendOptions
     /// <inheritdoc cref="Messaging.Envelope.IsImpatient"/>
     internal bool IsImpatient => MovesOn || (WhenFull != QueueFullMode.Wait && !IsPosted);
 
-    /// <summary>For a call to a topic, the type of its content, because all such calls travel under one type.</summary>
-    internal int? ContentType { get; init; }
+    /// <summary>The topic of a call, for its <see cref="Messaging.CallKind"/>, or null.</summary>
+    internal string? Topic { get; init; }
 
     internal TimeSpan? ChosenTimeout { get; private init; }
 }

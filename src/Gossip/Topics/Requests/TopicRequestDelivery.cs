@@ -16,14 +16,14 @@ internal sealed class TopicRequestDelivery
     private readonly ResolutionCache<string, TopicConsumer[]> _matches = new(StringComparer.Ordinal);
     private readonly TopicTurns _turns = new();
     private readonly ConditionalWeakTable<MessageContext, Forwarding> _forwardings = []; // a handler gets nothing but the context
-    private readonly HandlerEntry _forwarder;
+    private readonly ConditionalWeakTable<TopicConsumer, HandlerEntry> _forwarders = []; // so that a slow client holds up no other
     private long _lastOwnId;
 
     public TopicRequestDelivery(INodeContext host, MessagingService messages, LocalSubscriptions local)
     {
         (_host, _messages, _local) = (host, messages, local);
-        _forwarder = new HandlerEntry(ForwardAsync, TopicConsumer.InOrder) { OrdersOnlyStart = true, Router = OnRequest };
-        messages.Handlers.Add(TopicMessage.Publication, MessageVerb.Request, _forwarder);
+        var entry = new HandlerEntry(static (_, _) => default, TopicConsumer.InOrder) { Router = OnRequest };
+        messages.Handlers.Add(TopicMessage.Publication, MessageVerb.Request, entry);
     }
 
     /// <summary>Gives a request of this node to one of its handlers.</summary>
@@ -79,7 +79,7 @@ internal sealed class TopicRequestDelivery
         foreach (var consumer in consumers)
         {
             var attempt = arrival with { MayWait = arrival.MayWait && consumer == consumers[^1] };
-            var message = consumer is ForwardingConsumer ? ForClients(request, attempt, consumers) : new InboundMessage(consumer, request, attempt);
+            var message = consumer is ForwardingConsumer ? ForClients(request, attempt, consumer, consumers) : new InboundMessage(consumer, request, attempt);
             if (_messages.Queue.TryEnqueue(message))
             {
                 return null;
@@ -116,7 +116,7 @@ internal sealed class TopicRequestDelivery
     }
 
     /// <summary>Wraps a request as a message of the library, so that only the client's middleware and metrics see it.</summary>
-    private InboundMessage ForClients(MessageContext request, in Arrival arrival, TopicConsumer[] consumers)
+    private InboundMessage ForClients(MessageContext request, in Arrival arrival, TopicConsumer first, TopicConsumer[] consumers)
     {
         var body = new Publication(request.Topic!, request.Type, request.Payload, GroupsOnly: false, []) { Origin = request.Sender };
         var context = new MessageContext(_messages.Types)
@@ -130,8 +130,9 @@ internal sealed class TopicRequestDelivery
             Headers = request.Headers,
             Payload = request.Payload,
         };
-        _forwardings.Add(context, new Forwarding(body, consumers, arrival.Arrived + arrival.Timeout.Ticks));
-        return new InboundMessage(_forwarder, context, arrival);
+        _forwardings.Add(context, new Forwarding(body, [first, .. consumers], arrival.Deadline));
+        var forwarder = _forwarders.GetValue(first, _ => new HandlerEntry(ForwardAsync, TopicConsumer.InOrder) { OrdersOnlyStart = true });
+        return new InboundMessage(forwarder, context, arrival);
     }
 
     /// <summary>Asks the clients in turn, until one may have begun.</summary>
@@ -143,7 +144,7 @@ internal sealed class TopicRequestDelivery
         foreach (var client in consumers.OfType<ForwardingConsumer>().Select(static consumer => consumer.Client).Distinct())
         {
             var timeout = TimeSpan.FromTicks(Math.Max(1, deadline - _host.TimeProvider.GetTicks()));
-            var options = new RequestOptions { Headers = context.Headers, Timeout = timeout, FailsFast = true };
+            var options = new RequestOptions { Headers = context.Headers, Timeout = timeout, FailsFast = true, Topic = body.Topic };
             var payload = body.EncodeFor(client.Id, _messages.Sender.Readers);
             var (_, answer) = await _messages.Sender.RequestAsync(client.Id, context.Type, payload, options, cancellationToken).ConfigureAwait(false);
             result = answer.Outcome switch

@@ -69,7 +69,7 @@ internal sealed class TopicRequestPath(
                 Timeout = TimeLeft(deadline),
                 FailsFast = attempt + 1 < nodes.Count,
                 MovesOn = nodes.HasReadyAfter(attempt),
-                ContentType = request.Type,
+                Topic = request.Topic,
             };
             if (rest.Timeout <= TimeSpan.Zero)
             {

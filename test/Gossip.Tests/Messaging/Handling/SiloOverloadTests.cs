@@ -192,6 +192,35 @@ public sealed class SiloOverloadTests
     }
 
     [Fact]
+    public async Task Full_inbox_does_not_delay_a_stop()
+    {
+        _ = await FillInboxAsync(options: null);
+        var began = _cluster.Clock.GetTimestamp();
+        _cluster.Nodes[1].Hanging = 1;
+
+        await _cluster.Run(_cluster.Nodes[1].Messages.Service.DrainAsync(Token));
+
+        Assert.InRange(_cluster.Clock.GetElapsedTime(began).TotalSeconds, 0, 30);
+    }
+
+    [Fact]
+    public async Task Slow_topic_leaves_room_for_other_topics_of_the_same_type()
+    {
+        var (publisher, subscriber) = (_cluster.Add([], new() { MaxPendingBytes = 8 << 20 }), _cluster.Add([]));
+        await _cluster.Run(subscriber.Topics.SubscribeAsync("slow", (_, _) => new(_release.Task), cancellationToken: Token));
+        await _cluster.Run(subscriber.Topics.SubscribeAsync("quick", static (_, _) => default, cancellationToken: Token));
+        subscriber.Hanging = int.MaxValue;
+
+        var slow = Publish("slow", 200);
+        var quick = await _cluster.Run(Task.WhenAll(Publish("quick", 5)));
+
+        Assert.All(quick, static result => Assert.True(result.Succeeded, result.Targets[0].Error));
+        Assert.Equal(SendOutcome.Refused, (await ReleaseAsync(slow))[^1].Targets[0].Outcome);
+
+        Task<PublishResult>[] Publish(string topic, int count) => Begin(count, _ => publisher.Topics.PublishAsync(topic, new byte[50_000], Token).AsTask());
+    }
+
+    [Fact]
     public async Task Publication_waits_for_a_client_as_long_as_for_a_silo()
     {
         var (member, client) = (_cluster.Add([]), _cluster.Add([]));

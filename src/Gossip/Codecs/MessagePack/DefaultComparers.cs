@@ -1,0 +1,21 @@
+namespace Gossip.Codecs;
+
+/// <summary>
+/// Until its disposal, this thread reads sets and maps with their default comparers, as Orleans' form of the same value has them. Orleans cannot write the
+/// comparers that withstand chosen keys, so a value with one could pass no grain call.
+/// </summary>
+internal readonly ref struct DefaultComparers
+{
+    private readonly bool _wereInUse;
+
+    public DefaultComparers()
+    {
+        _wereInUse = AreInUse;
+        AreInUse = true;
+    }
+
+    [field: ThreadStatic]
+    public static bool AreInUse { get; private set; }
+
+    public void Dispose() => AreInUse = _wereInUse;
+}
