@@ -14,7 +14,7 @@ internal readonly record struct SharedText(int InFirst, int InSecond, int Length
 internal static class SharedTexts
 {
     /// <summary>The field of a bundle that holds the pieces.</summary>
-    private const int Field = 17;
+    private const int Field = 22;
 
     /// <summary>A shorter text takes no more room than a reference to it, and could be found by chance.</summary>
     private const int MinLength = 16;

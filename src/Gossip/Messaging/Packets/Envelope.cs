@@ -23,7 +23,7 @@ internal ref partial struct Envelope
     private const int PayloadField = 10;
     private const int TimeoutField = 11;
     private const int NameField = 15;
-    private const int ImpatientField = 16;
+    private const int ImpatientField = 21;
 
     private const int MaxFixedSize = 80; // all fields except headers and payload bytes, with their keys and lengths
 
@@ -70,7 +70,7 @@ internal ref partial struct Envelope
     private int PartsCount { get; init; }
 
     /// <summary>The bytes that set <see cref="IsImpatient"/> at the end of an encoded message: a key of two bytes, and the value.</summary>
-    public static ReadOnlySpan<byte> ImpatientMark => [0x80, (ImpatientField << WireWriter.WireTypeBits) >> 7, 1];
+    public static ReadOnlySpan<byte> ImpatientMark => [ImpatientField << WireWriter.WireTypeBits, 1, 1];
 
     public readonly int Type => Name >= MessageTypeNames.First ? Name : Number;
 

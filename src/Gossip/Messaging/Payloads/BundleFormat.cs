@@ -31,7 +31,7 @@ internal readonly ref partial struct BundleFormat
     [Field(6)]
     private bool WasOrleansOnly { get; init; }
 
-    [Field(16)]
+    [Field(21)]
     private bool BypassesConverter { get; init; }
 
     public static ReadOnlyMemory<byte> Encode(PayloadBundle bundle)
