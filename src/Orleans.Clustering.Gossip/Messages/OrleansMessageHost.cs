@@ -21,7 +21,16 @@ internal sealed partial class OrleansMessageHost(OrleansCodec codec, IServicePro
     private bool _hasWarned;
 
     /// <summary>Ends before the call of a grain that sends, so that its caller gets the result, which names the silent silo.</summary>
-    public TimeSpan? DefaultTimeout => ResponseTimeout - TimeSpan.FromTicks(Math.Min(ResponseTimeout.Ticks / 10, TimeSpan.TicksPerSecond));
+    public TimeSpan? DefaultTimeout
+    {
+        get
+        {
+            var margin = TimeSpan.FromTicks(Math.Min(ResponseTimeout.Ticks / 10, TimeSpan.TicksPerSecond));
+            var beforeGrainCall = ResponseTimeout - margin;
+            var withoutOrleans = new RequestOptions().Timeout; // programs for version 0.4 count on this much
+            return beforeGrainCall > withoutOrleans ? beforeGrainCall : withoutOrleans;
+        }
+    }
 
     private TimeSpan ResponseTimeout => services.GetService<IServiceProviderIsService>()?.IsService(typeof(SiloNode)) == false
         ? services.GetRequiredService<IOptions<ClientMessagingOptions>>().Value.ResponseTimeout
