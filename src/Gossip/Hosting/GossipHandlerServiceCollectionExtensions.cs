@@ -70,7 +70,8 @@ public static class GossipHandlerServiceCollectionExtensions
     /// <returns>The service collection.</returns>
     /// <remarks>
     /// The subscription begins after all hosted services have started, and ends before any of them stops. If subscribing fails, the start of the host throws
-    /// that exception, such as a <see cref="SubscribeException"/>. On a silo, the subscription begins just before the silo becomes active.
+    /// that exception, such as a <see cref="SubscribeException"/>. On a silo, the subscription begins just before the silo becomes active, unless
+    /// another member already serves its queue group or its requests.
     /// </remarks>
     /// <exception cref="TopicException">The pattern is not valid.</exception>
     /// <exception cref="ArgumentException">An option is out of range.</exception>
@@ -79,8 +80,9 @@ public static class GossipHandlerServiceCollectionExtensions
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
             this IServiceCollection services, string pattern, SubscribeOptions? options = null)
         where THandler : class, IMessageHandler<TMessage> =>
-        AddSubscriber<THandler>(
-            services, pattern, options, (topics, scopes, token) => topics.SubscribeAsync(pattern, InScope<TMessage, THandler>(scopes), options, token));
+        AddSubscriber<THandler>(services, pattern, options, new ScopedSubscriber(
+            new Interest(pattern, options?.QueueGroup),
+            (topics, scopes, token) => topics.SubscribeAsync(pattern, InScope<TMessage, THandler>(scopes), options, token)));
 
     /// <summary>
     /// Lets a service answer the requests to topics while the host runs, through <see cref="IGossipTopics.HandleRequestAsync{TRequest, TReply}"/>. Each request
@@ -96,8 +98,9 @@ public static class GossipHandlerServiceCollectionExtensions
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
             this IServiceCollection services, string pattern, SubscribeOptions? options = null)
         where THandler : class, IRequestHandler<TRequest, TReply> =>
-        AddSubscriber<THandler>(services, pattern, options, (topics, scopes, token) =>
-            topics.HandleRequestAsync(pattern, InScope<TRequest, TReply, THandler>(scopes), options, token));
+        AddSubscriber<THandler>(services, pattern, options, new ScopedSubscriber(
+            new Interest(TopicRequests.Checked(pattern, isPattern: true), TopicRequests.Group),
+            (topics, scopes, token) => topics.HandleRequestAsync(pattern, InScope<TRequest, TReply, THandler>(scopes), options, token)));
 
     private static IServiceCollection AddSubscriber<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
         IServiceCollection services, string pattern, SubscribeOptions? options, ScopedSubscriber subscriber)

@@ -201,7 +201,7 @@ public static class GossipServiceCollectionExtensions
         }
 
         node.Messages.Service.Hosted.Host = provider.GetService<IMessageHost>();
-        node.Messages.HostLink.BeforeServing = provider.GetService<SubscriberService>() is { } subscribers ? subscribers.StartedAsync : null;
+        node.Messages.HostLink.BeforeServing = provider.GetService<SubscriberService>() is { } subscribers ? subscribers.BeforeServingAsync : null;
         foreach (var handler in provider.GetServices<ScopedHandler>().DistinctBy(static handler => handler.Identity))
         {
             handler.AddTo(node.Messages, provider.GetRequiredService<IServiceScopeFactory>());

@@ -83,6 +83,13 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     /// <inheritdoc cref="InterestTracker.VersionOf"/>
     internal ulong KnownVersionOf(NodeInstance member) => _tracker.VersionOf(member);
 
+    /// <summary>Whether another member that is ready for publications has the same subscription.</summary>
+    internal async Task<bool> HasOtherMemberAsync(Interest interest, CancellationToken cancellationToken)
+    {
+        await _tracker.CatchUpAsync(MessageLimits.DefaultTimeout, cancellationToken).ConfigureAwait(false);
+        return _host.Silos.View.Present.Where(QueueGroupRoute.IsReady).Any(member => _tracker.List(member.Instance, MaxSubscriptions).Contains(interest));
+    }
+
     /// <inheritdoc/>
     public async Task<IAsyncDisposable> SubscribeAsync(
         string pattern,

@@ -94,5 +94,5 @@ internal sealed class QueueGroupRoute(string name, ClusterMember[] members)
         ? _alive[((uint)turn + attempt) % _alive.Length]
         : _suspected[((uint)turn + attempt - _alive.Length) % _suspected.Length];
 
-    private static bool IsReady(ClusterMember member) => member.State != MemberState.Suspect && !Audience.IsBystander(member);
+    public static bool IsReady(ClusterMember member) => member.State != MemberState.Suspect && !Audience.IsBystander(member);
 }
