@@ -24,7 +24,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         Assert.Contains("worker received: hello", await project.RunAsync(), StringComparison.Ordinal);
     }
 
-    /// <summary>The second run finds the data of the first.</summary>
+    /// <summary>Each run finds the data of the one before.</summary>
     [Fact]
     public async Task Package_in_a_new_worker_runs_a_silo_on_the_oldest_and_the_newest_Orleans()
     {
@@ -33,12 +33,15 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         await project.AddPackageAsync("Orleans.Gossip.Clustering", workshop.Version);
         Assert.Contains($"Orleans {Build.OldestOrleansVersion} says: hello, client; visits: 1, reminders: 1", await project.RunAsync(FreePorts.Find(3)), StringComparison.Ordinal);
 
+        await project.AddPackageAsync("Microsoft.Orleans.Sdk", "10.3.1"); // a mix that works
+        Assert.Contains("says: hello, client; visits: 2, reminders: 2", await project.RunAsync(FreePorts.Find(3)), StringComparison.Ordinal);
+
         await project.AddPackageAsync("Microsoft.Orleans.Sdk", Build.OrleansVersion); // as a library of contracts brings it
         var mixed = await Assert.ThrowsAsync<Xunit.Sdk.TrueException>(project.BuildAsync);
         Assert.Contains($"""<PackageReference Include="Microsoft.Orleans.Runtime" Version="{Build.OrleansVersion}" />""", mixed.Message, StringComparison.Ordinal);
 
         await project.AddPackageAsync("Microsoft.Orleans.Runtime", Build.OrleansVersion);
-        Assert.Contains($"Orleans {Build.OrleansVersion} says: hello, client; visits: 2, reminders: 2", await project.RunAsync(FreePorts.Find(3)), StringComparison.Ordinal);
+        Assert.Contains($"Orleans {Build.OrleansVersion} says: hello, client; visits: 3, reminders: 3", await project.RunAsync(FreePorts.Find(3)), StringComparison.Ordinal);
     }
 
     [Theory]
