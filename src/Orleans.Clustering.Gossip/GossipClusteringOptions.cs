@@ -95,6 +95,9 @@ public sealed class GossipClusteringOptions : GossipOptions
     /// <summary>Beside another provider: the gossip port that the application has set, or 0. Other silos probably have it too.</summary>
     internal int ConfiguredPort { get; set; }
 
+    /// <summary>Whether the silo has voters only because a program for version 0.4 may need them; see <see cref="TableChoice.IsImplied"/>.</summary>
+    internal bool HasImpliedVoters { get; set; }
+
     /// <summary>An option for which it matters whether it was set. .NET's configuration binder reads each property without a key, and writes it back.</summary>
     private sealed class Choice<T>
         where T : struct

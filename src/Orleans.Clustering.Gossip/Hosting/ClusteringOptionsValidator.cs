@@ -20,6 +20,8 @@ internal class ClusteringOptionsValidator(
 
     protected bool IsBeside => table.IsBeside;
 
+    protected bool IsTableOpen => table.Search == TableSearch.Open;
+
     public void ValidateConfiguration()
     {
         var failures = new List<string>();
@@ -82,6 +84,9 @@ internal sealed class SiloClusteringValidator(
     TableChoice table)
     : ClusteringOptionsValidator(options, cluster, validators, table)
 {
+    public const string NoMajorityBeside = $"{nameof(GossipClusteringOptions.StopWithoutMajorityAfter)} is set, "
+        + "but another provider keeps the membership table, so no majority of silos decides who is alive: remove the option.";
+
     /// <summary>
     /// The minimum <c>StopWithoutMajorityAfter</c>. The table is briefly unavailable whenever its coordinator (the node that commits writes) fails. The minimum
     /// is several times that long, so that such an outage does not end the silo.
@@ -112,8 +117,7 @@ internal sealed class SiloClusteringValidator(
     private void CheckStopWithoutMajorityAfter(List<string> failures)
     {
         const string option = nameof(GossipClusteringOptions.StopWithoutMajorityAfter);
-        Require(Options.StopWithoutMajorityAfter is null || !IsBeside, failures,
-            $"{option} is set, but another provider keeps the membership table, so no majority of silos decides who is alive: remove the option.");
+        Require(Options.StopWithoutMajorityAfter is null || !IsBeside || IsTableOpen, failures, NoMajorityBeside);
         var longest = MajorityWatch.GetMaxStopWithoutMajorityAfter(Options, membership.Value);
         Require(
             !(Options.StopWithoutMajorityAfter < MinStopWithoutMajorityAfter),

@@ -1,6 +1,5 @@
 using Gossip;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.Clustering.Gossip;
 using Orleans.Configuration;
@@ -26,6 +25,12 @@ public static class GossipSiloBuilderExtensions
     public static ISiloBuilder AddGossip(this ISiloBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        TableChoice.Of(AddNode(builder).Services).IsImplied = false;
+        return builder;
+    }
+
+    private static ISiloBuilder AddNode(ISiloBuilder builder)
+    {
         var services = builder.Services;
         services.AddGossipClustering(builder.Configuration);
         if (services.Any(static service => service.ServiceType == typeof(SiloNode)))
@@ -50,6 +55,8 @@ public static class GossipSiloBuilderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, TableWatch>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, DeathNoticeWatch>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MajorityWatch>();
+        services.AddSingleton<SplitWatch>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<SplitWatch>());
         services.AddSingleton<SiloHealthCheck>(); // it keeps state between runs
         services.AddHealthChecks().AddCheck<SiloHealthCheck>(SiloHealthCheck.Name, tags: [SiloHealthCheck.Tag]);
         services.AddSingleton<IConfigurationValidator, SiloClusteringValidator>();
@@ -125,7 +132,7 @@ public static class GossipSiloBuilderExtensions
     /// <summary>
     /// Adds tags to this silo, and copies them to Orleans' silo metadata. Each tag becomes a key <c>tag:name</c> with the value <c>true</c>. The
     /// entries of the configuration section <c>Orleans:Metadata</c> are included as well. Do not also call <c>UseSiloMetadata</c>: this method calls it, and it
-    /// can be called only once. It calls <see cref="AddGossip(ISiloBuilder)"/>, and replaces no clustering provider.
+    /// can be called only once. It adds gossip as <see cref="AddGossip(ISiloBuilder)"/> does, and a cluster keeps the membership table that it runs on.
     /// </summary>
     /// <remarks>Later changes to the tags show up only in <see cref="GossipSilos"/>, because Orleans' silo metadata is fixed at startup.</remarks>
     /// <param name="builder">The silo builder.</param>
@@ -144,13 +151,12 @@ public static class GossipSiloBuilderExtensions
         }
 
         builder.UseSiloMetadata(metadata);
-        if (!builder.Services.Any(static service => service.ServiceType == typeof(IMembershipTable) || service.ServiceType == typeof(SiloNode)))
+        if (!builder.Services.Any(static service => service.ServiceType == typeof(SiloNode)))
         {
-            // Programs for version 0.4 may have no other call that chooses a provider.
-            TableChoice.Of(builder.AddGossip().Services).AddOurs<IMembershipTable, GossipMembershipTable>(isRequested: false);
+            ImpliedGossip.Register(AddNode(builder).Services);
         }
 
-        return builder.AddGossip(options =>
+        return builder.Configure<GossipClusteringOptions>(options =>
         {
             foreach (var tag in tags)
             {
@@ -181,7 +187,7 @@ public static class GossipSiloBuilderExtensions
     {
         if (TableChoice.Of(services).IsOurs)
         {
-            options.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(10);
+            options.IAmAliveTablePublishTimeout = GossipMembershipTable.HeartbeatInterval;
         }
     }
 }

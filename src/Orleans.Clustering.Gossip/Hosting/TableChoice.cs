@@ -7,9 +7,19 @@ internal sealed class TableChoice(IServiceCollection services)
 {
     private ServiceDescriptor? _ours;
     private bool _isRequested;
+    private volatile TableSearch _search;
+
+    /// <summary>
+    /// Whether only <c>UseGossipTagsAsSiloMetadata</c> has added gossip. That call means <c>UseGossipClustering()</c> in programs for version 0.4, and
+    /// <c>AddGossip()</c> in later ones.
+    /// </summary>
+    public bool IsImplied { get; set; }
+
+    /// <summary>What <see cref="InheritedTable"/> has found. Until it finds our table, the silo counts as beside the other provider.</summary>
+    public TableSearch Search { get => _search; set => _search = value; }
 
     /// <summary>Whether Orleans uses the table of this package. It uses the provider that was registered last.</summary>
-    public bool IsOurs => _ours is not null && Providers.LastOrDefault() == _ours;
+    public bool IsOurs => Search == TableSearch.FoundOurs || (_ours is not null && Providers.LastOrDefault() == _ours);
 
     /// <summary>Whether gossip only runs beside another provider. Its addresses and seeds then come from Orleans, and it needs no voters.</summary>
     public bool IsBeside => !_isRequested && !IsOurs;
@@ -34,4 +44,14 @@ internal sealed class TableChoice(IServiceCollection services)
             services.AddSingleton<TOurs>().Add(_ours = ServiceDescriptor.Singleton<TService>(static provider => provider.GetRequiredService<TOurs>()));
         }
     }
+}
+
+/// <summary>The state of the search for the table that a cluster runs on.</summary>
+internal enum TableSearch
+{
+    /// <summary>The program's calls decide.</summary>
+    Needless,
+    Open,
+    FoundOurs,
+    FoundOther,
 }

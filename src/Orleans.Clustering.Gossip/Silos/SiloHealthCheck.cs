@@ -6,7 +6,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>
 /// Reports whether the silo is active. Without this check, a web server in the same process could report readiness before the silo is active.
 /// </summary>
-internal sealed class SiloHealthCheck(GossipNode node, ISiloStatusOracle silo, TableChoice table) : IHealthCheck
+internal sealed class SiloHealthCheck(GossipNode node, ISiloStatusOracle silo, TableChoice table, SplitWatch split) : IHealthCheck
 {
     /// <summary>The name of the check.</summary>
     public const string Name = "gossip-silo";
@@ -22,10 +22,10 @@ internal sealed class SiloHealthCheck(GossipNode node, ISiloStatusOracle silo, T
         if (status == SiloStatus.Active)
         {
             _hadQuorum = true;
-            return HealthCheckResult.Healthy("The silo is active.");
+            return split.Finding is { } finding ? HealthCheckResult.Degraded(finding) : HealthCheckResult.Healthy("The silo is active.");
         }
 
-        var mayAwaitTable = !table.IsBeside && node.State == GossipNodeState.Running;
+        var mayAwaitTable = (!table.IsBeside || table.Search == TableSearch.Open) && node.State == GossipNodeState.Running;
         if (mayAwaitTable && (await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false)).HasQuorum)
         {
             _hadQuorum = true;

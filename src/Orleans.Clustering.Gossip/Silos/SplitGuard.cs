@@ -10,11 +10,24 @@ namespace Orleans.Clustering.Gossip;
 internal sealed partial class SplitGuard(IServiceProvider services, IOptions<ClusterMembershipOptions> options, ILogger<SplitGuard> logger)
 {
     /// <summary>The longest wait for a replaced provider, whose database may be gone for good.</summary>
-    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The age of a heartbeat at which Orleans takes a row for stale. Other silos may have Orleans' default, which this package shortens.</summary>
     private TimeSpan StaleAfter =>
         new[] { options.Value, new() }.Max(static times => times.IAmAliveTablePublishTimeout * times.NumMissedTableIAmAliveLimit);
+
+    /// <summary>Gets the silos that gossip shows as active. Each has a row in the table that it runs on.</summary>
+    public static List<SiloAddress> ServingSilos(ClusterView view) =>
+    [
+        .. view.InState(MemberState.Alive).Where(static member => !member.Metadata.ContainsKey(IMessageHost.PausedKey))
+            .Select(SiloAddressMetadata.SiloOf).OfType<SiloAddress>(),
+    ];
+
+    /// <summary>Whether a row shows a running silo. A predecessor at this silo's address has ended.</summary>
+    public bool IsLiving(MembershipEntry row, SiloAddress self) =>
+        row.Status != SiloStatus.Dead
+        && row.IAmAliveTime > TimeProvider.System.GetUtcNow().UtcDateTime - StaleAfter
+        && !row.SiloAddress.Endpoint.Equals(self.Endpoint);
 
     /// <summary>Checks the providers that the table of this package replaces. Call it before the node starts, which would create that table.</summary>
     public async Task CheckReplacedAsync(SiloAddress self, CancellationToken cancellationToken)
@@ -51,8 +64,7 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
     public async Task CheckMembersAsync(GossipNode node, CancellationToken cancellationToken)
     {
         var membership = services.GetRequiredService<IClusterMembershipService>();
-        var strangers = node.View.InState(MemberState.Alive).Where(static member => !member.Metadata.ContainsKey(IMessageHost.PausedKey))
-            .Select(SiloAddressMetadata.SiloOf).OfType<SiloAddress>().ToList();
+        var strangers = ServingSilos(node.View);
         if (!strangers.TrueForAll(membership.CurrentSnapshot.Members.ContainsKey))
         {
             await membership.Refresh(default, cancellationToken).ConfigureAwait(false);
@@ -76,9 +88,8 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
         }
 
         await table.InitializeMembershipTable(tryInitTableVersion: false).ConfigureAwait(false);
-        var oldest = TimeProvider.System.GetUtcNow().UtcDateTime - StaleAfter;
         return (await table.ReadAll().ConfigureAwait(false)).Members.Select(static row => row.Item1)
-            .Where(silo => silo.Status != SiloStatus.Dead && silo.IAmAliveTime > oldest && !silo.SiloAddress.Endpoint.Equals(self.Endpoint))
+            .Where(silo => IsLiving(silo, self))
             .Select(silo => $"{silo.SiloAddress.Endpoint} in {table.GetType().Name}");
     }
 

@@ -21,6 +21,8 @@ internal partial class GossipMembershipTable(
     IOptions<ClusterMembershipOptions> membership,
     ILogger<GossipMembershipTable> logger) : IMembershipTable
 {
+    public static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(10);
+
     private readonly JoinTurn _turn = new();
     private readonly TableSupersession _supersession = silo.Supersession;
     private readonly ShutdownFallback _shutdownFallback = new(silo, membership.Value, logger);

@@ -16,6 +16,12 @@ public sealed class BesideDefaultsTests
     [InlineData("add redis", false, false)]
     [InlineData("redis tags", false, false)]
     [InlineData("tags redis", false, false)]
+    [InlineData("tags redis seed", false, true)]
+    [InlineData("tags redis seed add", false, false)]
+    [InlineData("redis tags seed add", false, false)]
+    [InlineData("redis add tags seed", false, false)]
+    [InlineData("redis tags named-seed", false, false)]
+    [InlineData("redis tags seed use", true, true)]
     [InlineData("redis add storage", false, true)]
     [InlineData("redis add cache", false, true)]
     [InlineData("use redis", false, true)]
@@ -30,6 +36,8 @@ public sealed class BesideDefaultsTests
             "add" => silo.AddGossip(),
             "use" => silo.UseGossipClustering(),
             "tags" => silo.UseGossipTagsAsSiloMetadata("gpu"),
+            "seed" => silo.Configure<GossipOptions>(static options => options.Seeds.Add("127.0.0.1:11511")),
+            "named-seed" => silo.Configure<GossipOptions>(static options => options.Seeds.Add("silos.invalid:11511")),
             "storage" => silo.AddGossipGrainStorage("PubSubStore"),
             _ => silo.ConfigureServices(static services => services.AddGossipDistributedCache()),
         }));
@@ -54,6 +62,18 @@ public sealed class BesideDefaultsTests
         }));
 
         Assert.Equal((bind, advertised), (OptionsOf(host).BindAddress, OptionsOf(host).AdvertiseAddress));
+    }
+
+    [Fact]
+    public void Heartbeats_suit_both_tables_while_the_calls_leave_the_table_open()
+    {
+        using var host = Build(static silo => silo.UseRedisClustering("unused").UseGossipTagsAsSiloMetadata("gpu")
+            .Configure<GossipOptions>(static options => options.Seeds.Add("127.0.0.1:11511")));
+
+        var times = host.Get<IOptions<ClusterMembershipOptions>>().Value;
+
+        Assert.Equal(TimeSpan.FromSeconds(10), times.IAmAliveTablePublishTimeout);
+        Assert.Equal(TimeSpan.FromSeconds(90), times.IAmAliveTablePublishTimeout * times.NumMissedTableIAmAliveLimit);
     }
 
     [Fact]
