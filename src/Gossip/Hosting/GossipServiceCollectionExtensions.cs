@@ -201,7 +201,11 @@ public static class GossipServiceCollectionExtensions
         }
 
         node.Messages.Service.Hosted.Host = provider.GetService<IMessageHost>();
-        node.Messages.HostLink.BeforeServing = provider.GetService<SubscriberService>() is { } subscribers ? subscribers.BeforeServingAsync : null;
+        if (!node.Options.UseVersion04Rules && provider.GetService<SubscriberService>() is { } subscribers)
+        {
+            node.Messages.HostLink.BeforeServing = subscribers.BeforeServingAsync;
+        }
+
         foreach (var handler in provider.GetServices<ScopedHandler>().DistinctBy(static handler => handler.Identity))
         {
             handler.AddTo(node.Messages, provider.GetRequiredService<IServiceScopeFactory>());

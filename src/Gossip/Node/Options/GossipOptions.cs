@@ -244,7 +244,7 @@ public class GossipOptions
     /// <summary>Whether messages and stored values follow the rules of version 0.4 of this library. Set it on all nodes or on none. Default: false.</summary>
     /// <remarks>
     /// Silos then find the members of most values by name, whether or not they have <c>[Id]</c>. A message reaches only the handler of its declared type. A
-    /// send ignores the silos that run without this library.
+    /// send ignores the silos that run without this library. Injected subscribers begin after all hosted services have started.
     /// </remarks>
     public bool UseVersion04Rules { get; set; }
 
