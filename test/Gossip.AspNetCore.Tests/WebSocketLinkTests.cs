@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Net.WebSockets;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
+using Samples;
 using Xunit;
 
 namespace Gossip.AspNetCore.Tests;
@@ -27,6 +28,27 @@ public sealed class WebSocketLinkTests
         Assert.Equal(new IPEndPoint(IPAddress.Any, 0), first.Node.View.Find(second.Node.Id)!.Address);
         await WebNode.TalkAsync(first.Node, third.Node);
         await WebNode.TalkAsync(third.Node, second.Node);
+    }
+
+    [Fact]
+    public async Task Forgotten_connection_costs_no_message()
+    {
+        var cluster = LocalCluster.NewName();
+        var ports = FreePorts.Find(2);
+        await using var toFirst = new ForgetfulProxy(ports[0]);
+        await using var toSecond = new ForgetfulProxy(ports[1]);
+        await using var first = await WebNode.StartAsync(cluster, null, reachedAt: $"ws://{toFirst.Address}/gossip", port: ports[0]);
+        await using var second = await WebNode.StartAsync(cluster, first.Url, reachedAt: $"ws://{toSecond.Address}/gossip", port: ports[1]);
+        await LocalCluster.FormedAsync(first.Node, second.Node);
+        Assert.True((await SendAsync()).Succeeded);
+
+        toFirst.Forget();
+        toSecond.Forget();
+
+        Assert.True((await SendAsync()).Succeeded);
+
+        ValueTask<SendResult> SendAsync() => first.Node.Messages.SendAsync(
+            Target.Node(second.Node.Id), WebNode.Greeting, MessagePayload.Empty, new SendOptions { Timeout = TimeSpan.FromSeconds(30) }, Cancel);
     }
 
     [Theory]

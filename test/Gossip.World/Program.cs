@@ -28,6 +28,7 @@ Task<int> PlayAsync(string[] command) => command switch
     ["scripts"] => PlayScriptsAsync(ofPods: false),
     ["pods"] => PlayScriptsAsync(ofPods: true),
     ["scripts", var name] when Scripts.All.TryGetValue(name, out var script) => campaign.PlayAsync([new Play($"scripts {name}", 1, script)]),
+    ["scripts", var first, var count, var name] when Scripts.All.TryGetValue(name, out var script) => PlaySeedsAsync(first, count, $"scripts {{0}} 1 {name}", script),
     ["-"] => PlayInputAsync(),
     _ => ExplainAsync(),
 };
@@ -64,6 +65,7 @@ static async Task<int> ExplainAsync()
           caches                       all stories of the cache: {string.Join(", ", CacheStories.All.Keys)}
           pods                         the scripts whose names begin with "pods-"
           scripts [NAME]               all other scripts, or one of: {string.Join(", ", Scripts.All.Keys)}
+          scripts FIRST COUNT NAME     one script with other seeds
           -                            each line of the input as such a command
         """);
     return 2;

@@ -229,6 +229,8 @@ internal sealed class MessagingService : INodeService
         }
     }
 
+    public void OnConnectionReplaced(NodeInstance peer, NodeEndpoint endpoint) => _lanes.FindPaths(peer)?.OnConnectionReplaced(endpoint);
+
     /// <summary>Lets a feature send its last requests when the node stops, while answers are still accepted. Called before the node starts.</summary>
     public void BeforeStop(Func<CancellationToken, Task> send) => _lastWords.Add(send);
 

@@ -49,6 +49,11 @@ internal interface INodeService
     {
     }
 
+    /// <inheritdoc cref="ITransportSink.OnReplaced"/>
+    void OnConnectionReplaced(NodeInstance peer, NodeEndpoint endpoint)
+    {
+    }
+
     /// <summary>Refuses new work because the node stops, and waits for running work until the deadline. Never throws.</summary>
     Task DrainAsync(CancellationToken deadline) => Task.CompletedTask;
 

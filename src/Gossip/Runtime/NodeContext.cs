@@ -117,11 +117,7 @@ internal sealed class NodeContext : INodeContext
         }
     }
 
-    public PacketHeader Header()
-    {
-        var identity = Runtime.Identity;
-        return new(identity.Version, PacketKind.Data, KeyId: 0, identity.ClusterHash, identity.Instance);
-    }
+    public PacketHeader Header() => Runtime.Identity.Header();
 
     public void Defer(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 

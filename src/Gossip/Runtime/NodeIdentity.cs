@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Wire;
 
 namespace Gossip.Runtime;
 
@@ -47,6 +48,9 @@ internal sealed class NodeIdentity
         get => _version;
         set => _version = value;
     }
+
+    /// <inheritdoc cref="INodeContext.Header"/>
+    public PacketHeader Header() => new(Version, PacketKind.Data, KeyId: 0, ClusterHash, Instance);
 
     /// <summary>
     /// Starts a new generation above all known ones. An earlier run may have used a higher generation that no node has reported. A random amount is therefore

@@ -12,6 +12,7 @@ internal sealed class PacketSwitch(
     Pump pump, ITransport transport, NodeIdentity identity, Feed<ClusterView> views, RuntimeReport report, IReadOnlyList<INodeService> services)
     : ITransportSink
 {
+    private readonly SilenceQuestions _questions = new(pump.Links, identity, views);
     private readonly INodeService[] _services = [.. services];
     private readonly INodeService[][] _byKind = [.. Enum.GetValues<PacketKind>().Select(kind => services.Where(service => service.Packets == kind).ToArray())];
 
@@ -50,6 +51,11 @@ internal sealed class PacketSwitch(
         }
         else if (IsForPump(header.Kind))
         {
+            if (header.Kind == PacketKind.Bypass && IsReadable(header))
+            {
+                _questions.OnBypassFrame(header, packet.Span);
+            }
+
             return pump.OnFrameAsync(connection, packet, cancellationToken);
         }
         else if (header.Kind == PacketKind.Lifeline)
@@ -73,8 +79,23 @@ internal sealed class PacketSwitch(
     public void OnDisconnected(ITransportConnection connection, Exception? error)
     {
         pump.Links.Remove(connection); // first, so that no service finds a client that is gone
-        Tell(new LinkEvent(LinkEventKind.Closed, connection.Peer, connection));
-        pump.OnDisconnected(connection, error);
+        Tell(new LinkEvent(LinkEventKind.Closed, connection.IsReplaced ? default : connection.Peer, connection));
+        if (!connection.IsReplaced)
+        {
+            pump.OnDisconnected(connection, error);
+        }
+    }
+
+    public SilentPeer? FindSilentPeer(ITransportConnection connection) => _questions.FindPeer(connection);
+
+    public void OnReplaced(SilentPeer peer)
+    {
+        report.OnReplaced(peer);
+        _ = transport.TrySendFrame(peer.Endpoint, peer.Question); // dials at once, because the peer may be unable to
+        foreach (var service in _services)
+        {
+            service.OnConnectionReplaced(peer.Node, peer.Endpoint);
+        }
     }
 
     public void OnFrameUndeliverable(in NodeEndpoint to, ReadOnlySpan<byte> packet, Exception error)

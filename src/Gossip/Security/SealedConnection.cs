@@ -32,6 +32,10 @@ internal sealed class SealedConnection(SealedTransport owner, ITransportConnecti
 
     public RemoteEnding Ending => inner.Ending;
 
+    public bool IsReplaced => inner.IsReplaced;
+
+    public bool IsLoaded => inner.IsLoaded;
+
     public bool TrySend(ReadOnlySpan<byte> packet) => TryQueue(new(packet));
 
     public bool TryQueue(in OutgoingFrame frame) => inner.TryQueue(frame with { Seal = owner.FrameSeal });

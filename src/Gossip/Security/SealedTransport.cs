@@ -134,6 +134,8 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
         }
     }
 
+    public Task CheckConnectionAsync(in NodeEndpoint peer) => _inner.CheckConnectionAsync(peer);
+
     public bool IsReceivingFrom(in NodeEndpoint peer) => _inner.IsReceivingFrom(peer);
 
     // Wrap would keep an entry for ever if the dial fails.
@@ -261,6 +263,12 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
     }
 
     public void OnSendSpaceAvailable(ITransportConnection connection) => Sink.OnSendSpaceAvailable(Wrap(connection));
+
+    public SilentPeer? FindSilentPeer(ITransportConnection connection) => Sink.FindSilentPeer(new SealedConnection(this, connection));
+
+    public void Ask(ITransportConnection connection, ReadOnlySpan<byte> question) => connection.TryQueue(new(question) { Seal = FrameSeal });
+
+    public void OnReplaced(SilentPeer peer) => Sink.OnReplaced(peer);
 
     public TimeSpan GetReceiveTimeout(TimeSpan longest) => Sink.GetReceiveTimeout(longest);
 

@@ -30,7 +30,7 @@ internal sealed class StreamOpener(INodeContext host, CancellationToken stopped)
         _pending[number] = pending;
         try
         {
-            Transmit(pending);
+            TransmitWhenChecked(pending);
             return await pending.Done.Task.WaitAsync(options.Timeout, host.TimeProvider, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
@@ -101,6 +101,20 @@ internal sealed class StreamOpener(INodeContext host, CancellationToken stopped)
         }
     }
 
+    /// <summary>A request that vanishes in a forgotten connection cannot be repeated, because it might only be late.</summary>
+    private void TransmitWhenChecked(PendingOpen pending)
+    {
+        var check = host.View.Find(pending.Target.Id) is { IsPresent: true } member ? host.Transport.CheckConnectionAsync(member.Endpoint) : Task.CompletedTask;
+        if (check.IsCompleted)
+        {
+            Transmit(pending);
+        }
+        else
+        {
+            _ = TransmitAfterAsync(check, pending);
+        }
+    }
+
     private void Transmit(PendingOpen pending)
     {
         var target = pending.Target;
@@ -121,9 +135,11 @@ internal sealed class StreamOpener(INodeContext host, CancellationToken stopped)
         }
     }
 
-    private async Task RetryAsync(PendingOpen pending)
+    private Task RetryAsync(PendingOpen pending) => TransmitAfterAsync(Task.Delay(pending.OnSendFailed(), host.TimeProvider, stopped), pending);
+
+    private async Task TransmitAfterAsync(Task wait, PendingOpen pending)
     {
-        await Task.Delay(pending.OnSendFailed(), host.TimeProvider, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAny(wait, pending.Done.Task).ConfigureAwait(false);
         if (!pending.IsClaimed && !stopped.IsCancellationRequested)
         {
             Transmit(pending);

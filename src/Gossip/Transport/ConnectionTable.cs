@@ -4,7 +4,7 @@ namespace Gossip.Transport;
 
 /// <summary>
 /// Tracks a node's connections, and selects one connection per peer for outgoing frames. The first connection that was dialled to the peer, or bound to it,
-/// is selected. When that connection ends, another open connection to the same peer replaces it.
+/// is selected. When that connection ends or stays silent (<see cref="SilenceWatch"/>), another connection to the same peer replaces it.
 /// </summary>
 internal sealed class ConnectionTable(ITransportSink sink, TransportOptions options, TransportCounters counters)
 {
@@ -91,6 +91,37 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         }
     }
 
+    public StreamConnection? DialTrial(in NodeEndpoint peer)
+    {
+        lock (_gate)
+        {
+            return _closed ? null : DialApart(peer, ConnectionUse.Trial);
+        }
+    }
+
+    /// <summary>
+    /// Stops selecting a silent connection, and the peer's other connections that have been quiet for as long. They stay open, so that their frames and streams
+    /// survive if the cause was only a loss of packets. Returns false if all of them were already replaced.
+    /// </summary>
+    public bool TryReplace(StreamConnection silent, NodeEndpoint peer, long since)
+    {
+        lock (_gate)
+        {
+            var forgotten = _running.Keys
+                .Where(one => one == silent || one.LeadsTo(peer))
+                .Where(one => IsSelectable(one) && one.IsEstablished && !one.Watch.HasReceivedSince(since))
+                .ToList();
+            foreach (var connection in forgotten)
+            {
+                connection.MarkReplaced();
+                Deselect(connection, connection.Peer);
+                Deselect(connection, connection.Dialled);
+            }
+
+            return forgotten.Count > 0;
+        }
+    }
+
     /// <summary>Whether the table has room for another accepted connection.</summary>
     public bool HasRoom
     {
@@ -148,14 +179,19 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         return true;
     }
 
-    /// <summary>Sets the peer of a connection. If another connection is already selected for that peer, it stays selected.</summary>
+    /// <summary>Sets the peer of a connection. If another connection is already selected for that peer, it stays selected unless it is silent.</summary>
     public void Bind(StreamConnection connection, in NodeEndpoint peer)
     {
         lock (_gate)
         {
+            if (connection.Use == ConnectionUse.Trial)
+            {
+                return;
+            }
+
             var previousPeer = connection.Peer;
             connection.Peer = peer;
-            if (!connection.IsOpen)
+            if (!connection.IsOpen || connection.IsReplaced)
             {
                 return;
             }
@@ -166,7 +202,10 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
                 Deselect(connection, previousPeer);
             }
 
-            _selected.TryAdd(peer, connection);
+            if (!_selected.TryGetValue(peer, out var selected) || selected.Watch.IsSilent)
+            {
+                _selected[peer] = connection;
+            }
         }
     }
 
@@ -179,8 +218,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     {
         foreach (var connection in Snapshot())
         {
-            var leadsToPeer = connection.Peer == peer || connection.Dialled == peer;
-            if (leadsToPeer && connection.Use != ConnectionUse.Private && !keep(connection))
+            if (connection.LeadsTo(peer) && connection.Use != ConnectionUse.Private && !keep(connection))
             {
                 connection.Close(reason);
             }
@@ -221,7 +259,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     {
         foreach (var connection in Snapshot())
         {
-            connection.CheckTimeouts(connection.Use == ConnectionUse.Bypass || IsRedundant(connection));
+            connection.CheckTimeouts(connection.Use is ConnectionUse.Bypass or ConnectionUse.Trial || IsRedundant(connection));
         }
     }
 
@@ -291,6 +329,8 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         }
     }
 
+    private static bool IsSelectable(StreamConnection connection) => connection is { IsOpen: true, IsReplaced: false, Use: ConnectionUse.Shared };
+
     private bool IsSelectedFor(StreamConnection connection, in NodeEndpoint peer) =>
         _selected.TryGetValue(peer, out var selected) && selected == connection;
 
@@ -304,8 +344,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         _selected.Remove(peer);
         foreach (var other in _running.Keys)
         {
-            var leadsToPeer = other.Peer == peer || other.Dialled == peer;
-            if (leadsToPeer && other != connection && other is { IsOpen: true, Use: ConnectionUse.Shared })
+            if (other.LeadsTo(peer) && other != connection && IsSelectable(other))
             {
                 _selected.Add(peer, other);
                 return;

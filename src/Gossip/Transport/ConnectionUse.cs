@@ -11,4 +11,7 @@ internal enum ConnectionUse
 
     /// <summary>See <see cref="ITransport.DialPrivate"/>.</summary>
     Private,
+
+    /// <summary>Shows whether the peer of a silent connection answers on a new one. See <see cref="SilenceRule"/>.</summary>
+    Trial,
 }

@@ -40,6 +40,18 @@ internal interface ITransportSink
         // Optional: only senders of bulk data need it.
     }
 
+    /// <summary>Finds the node of a silent connection. Returns null if the connection must be left alone.</summary>
+    SilentPeer? FindSilentPeer(ITransportConnection connection) => null;
+
+    /// <summary>Sends a question of a <see cref="SilentPeer"/>. It passes the sink, which may have to seal it.</summary>
+    void Ask(ITransportConnection connection, ReadOnlySpan<byte> question) => connection.TrySend(question);
+
+    /// <summary>Called when frames to a peer take a new connection, because the former one is silent. Earlier frames may arrive late, or never.</summary>
+    void OnReplaced(SilentPeer peer)
+    {
+        // Optional: only a sink that finds silent peers needs it.
+    }
+
     /// <summary>Called when the local host refused to send a datagram. This indicates a problem with this node, not with the peer.</summary>
     void OnDatagramSendFailed(in NodeEndpoint to, Exception error);
 
@@ -84,6 +96,12 @@ internal interface ITransportConnection
 
     /// <summary>How the other side has ended the connection. Read it after <see cref="ITransportSink.OnDisconnected"/>.</summary>
     RemoteEnding Ending => RemoteEnding.None;
+
+    /// <summary>Whether another connection has taken the place of this one. Its end then says nothing about the peer.</summary>
+    bool IsReplaced => false;
+
+    /// <summary>Whether a frame or its answer may have to wait behind many bytes.</summary>
+    bool IsLoaded => false;
 
     /// <summary>Queues a frame on this connection. Returns false when the connection is closed or its queue is full.</summary>
     bool TrySend(ReadOnlySpan<byte> packet);
@@ -151,6 +169,11 @@ internal interface ITransport : IAsyncDisposable
 
     /// <summary>Queues a frame as <see cref="TrySendFrame"/> does, and waits while the queue is full.</summary>
     ValueTask SendFrameAsync(NodeEndpoint to, ReadOnlyMemory<byte> packet, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// If the connection to a peer has been quiet, waits until it answers, ends or is replaced. For a frame that cannot be repeated if it is lost.
+    /// </summary>
+    Task CheckConnectionAsync(in NodeEndpoint peer) => Task.CompletedTask;
 
     /// <summary>Whether a frame from a peer is arriving or being handled, so that its later frames have to wait although the link works.</summary>
     bool IsReceivingFrom(in NodeEndpoint peer) => false;

@@ -146,6 +146,8 @@ internal sealed class SocketTransport : ITransport
         while (result == EnqueueResult.Closed);
     }
 
+    public Task CheckConnectionAsync(in NodeEndpoint peer) => Table.Find(peer)?.Watch.CheckAsync() ?? Task.CompletedTask;
+
     public bool IsReceivingFrom(in NodeEndpoint peer) => Table.IsReceivingFrom(peer);
 
     public ITransportConnection? GetBypass(in NodeEndpoint peer) => Table.GetBypass(peer);

@@ -40,6 +40,8 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
     private readonly CancellationTokenSource _stop = new();
     private object _peer = dialled;
     private Exception? _error;
+    private SilenceWatch? _watch;
+    private volatile bool _isReplaced;
     private volatile bool _isStopped;
     private bool _established;
     private bool _hasReceivedFrame;
@@ -78,11 +80,16 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     public bool HasReceivedFrame => Volatile.Read(ref _hasReceivedFrame);
 
+    public bool IsHandlingFrame => Volatile.Read(ref _isHandlingFrame);
+
+    public bool IsReplaced => _isReplaced;
+
+    public SilenceWatch Watch => _watch ?? CreateWatch();
+
     /// <inheritdoc cref="ITransport.IsReceivingFrom"/>
     public bool IsReceiving =>
         Volatile.Read(ref _isHandlingFrame) || (Volatile.Read(ref _partReceivedAt) != Never && !HasExpired(ref _partReceivedAt, MaxReceiveGap));
 
-    /// <summary>Whether a frame or its answer may have to wait behind many bytes.</summary>
     public bool IsLoaded => HasExpired(ref _writingSince, SlowWrite) || IsRecentLoad(ref _largeWriteAt) || IsRecentLoad(ref _partReceivedAt);
 
     public ConnectionUse Use { get; init; }
@@ -98,17 +105,33 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         return TryEnqueue(frame) == EnqueueResult.Queued;
     }
 
-    public EnqueueResult TryEnqueue(in OutgoingFrame frame) => _queue.TryEnqueue(frame);
+    public EnqueueResult TryEnqueue(in OutgoingFrame frame)
+    {
+        Watch.OnSending();
+        return _queue.TryEnqueue(frame);
+    }
 
     public void Flush() => _queue.Flush();
 
-    public ValueTask<EnqueueResult> EnqueueAsync(ReadOnlyMemory<byte> packet, CancellationToken cancellationToken) =>
-        _queue.EnqueueAsync(packet, cancellationToken);
+    public ValueTask<EnqueueResult> EnqueueAsync(ReadOnlyMemory<byte> packet, CancellationToken cancellationToken)
+    {
+        Watch.OnSending();
+        return _queue.EnqueueAsync(packet, cancellationToken);
+    }
+
+    public bool LeadsTo(in NodeEndpoint peer) => Peer == peer || Dialled == peer;
+
+    public void MarkReplaced()
+    {
+        _isReplaced = true;
+        Watch.OnReplaced();
+    }
 
     public void Close(Exception? error)
     {
         // Retire the connection first, so that a sender that finds the queue closed gets another connection on its next attempt.
         table.Retire(this);
+        Watch.Stop();
         if (error is null)
         {
             _queue.Close();
@@ -127,6 +150,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         {
             await RunLinkAsync().ConfigureAwait(false);
             table.Retire(this);
+            Watch.Stop();
             ReportUnsent();
             if (_established)
             {
@@ -182,6 +206,12 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         _options.Scheduler.Cancel(_stop);
     }
 
+    private SilenceWatch CreateWatch()
+    {
+        Interlocked.CompareExchange(ref _watch, new SilenceWatch(this, table), null);
+        return _watch;
+    }
+
     private async Task RunLinkAsync()
     {
         using var link = await OpenAsync().ConfigureAwait(false);
@@ -206,6 +236,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
             var now = _options.TimeProvider.GetTicks();
             Volatile.Write(ref _openedAt, now);
             Volatile.Write(ref _lastActivityAt, now);
+            Watch.OnReceived(now);
             (IsAccepted ? ref _counters.ConnectionsAccepted : ref _counters.ConnectionsDialled).Add();
             Volatile.Write(ref _established, true);
             return link;
@@ -233,6 +264,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
                     return;
                 }
 
+                Watch.OnReceived(_options.TimeProvider.GetTicks());
                 decoder.Advance(count);
                 _counters.FrameBytesIn.Add(count);
                 await DeliverAsync(decoder).ConfigureAwait(false);
@@ -352,7 +384,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
     {
         var error = _error ?? new IOException("The connection was closed.");
         var frames = _queue.TakeUnsent().Span;
-        while (!frames.IsEmpty && Use == ConnectionUse.Shared)
+        while (!frames.IsEmpty && Use == ConnectionUse.Shared && !IsReplaced)
         {
             _counters.FramesUndeliverable.Add();
             _sink.OnFrameUndeliverable(Peer, FrameFormat.TakeFirst(ref frames), error);

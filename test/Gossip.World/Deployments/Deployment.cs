@@ -218,6 +218,7 @@ internal sealed class Deployment
         var isCounted = Layout.IsListedByPlatform && (!Layout.ListsAll || Layout.Directories == Directories.All) && !isClient;
         (options.Client, options.Table) = (isClient, new TableOptions { InitialNodes = isCounted ? Layout.Nodes : 0 });
         options.EncryptionKeys.Add(_key);
+        options.TcpOnly = Layout.IsTcpOnly;
         options.NodeId = Layout.IsNumbered ? $"app-{machine - 1}" : null;
         if (Layout.HasSiloPorts && !isClient)
         {

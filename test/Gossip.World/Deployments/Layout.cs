@@ -17,6 +17,8 @@ internal sealed record Layout(int Nodes, int Seeds, Directories Directories = Di
 
     /// <summary>Whether the instances have the names of a StatefulSet.</summary>
     public bool IsNumbered { get; init; }
+
+    public bool IsTcpOnly { get; init; }
 }
 
 internal enum Directories

@@ -38,6 +38,12 @@ internal sealed class Line
         _back.End();
     }
 
+    public void Forget()
+    {
+        _there.Forget();
+        _back.Forget();
+    }
+
     public void Release()
     {
         _there.Release();

@@ -91,6 +91,9 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     public void Break(int from, int to) =>
         _lines.FindAll(line => (line.Near.Owner.Machine, line.Far.Owner.Machine) == (from, to)).ForEach(static line => line.Break());
 
+    /// <summary>A firewall forgets all open connections, and drops their packets from now on. New connections and datagrams pass.</summary>
+    public void ForgetConnections() => _lines.ForEach(static line => line.Forget());
+
     public List<Line> LinesOf(int machine) => _lines.FindAll(line => line.Near.Owner.Machine == machine || line.Far.Owner.Machine == machine);
 
     public void Heal(int from, int to)

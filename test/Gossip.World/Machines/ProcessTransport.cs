@@ -65,6 +65,8 @@ internal sealed class ProcessTransport : ITransport, IVirtualNetwork, ILoopback
 
     public void Flush(in NodeEndpoint to) => _connections.Flush(to);
 
+    public Task CheckConnectionAsync(in NodeEndpoint peer) => _connections.CheckConnectionAsync(peer);
+
     public bool IsReceivingFrom(in NodeEndpoint peer) => _connections.IsReceivingFrom(peer);
 
     public ValueTask SendFrameAsync(NodeEndpoint to, ReadOnlyMemory<byte> packet, CancellationToken cancellationToken) =>

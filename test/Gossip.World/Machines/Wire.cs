@@ -27,6 +27,7 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
     private bool _isEnding;
     private bool _isAbandoned;
     private bool _isBackingOff;
+    private bool _isForgotten;
 
     public bool IsStuck => _stuck.Count > 0;
 
@@ -106,6 +107,13 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
         Change();
     }
 
+    /// <summary>Drops all further bytes, and the end, without an error.</summary>
+    public void Forget()
+    {
+        _isForgotten = true;
+        _stuck.Clear();
+    }
+
     /// <summary>Delivers the bytes that a cut delayed.</summary>
     public void Release()
     {
@@ -126,7 +134,7 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
 
     private void Arrive(byte[] part)
     {
-        if (_isBroken)
+        if (_isBroken || _isForgotten)
         {
             return;
         }

@@ -35,7 +35,7 @@ internal enum NodeFeatures : ulong
     /// <summary>The node reads bundles of payloads, and takes notice of silos that start or stop. As a silo, it gives such notice.</summary>
     SiloMessages = 128,
 
-    /// <summary>The node answers on lifelines, and takes the notice that its silo was declared dead.</summary>
+    /// <summary>The node answers on lifelines, takes the notice that its silo was declared dead, and answers a trial on all connections.</summary>
     Lifelines = 256,
 
     /// <summary>All features of this version of the library.</summary>

@@ -191,6 +191,13 @@ internal static partial class GossipLog
     [LoggerMessage(95, LogLevel.Warning, "This client removes {Member} only from its own view, because no member has removed it. {Reason}")]
     public static partial void ForgottenLocally(ILogger logger, string member, string reason);
 
+    [LoggerMessage(
+        96,
+        LogLevel.Information,
+        "The connection to {Address} was replaced, because it stayed silent while a new one worked. "
+        + "If this recurs, check for packet loss, and that NAT and firewalls remember idle connections for more than {Seconds} s.")]
+    public static partial void ConnectionReplaced(ILogger logger, string address, int seconds);
+
     [LoggerMessage(601, LogLevel.Warning, "A request from {Address} to the gossip endpoint was refused with status {Status}: {Reason}")]
     public static partial void RequestRefused(ILogger logger, string address, int status, string reason);
 }

@@ -23,6 +23,8 @@ internal sealed class RuntimeReport(PendingJoins joins, NodeIdentity identity, i
 
     public BlockedUdp Udp { get; } = new(logger);
 
+    public void OnReplaced(SilentPeer peer) => GossipLog.ConnectionReplaced(logger, peer.Endpoint.ToString(), KeepAlive.IdleSeconds);
+
     public void OnEngineEvent(in EngineEvent engineEvent, ClusterView view)
     {
         switch (engineEvent.Kind)

@@ -61,6 +61,16 @@ internal sealed class PumpLinks(ITransport transport) : IClientLinks
 
     public NodeInstance? Find(NodeId id) => _latestByNode.TryGetValue(id, out var latest) ? latest.Peer : null;
 
+    public NodeInstance? FindNode(ITransportConnection connection) => _connections.TryGetValue(connection.Id, out var known) ? known.Peer : null;
+
+    public void SendOnEach(NodeInstance to, ReadOnlySpan<byte> packet)
+    {
+        foreach (var (_, known) in _connections.Where(pair => pair.Value.Peer == to).OrderBy(static pair => pair.Key))
+        {
+            known.Connection.TrySend(packet);
+        }
+    }
+
     public bool IsConnected(NodeInstance node) => Find(node.Id) == node;
 
     public bool TrySend(NodeInstance to, ReadOnlySpan<byte> packet) =>

@@ -75,6 +75,8 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
     /// <inheritdoc cref="LaneHeader.ReadsBundles"/>
     public bool ReadsBundles(NodeId node) => _peers.TryGetValue(node, out var peer) && peer.ReadsBundles;
 
+    public PathFinder? FindPaths(NodeInstance node) => _peers.TryGetValue(node.Id, out var peer) && peer.Instance == node ? peer.Lane.Paths : null;
+
     /// <summary>Handles a packet that begins with the header of a lane.</summary>
     public void OnPacket(in MessageOrigin origin, ReadOnlySpan<byte> header, ReadOnlySpan<byte> messages, MessageIntake intake)
     {

@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Transport;
 
 namespace Gossip.Messaging;
@@ -60,6 +61,18 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
             return;
         }
 
+        SwitchTo(connection);
+    }
+
+    /// <summary>Moves the lanes of both nodes to the new connection. Each would keep the silent one for seconds, because it still takes frames.</summary>
+    public void OnConnectionReplaced(in NodeEndpoint endpoint)
+    {
+        _ = table.Host.Transport.TrySendFrame(endpoint, Write(PathProbe.Switch));
+        SwitchTo(null);
+    }
+
+    private void SwitchTo(ITransportConnection? connection)
+    {
         _directProbeAt = long.MinValue; // after a pause, the relay may merely have won a race
         lane.Route.SwitchTo(connection);
         using var turn = lane.BeginTurn();

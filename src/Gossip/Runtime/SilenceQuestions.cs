@@ -1,0 +1,59 @@
+using Gossip.Engine;
+using Gossip.Primitives;
+using Gossip.Transport;
+using Gossip.Wire;
+
+namespace Gossip.Runtime;
+
+/// <summary>Writes and recognizes the questions of a <see cref="SilenceWatch"/>. They are pings that nodes of all versions answer. Thread-safe.</summary>
+internal sealed class SilenceQuestions(PumpLinks links, NodeIdentity identity, Feed<ClusterView> views)
+{
+    /// <inheritdoc cref="ITransportSink.FindSilentPeer"/>
+    public SilentPeer? FindPeer(ITransportConnection connection)
+    {
+        var view = views.Current;
+        if ((links.FindNode(connection) ?? FindMemberAt(view, connection.Peer)) is not { } node)
+        {
+            return null; // a lifeline or a bypass
+        }
+
+        var member = view.Find(node.Id);
+        var endpoint = connection.Peer.IsNone && member is not null ? member.Endpoint : connection.Peer;
+        if (endpoint.IsNone)
+        {
+            return null; // a client, which cannot be dialled
+        }
+
+        // A client forgets all members while none answers.
+        var features = member?.FeatureFlags ?? NodeFeatures.All;
+        if (connection.IsLoaded && !features.HasFlag(NodeFeatures.Lifelines))
+        {
+            return null; // a node before 0.6 lacks OnBypassFrame, so a slow link would look forgotten, and get more and more copies
+        }
+
+        var trialKind = features.HasFlag(NodeFeatures.ProbeBypass) ? PacketKind.Bypass : PacketKind.Control;
+        return new SilentPeer(node, endpoint, Write(node, PacketKind.Control), Write(node, trialKind));
+    }
+
+    /// <summary>
+    /// Answers a trial on all connections of its sender, too. The sender's first question may wait there behind a large frame or a slow handler.
+    /// </summary>
+    public void OnBypassFrame(in PacketHeader header, ReadOnlySpan<byte> packet)
+    {
+        var question = ClientDirectory.CreateQuery(header, identity.Instance);
+        if (packet[PacketHeader.Size..].SequenceEqual(question.AsSpan(PacketHeader.Size)))
+        {
+            links.SendOnEach(header.Sender, Write(header.Sender, PacketKind.Control));
+        }
+    }
+
+    private static NodeInstance? FindMemberAt(ClusterView view, NodeEndpoint endpoint) =>
+        endpoint.IsNone ? null : view.Present.FirstOrDefault(member => !member.IsLocal && member.Endpoint == endpoint)?.Instance;
+
+    private byte[] Write(NodeInstance to, PacketKind kind)
+    {
+        var packet = ClientDirectory.CreateQuery(identity.Header(), to);
+        PacketHeader.WriteKind(packet, kind);
+        return packet;
+    }
+}
