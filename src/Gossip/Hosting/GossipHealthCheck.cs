@@ -14,7 +14,7 @@ namespace Gossip.Hosting;
 
 /// <summary>
 /// Reports whether the node takes part in the cluster. The result is unhealthy if the node is not running. It is degraded if the node has seeds but found
-/// no other member, if it does not reach an active Orleans silo, if its own UDP is blocked, or if its probes often go unanswered.
+/// no other member, if it or its messages do not reach an active Orleans silo, if its own UDP is blocked, or if its probes often go unanswered.
 /// </summary>
 /// <remarks>
 /// If the node has a table (<see cref="GossipOptions.Table"/>), the check also reports whether calls to the table can succeed, judging by local knowledge only.
@@ -60,6 +60,11 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
         if (node.Messages.HostLink.Unreached is [_, ..] silos)
         {
             result = new HealthCheckResult(status, $"{result.Description} {DescribeUnreached(silos, runtime)}", result.Exception, result.Data);
+        }
+
+        if (node.Messages.Service.DeliveryProblems is [_, ..] failing)
+        {
+            result = new HealthCheckResult(status, $"{result.Description} {string.Join(' ', failing)}", result.Exception, result.Data);
         }
 
         var (rivalry, role) = FindRivalry(node.View);

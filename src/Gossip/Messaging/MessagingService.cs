@@ -115,6 +115,10 @@ internal sealed class MessagingService : INodeService
     /// <summary>The connected clients that have exchanged reliable messages or requests with this node.</summary>
     public IEnumerable<NodeId> ClientPeers => _lanes.Peers.Where(id => _host.View.Find(id) is null && _host.Clients.Find(id) is not null);
 
+    /// <summary>Describes each silo that has a <see cref="DeliveryAlarm"/>.</summary>
+    public IReadOnlyList<string> DeliveryProblems =>
+        [.. _host.Silos.View.Members.Select(member => _lanes.FindPaths(member.Instance)?.Alarm.Problem).OfType<string>()];
+
     /// <summary>The bytes held for large messages of which only some parts have arrived.</summary>
     public long PartBytes => _parts.Bytes;
 

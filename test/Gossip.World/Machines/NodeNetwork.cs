@@ -87,6 +87,8 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
         Break(from, to);
     }
 
+    public void RemoveWalls() => _walls.Clear();
+
     /// <summary>Breaks the connections that one machine has dialled to another.</summary>
     public void Break(int from, int to) =>
         _lines.FindAll(line => (line.Near.Owner.Machine, line.Far.Owner.Machine) == (from, to)).ForEach(static line => line.Break());

@@ -53,6 +53,9 @@ internal sealed class NodeProcess : IHostLifetime
 
     public GossipNode Node { get; }
 
+    /// <summary>The ids of the events that the node has logged.</summary>
+    public List<int> Logged { get; } = [];
+
     public TimeSpan StartedAt { get; }
 
     /// <summary>When the host's start returned, or null.</summary>

@@ -12,6 +12,7 @@ internal sealed class ProcessLog(NodeWorld world, NodeProcess process) : ILogger
 
     public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
+        process.Logged.Add(eventId.Id);
         if (logLevel == LogLevel.Critical && IsEnabled(logLevel))
         {
             world.Fail(new ViolationException("no-exception", $"{process}: {formatter(state, exception)} {exception}"));

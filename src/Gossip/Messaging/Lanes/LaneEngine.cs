@@ -65,6 +65,9 @@ internal sealed class LaneEngine
     /// <summary>Whether the other node has not acknowledged any further packet for a while. Can be read without the host's lock.</summary>
     public bool IsStalled => _stall.IsStalled;
 
+    /// <inheritdoc cref="StallDetector.StalledSeconds"/>
+    public int StalledSeconds => _stall.StalledSeconds;
+
     /// <summary>Whether the latest transmission failed. Can be read without the host's lock.</summary>
     public bool HasFailures => _backoff.Failures > 0;
 

@@ -14,6 +14,9 @@ internal sealed class StallDetector(LaneOutbox outbox)
 
     public bool IsStalled { get; private set; }
 
+    /// <summary>For how many seconds calls have waited since the last acknowledgement, on whichever path.</summary>
+    public int StalledSeconds { get; private set; }
+
     /// <summary>Records a packet that the other node must acknowledge.</summary>
     public void OnSent(ulong stamp, long now)
     {
@@ -29,6 +32,7 @@ internal sealed class StallDetector(LaneOutbox outbox)
         if (highestStamp > _acknowledgedStamp)
         {
             _acknowledgedStamp = highestStamp;
+            StalledSeconds = 0;
             Restart(now);
         }
     }
@@ -45,6 +49,7 @@ internal sealed class StallDetector(LaneOutbox outbox)
         if (now >= _probeAt)
         {
             IsStalled = outbox.Effects.MustProbe = true;
+            StalledSeconds++;
             _probeAt = isAwaited ? now + IntervalTicks : long.MaxValue;
         }
 

@@ -14,11 +14,14 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
 
     private long _directProbeAt = long.MinValue;
 
+    public DeliveryAlarm Alarm { get; } = new(table, target, lane.Engine);
+
     /// <summary>Whether a frame holds up the direct connection. That link is slow and not cut, and a relay would only add copies to its load.</summary>
     private bool IsDirectPathBusy => table.Host.Silos.View.Find(target.Id) is { } member && table.Host.Transport.IsReceivingFrom(member.Endpoint);
 
     public void OnPacketSent()
     {
+        Alarm.OnPacketSent();
         if (lane.Route.IsRelayed && table.Now >= _directProbeAt)
         {
             ProbeDirectPath();
@@ -29,6 +32,7 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
     {
         try
         {
+            Alarm.OnStalled();
             if (lane.Route.IsRelayed)
             {
                 ProbeDirectPath();

@@ -1,0 +1,67 @@
+using Gossip.Engine;
+using Gossip.Runtime;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Messaging;
+
+/// <summary>
+/// Tells the log and the health check that a serving silo acknowledges no messages. A silo acknowledges them before their handlers end, so a slow or failing
+/// handler raises no alarm. Thread-safe.
+/// </summary>
+internal sealed partial class DeliveryAlarm(LaneTable table, NodeInstance target, LaneEngine engine)
+{
+    /// <summary>Several times what a relay or a new connection needs.</summary>
+    private const int StalledSeconds = 10;
+
+    private const long NotRaised = long.MinValue;
+
+    /// <summary>How long an alarm outlasts the last waiting message. Without messages, no acknowledgement can end it.</summary>
+    private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
+
+    private long _raisedUntil = NotRaised;
+
+    /// <summary>The silo, the cause and the next step, or null if there is no alarm.</summary>
+    public string? Problem => table.Now < Volatile.Read(ref _raisedUntil) ? FindProblem() : null;
+
+    public void OnStalled()
+    {
+        var now = table.Now;
+        if (FindProblem() is { } problem && Interlocked.Exchange(ref _raisedUntil, now + Lifetime.Ticks) <= now)
+        {
+            LogRaised(table.Host.Logger, problem);
+        }
+    }
+
+    public void OnPacketSent()
+    {
+        var isOver = Volatile.Read(ref _raisedUntil) != NotRaised && engine.StalledSeconds == 0;
+        if (isOver && Interlocked.Exchange(ref _raisedUntil, NotRaised) != NotRaised && FindSilo() is { } silo)
+        {
+            var name = NameOf(silo);
+            LogEnded(table.Host.Logger, name);
+        }
+    }
+
+    [LoggerMessage(430, LogLevel.Warning, "{Problem}")]
+    private static partial void LogRaised(ILogger logger, string problem);
+
+    [LoggerMessage(431, LogLevel.Information, "Messages reach silo {Silo} again.")]
+    private static partial void LogEnded(ILogger logger, string silo);
+
+    private static string NameOf(ClusterMember silo) => SiloRules.AddressOf(silo) ?? silo.Name;
+
+    private ClusterMember? FindSilo() =>
+        table.Host.Silos.View.Find(target.Id) is { Role: SiloRole.Serving, IsPresent: true } silo && silo.Instance == target ? silo : null;
+
+    private string? FindProblem()
+    {
+        if (engine.StalledSeconds < StalledSeconds || FindSilo() is not { } silo)
+        {
+            return null;
+        }
+
+        var cause = engine.HasFailures ? "no connection takes them" : "it does not acknowledge them";
+        return $"Messages to silo {NameOf(silo)} keep failing, because {cause}. "
+            + $"Check that firewalls let TCP through to {silo.Endpoint}, and that the silo is not paused or overloaded.";
+    }
+}
