@@ -235,6 +235,17 @@ internal sealed class MessagingService : INodeService
 
     public void OnConnectionReplaced(NodeInstance peer, NodeEndpoint endpoint) => _lanes.FindPaths(peer)?.OnConnectionReplaced(endpoint);
 
+    public void Forget(IReadOnlySet<NodeInstance> clients)
+    {
+        foreach (var client in clients)
+        {
+            _lanes.Forget(client);
+        }
+
+        _legacySender.OnViewChanged(_host.View);
+        _numbers.OnViewChanged(_host.Silos.View);
+    }
+
     /// <summary>Lets a feature send its last requests when the node stops, while answers are still accepted. Called before the node starts.</summary>
     public void BeforeStop(Func<CancellationToken, Task> send) => _lastWords.Add(send);
 

@@ -10,12 +10,13 @@ internal sealed class SequenceWindow(int size)
     private const int WordBits = 64;
 
     private readonly ulong[] _words = new ulong[(size / WordBits) + 1]; // one more, because the newest word is only partly in use
-    private ulong _highest;
+
+    public ulong Highest { get; private set; }
 
     /// <summary>Marks a number as seen. Returns true when it was new.</summary>
     public bool TryMark(ulong number)
     {
-        if (number > _highest)
+        if (number > Highest)
         {
             Slide(number);
         }
@@ -29,10 +30,10 @@ internal sealed class SequenceWindow(int size)
     }
 
     /// <summary>Whether a number was seen or is below the window.</summary>
-    public bool IsMarked(ulong number) => IsTooOld(number) || (number <= _highest && (WordOf(number) & BitOf(number)) != 0);
+    public bool IsMarked(ulong number) => IsTooOld(number) || (number <= Highest && (WordOf(number) & BitOf(number)) != 0);
 
     /// <summary>Whether a number is below the window, so that it is unknown whether it was seen.</summary>
-    public bool IsTooOld(ulong number) => number <= _highest && _highest - number >= (ulong)size;
+    public bool IsTooOld(ulong number) => number <= Highest && Highest - number >= (ulong)size;
 
     private static ulong BitOf(ulong number) => 1UL << (int)(number % WordBits);
 
@@ -40,12 +41,12 @@ internal sealed class SequenceWindow(int size)
 
     private void Slide(ulong number)
     {
-        var wordsToClear = Math.Min((number / WordBits) - (_highest / WordBits), (ulong)_words.Length);
+        var wordsToClear = Math.Min((number / WordBits) - (Highest / WordBits), (ulong)_words.Length);
         for (var i = 0UL; i < wordsToClear; i++)
         {
             WordOf(number - (i * WordBits)) = 0;
         }
 
-        _highest = number;
+        Highest = number;
     }
 }

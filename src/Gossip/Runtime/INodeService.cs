@@ -54,6 +54,11 @@ internal interface INodeService
     {
     }
 
+    /// <summary>Frees the state of <see cref="PastClients"/>. They may still return, so the numbers that detect their duplicates must stay.</summary>
+    void Forget(IReadOnlySet<NodeInstance> clients)
+    {
+    }
+
     /// <summary>Refuses new work because the node stops, and waits for running work until the deadline. Never throws.</summary>
     Task DrainAsync(CancellationToken deadline) => Task.CompletedTask;
 
@@ -67,7 +72,11 @@ internal interface INodeService
 }
 
 /// <summary>A change of a link to another node.</summary>
-internal readonly record struct LinkEvent(LinkEventKind Kind, NodeEndpoint Peer, ITransportConnection Connection);
+internal readonly record struct LinkEvent(LinkEventKind Kind, NodeEndpoint Peer, ITransportConnection Connection)
+{
+    /// <summary>The node that has sent on a closed connection, if any has.</summary>
+    public NodeInstance? Node { get; init; }
+}
 
 internal enum LinkEventKind
 {

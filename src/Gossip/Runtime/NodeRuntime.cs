@@ -43,6 +43,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
             Failed = OnPumpFailed,
         };
         _transport.Targets = new DatagramTargets(time, Pump.OnDatagramsUsed);
+        Add(new PastClients(Pump.Links, views, time, Forget));
         Joiner = new Joiner(Pump, _joins, setup.Resolver, () => Identity.Endpoint, time)
         {
             ExplainKeyMismatch = (endpoint, token) => inquiry.ExplainAsync(endpoint, setup.Engine.Timing.JoinTimeout, time, token),
@@ -332,4 +333,13 @@ internal sealed class NodeRuntime : IAsyncDisposable
 
         return next;
     });
+
+    private void Forget(IReadOnlySet<NodeInstance> clients)
+    {
+        _transport.Shrink(clients);
+        foreach (var service in Services)
+        {
+            service.Forget(clients);
+        }
+    }
 }

@@ -78,8 +78,9 @@ internal sealed class PacketSwitch(
 
     public void OnDisconnected(ITransportConnection connection, Exception? error)
     {
+        var node = pump.Links.FindNode(connection);
         pump.Links.Remove(connection); // first, so that no service finds a client that is gone
-        Tell(new LinkEvent(LinkEventKind.Closed, connection.IsReplaced ? default : connection.Peer, connection));
+        Tell(new LinkEvent(LinkEventKind.Closed, connection.IsReplaced ? default : connection.Peer, connection) { Node = node });
         if (!connection.IsReplaced)
         {
             pump.OnDisconnected(connection, error);

@@ -47,6 +47,8 @@ internal sealed class PacketOpener(SealScope scope, SealPath path, int maxSessio
 
     public int CipherCount => _sessions.CipherCount;
 
+    public int WindowCount => _sessions.WindowCount;
+
     /// <summary>Opens a packet. <paramref name="destination"/> may be <see cref="SealFormat.Overhead"/> bytes shorter than the packet.</summary>
     public SealVerdict Open(KeyRing ring, in PacketHeader header, ReadOnlySpan<byte> packet, Span<byte> destination)
     {
@@ -76,6 +78,9 @@ internal sealed class PacketOpener(SealScope scope, SealPath path, int maxSessio
         var verdict = _sessions.Find(id)?.Open(scope, path, key, packet, destination) ?? SealVerdict.Evicted;
         return verdict == SealVerdict.Evicted ? OpenWithoutSession(key, id, packet, destination) : verdict;
     }
+
+    /// <inheritdoc cref="SealSession.Shrink"/>
+    public void Shrink(IReadOnlySet<NodeInstance> senders) => _sessions.Shrink(senders);
 
     public void Dispose() => _sessions.Dispose();
 

@@ -15,11 +15,14 @@ internal readonly record struct SealSessionId(Bits128 KeyFingerprint, NodeInstan
 internal sealed class SealSession(SealSessionId id, SealCipher cipher, int windowSize) : IDisposable
 {
     private readonly Lock _gate = new(); // a cipher is not thread-safe
-    private readonly SequenceWindow _window = new(windowSize);
+    private SequenceWindow? _window;
+    private ulong? _seenUpTo; // the highest counter of a freed window
     private SealCipher? _cipher = cipher;
     private bool _disposed;
 
     public SealSessionId Id => id;
+
+    public bool HasWindow => Volatile.Read(ref _window) is not null;
 
     public bool HasCipher
     {
@@ -68,6 +71,20 @@ internal sealed class SealSession(SealSessionId id, SealCipher cipher, int windo
         }
     }
 
+    /// <summary>Frees the cipher and the replay window of a sender that has left. All counters up to its highest one count as seen from then on.</summary>
+    public void Shrink()
+    {
+        lock (_gate)
+        {
+            DropCipher();
+            if (_window is not null)
+            {
+                _seenUpTo = _window.Highest;
+                _window = null;
+            }
+        }
+    }
+
     public void Dispose()
     {
         lock (_gate)
@@ -77,6 +94,15 @@ internal sealed class SealSession(SealSessionId id, SealCipher cipher, int windo
         }
     }
 
-    private SealVerdict MarkLocked(ReadOnlySpan<byte> packet) =>
-        _window.TryMark(SealFormat.Counter(packet)) ? SealVerdict.Opened : SealVerdict.Replay;
+    private SealVerdict MarkLocked(ReadOnlySpan<byte> packet)
+    {
+        var counter = SealFormat.Counter(packet);
+        if (counter <= _seenUpTo)
+        {
+            return SealVerdict.Replay;
+        }
+
+        _window ??= new SequenceWindow(windowSize);
+        return _window.TryMark(counter) ? SealVerdict.Opened : SealVerdict.Replay;
+    }
 }

@@ -33,6 +33,17 @@ internal sealed class SealSessions(int capacity) : IDisposable
         }
     }
 
+    public int WindowCount
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _lruList.Count(session => session.HasWindow);
+            }
+        }
+    }
+
     public SealSession? Find(in SealSessionId id)
     {
         lock (_gate)
@@ -95,6 +106,18 @@ internal sealed class SealSessions(int capacity) : IDisposable
                 {
                     session.DropCipher();
                 }
+            }
+        }
+    }
+
+    /// <inheritdoc cref="SealSession.Shrink"/>
+    public void Shrink(IReadOnlySet<NodeInstance> senders)
+    {
+        lock (_gate)
+        {
+            foreach (var session in _lruList.Where(session => senders.Contains(session.Id.Sender)))
+            {
+                session.Shrink();
             }
         }
     }

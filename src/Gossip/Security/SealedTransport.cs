@@ -46,6 +46,9 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
     /// <summary>Explains refused joins. The transport disposes it.</summary>
     public ClusterInquiry? Inquiry { get; init; }
 
+    /// <summary>The number of replay windows for frames.</summary>
+    public int WindowCount => _streamOpener.WindowCount;
+
     public NodeEndpoint LocalEndpoint => _inner.LocalEndpoint;
 
     public bool StreamOnly => _inner.StreamOnly;
@@ -145,6 +148,13 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
 
     public void Disconnect(in NodeEndpoint peer, Func<ITransportConnection, bool> keep, Exception reason) =>
         _inner.Disconnect(peer, keep, reason);
+
+    /// <inheritdoc cref="SealSession.Shrink"/>
+    public void Shrink(IReadOnlySet<NodeInstance> senders)
+    {
+        _datagramOpener.Shrink(senders);
+        _streamOpener.Shrink(senders);
+    }
 
     public void OnDatagram(in NodeEndpoint from, ReadOnlySpan<byte> packet)
     {

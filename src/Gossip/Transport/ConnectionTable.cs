@@ -245,6 +245,11 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         lock (_gate)
         {
             _running.Remove(connection);
+            while (_recentlyAccepted.TryPeek(out var oldest) && (oldest.IsEstablished || !oldest.IsOpen))
+            {
+                _recentlyAccepted.Dequeue(); // or the queue would keep ended connections in memory
+            }
+
             if (_running.Count == 0)
             {
                 _sweep?.Dispose();

@@ -25,6 +25,26 @@ public class PacketSealerTests
     }
 
     [Fact]
+    public void Shrunk_session_refuses_replays_and_opens_new_packets()
+    {
+        using var bench = new SealBench(SealPath.Stream);
+        List<byte[]> recorded = [];
+        bench.Open(bench.Seal(SealBench.Packet(B)));
+        for (var visit = 0; visit < 3; visit++)
+        {
+            recorded.Add(bench.Seal(SealBench.Packet(A)));
+            Assert.Equal(SealVerdict.Opened, bench.Open(recorded[^1]));
+            Assert.All(recorded, packet => Assert.Equal(SealVerdict.Replay, bench.Open(packet)));
+
+            bench.Opener.Shrink(new HashSet<NodeInstance> { A });
+
+            Assert.Equal(1, bench.Opener.CipherCount);
+            Assert.All(recorded, packet => Assert.Equal(SealVerdict.Replay, bench.Open(packet)));
+            Assert.Equal(1, bench.Opener.WindowCount);
+        }
+    }
+
+    [Fact]
     public void Packet_with_a_changed_bit_does_not_open()
     {
         using var bench = new SealBench(SealPath.Datagram);

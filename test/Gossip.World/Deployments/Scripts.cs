@@ -28,6 +28,7 @@ internal static class Scripts
         ["forgotten-cache"] = On(new(3, Seeds: 3), ForgottenConnections.UseCacheAsync, static services => services.AddGossipCache()),
         ["stream-through-silences"] = On(new(3, Seeds: 3), ForgottenConnections.KeepStreamAsync),
         ["silo-without-connections"] = On(new(2, Seeds: 1) { HasSiloPorts = true }, static cluster => new DeliveryAlarms(cluster).PlayAsync()),
+        ["past-clients"] = On(new(1, Seeds: 1), Visits.PlayAsync),
         ["same-voters-after-cut-link"] = On(new(5, Seeds: 1), ReplaceVoterBehindCutsAsync),
         ["client-through-rolling-update"] = On(new(3, Seeds: 3), RollBesideClientAsync),
         ["client-outlives-cluster"] = On(new(3, Seeds: 1), ReplaceAllBesideClientAsync),

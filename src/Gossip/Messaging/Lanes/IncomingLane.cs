@@ -50,6 +50,15 @@ internal sealed class IncomingLane(LaneOutbox outbox)
         ? new LaneHeader { AckedLane = _id, Acked = _receivedUpTo, HighestStamp = _highestStamp, Finished = _finished }
         : new LaneHeader { AckedLane = _refused.Lane, Acked = _refused.Frame, IsRefusal = true };
 
+    public IncomingNumbers Numbers => new(_id, _receivedUpTo, _finished);
+
+    public void Resume(IncomingNumbers numbers)
+    {
+        _id = numbers.Lane;
+        _receivedUpTo = numbers.ReceivedUpTo;
+        _finished = numbers.Finished;
+    }
+
     /// <summary>Checks a packet that has <paramref name="size"/> bytes after its header.</summary>
     public LaneArrival Accept(in LaneHeader header, int size, long now)
     {

@@ -150,6 +150,25 @@ internal sealed class LaneEngine
         _out.Drop();
     }
 
+    /// <summary>Closes an engine that has been idle since a time, and returns the numbers for its successor. Otherwise returns null.</summary>
+    public LaneNumbers? TryRetire(long idleSince)
+    {
+        if (IdleSince is not { } since || since > idleSince)
+        {
+            return null;
+        }
+
+        Close(Answer.MemberLeft);
+        return new LaneNumbers(_in.Numbers, _out.LastCall);
+    }
+
+    /// <summary>Continues where a retired engine has stopped. Called before any other input.</summary>
+    public void Resume(LaneNumbers numbers)
+    {
+        _in.Resume(numbers.Incoming);
+        _out.Resume(numbers.LastCall);
+    }
+
     // Packets of the other node, and the answers to its messages.
 
     /// <summary>

@@ -58,6 +58,10 @@ internal sealed class OutgoingLane(ulong id)
     /// <summary>Whether a frame can be sent now.</summary>
     public bool HasNext => HasUnsent && (_framesInFlight == 0 || _bytesInFlight < MaxBytesInFlight);
 
+    public ulong LastCall => _lastCall;
+
+    public void Resume(ulong lastCall) => _lastCall = lastCall;
+
     /// <summary>Adds a message or request, and returns its sequence number.</summary>
     public ulong Add(in LaneMessage message, MessageMode mode, LaneTime time)
     {

@@ -134,6 +134,55 @@ public sealed class ClientLaneTests
         Assert.InRange(table.KnownPeers, 1, Limit);
     }
 
+    [Fact]
+    public async Task Repeated_frame_of_a_forgotten_client_is_not_handled_again()
+    {
+        var handled = 0;
+        using var handler = _member.Messages.HandleInline(TestCluster.Type, (_, _) => handled++);
+        List<byte[]> packets = [];
+        _cluster.Network.Cut = (_, _, packet) =>
+        {
+            packets.Add(packet);
+            return false;
+        };
+        await SendToMemberAsync();
+        await ForgetClientAsync();
+
+        _cluster.Network.Send(_client, _member.LocalEndpoint, packets[0], isFrame: true);
+
+        Assert.True((await SendToMemberAsync()).Succeeded);
+        Assert.Equal(2, handled);
+
+        Task<SendResult> SendToMemberAsync() =>
+            _cluster.Run(_client.Messages.SendAsync(Target.Node(_member.Id), TestCluster.Type, MessagePayload.Empty, Patient, Token).AsTask());
+    }
+
+    [Fact]
+    public async Task Numbers_of_calls_to_a_forgotten_client_are_not_reused()
+    {
+        ConcurrentQueue<ulong> numbers = [];
+        using var handler = _client.Messages.HandleRequest(TestCluster.Type, (context, _) =>
+        {
+            numbers.Enqueue(context.Id);
+            return new(MessagePayload.Empty);
+        });
+        Announce(_client.Self);
+
+        await _cluster.Run(_member.Messages.RequestAsync(_client.Id, TestCluster.Type, MessagePayload.Empty, cancellationToken: Token));
+        await ForgetClientAsync();
+        await _cluster.Run(_member.Messages.RequestAsync(_client.Id, TestCluster.Type, MessagePayload.Empty, cancellationToken: Token));
+
+        Assert.Equal([1UL, 2UL], numbers);
+    }
+
+    private async Task ForgetClientAsync()
+    {
+        await _cluster.Run(Task.Delay(TimeSpan.FromSeconds(5), _cluster.Clock, Token)); // for the last acknowledgement
+        _cluster.Clock.Advance(TimeSpan.FromMinutes(2));
+        _member.Messages.Service.Forget(new HashSet<NodeInstance> { _client.Self });
+        Assert.Equal(0, _member.Messages.Service.KnownPeers);
+    }
+
     private LaneTable CreateTable() => new(_member, new Relay(_member, bytesPerSecond: 0, new(), null!, null!), new(), new(), new());
 
     private LanePeer Connect(LaneTable table, int number)

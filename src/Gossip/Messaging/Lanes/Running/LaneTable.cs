@@ -22,6 +22,7 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
     private readonly ConcurrentDictionary<NodeId, LanePeer> _peers = new();
     private readonly ConcurrentQueue<LaneDriver> _starved = new(); // lanes with calls that are waiting for a slot
     private readonly Lock _gate = new(); // taken to add or remove a peer
+    private readonly RetiredLanes _retired = new(MaxNonMemberPeers);
     private Answer? _closeReason;
     private int _isServingStarved;
     private TaskCompletionSource? _idle;
@@ -135,6 +136,23 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
         ForEach(peer => view.Find(peer.Instance.Id) is { IsPresent: false }, static peer => peer.Abandon());
         _ = TryMakeRoomForNonMember(); // members that were removed from the view count towards MaxNonMemberPeers
         TrimDisconnected(view);
+    }
+
+    /// <inheritdoc cref="INodeService.Forget"/>
+    public void Forget(NodeInstance client)
+    {
+        LanePeer? peer;
+        lock (_gate)
+        {
+            if (!_peers.TryGetValue(client.Id, out peer) || peer.Instance != client || !_retired.TryRetire(peer, Now))
+            {
+                return;
+            }
+
+            _peers.TryRemove(client.Id, out _);
+        }
+
+        peer.Close();
     }
 
     /// <summary>Completes when no call waits for its outcome.</summary>
@@ -307,6 +325,7 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
             peer = new LanePeer(this, instance);
             if (_closeReason is null && (former is null || former.Instance.Generation < instance.Generation))
             {
+                _retired.Resume(peer);
                 _peers[instance.Id] = peer;
             }
             else
