@@ -242,6 +242,13 @@ internal sealed class AgreementEngine
         ProcessOutput(now);
     }
 
+    /// <inheritdoc cref="RegisterClient.OnConnectionReplaced"/>
+    public void OnConnectionReplaced(long now, NodeId node)
+    {
+        _context.Client.OnConnectionReplaced(now, node);
+        ProcessOutput(now);
+    }
+
     /// <inheritdoc cref="Bootstrap.OnCalled"/>
     public void OnCalled(long now, in NodeEndpoint from) => _context.Bootstrap.OnCalled(now, from);
 

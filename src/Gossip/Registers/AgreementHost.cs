@@ -130,6 +130,8 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         }
     }
 
+    public void OnConnectionReplaced(NodeInstance peer, NodeEndpoint endpoint) => Pump.Post((engine, now) => engine.OnConnectionReplaced(now, peer.Id));
+
     public async ValueTask<ReadOnlyMemory<byte>> ChangeAsync(ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken cancellationToken) =>
         (await CallAsync(isChange: true, (engine, now, ticket) => engine.Change(now, ticket, body, now + timeout.Ticks), timeout, cancellationToken)
             .ConfigureAwait(false)).Result;

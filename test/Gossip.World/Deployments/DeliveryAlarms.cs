@@ -36,8 +36,8 @@ internal sealed class DeliveryAlarms(Deployment cluster)
 
         BlockConnections();
         await SendAsync(Quick, times: 3);
-        await cluster.World.PassAsync(65);
-        await DemandAsync("a minute after the last message", isNamed: false, RaisedEvent, EndedEvent, RaisedEvent);
+        await cluster.World.PassAsync(240); // the lane keeps dialling for minutes
+        await DemandAsync("after the last attempt", isNamed: false, RaisedEvent, EndedEvent, RaisedEvent);
         Network.RemoveWalls();
     }
 

@@ -9,11 +9,8 @@ internal sealed class ForgottenConnections
     private const int Counted = 212;
     private const int Echo = 213;
 
-    /// <summary>The default timeout of a message without Orleans.</summary>
-    private const double MessageSeconds = 5;
-
-    /// <summary>The default timeout of a call to the store.</summary>
-    private const double StoreSeconds = 10;
+    /// <summary>The default timeout of messages and of the store without Orleans.</summary>
+    private const double Seconds = 5;
 
     private readonly Deployment _cluster;
     private int _handled;
@@ -38,14 +35,14 @@ internal sealed class ForgottenConnections
         await story.CallAsync(client, cluster[0].Node);
         if (cluster.Instances is [var contact])
         {
-            await story.DemandAsync("a message to a client", MessageSeconds, () => story.SendAsync(contact.Node, client));
+            await story.DemandAsync("a message to a client", () => story.SendAsync(contact.Node, client));
         }
     }
 
     public static Task UseCacheAsync(Deployment cluster)
     {
         var story = new ForgottenConnections(cluster);
-        return story.DemandAsync("the cache", StoreSeconds, () => Task.WhenAll(Enumerable.Range(0, 10).Select(key => SetAndGetAsync($"{key}"))));
+        return story.DemandAsync("the cache", () => Task.WhenAll(Enumerable.Range(0, 10).Select(key => SetAndGetAsync($"{key}"))));
 
         async Task SetAndGetAsync(string key)
         {
@@ -61,7 +58,7 @@ internal sealed class ForgottenConnections
         world.Network.BacksOff = true;
         await using var stream = await cluster[0].Node.Streams.OpenAsync(cluster[1].Node.Id, Echo);
         await world.PassAsync(2);
-        await Task.WhenAll(cluster.Faults.PauseAsync(cluster[1].Process, 4), EchoAsync(stream));
+        await Task.WhenAll(cluster.Faults.PauseAsync(cluster[1].Process, 20), EchoAsync(stream));
 
         // TCP retransmits after 6.2 and 12.6 s, so new connections work long before the old one does.
         await world.PassAsync(2);
@@ -101,17 +98,18 @@ internal sealed class ForgottenConnections
 
     private async Task CallAsync(GossipNode from, GossipNode to)
     {
-        await DemandAsync("a message", MessageSeconds, () => SendAsync(from, to));
-        await DemandAsync("a large request", MessageSeconds, async () => await from.Messages.RequestAsync(to.Id, Echo, MessagePayload.FromBytes(new byte[1 << 20])));
-        await DemandAsync("a new stream", MessageSeconds, async () =>
+        await DemandAsync("a message", () => SendAsync(from, to));
+        await DemandAsync("a large request", async () => await from.Messages.RequestAsync(to.Id, Echo, MessagePayload.FromBytes(new byte[1 << 20])));
+        await DemandAsync("a new stream", async () =>
         {
             await using var stream = await from.Streams.OpenAsync(to.Id, Echo);
             await EchoAsync(stream);
         });
-        await DemandAsync("a write", StoreSeconds, () => from.Store.SetAsync("forgotten", MessagePayload.FromText("a")));
+        await DemandAsync("a write", () => from.Store.SetAsync("forgotten", MessagePayload.FromText("a")));
+        await DemandAsync("a read", () => from.Store.GetAsync("forgotten"));
 
         await using var changes = from.Store.WatchAsync("watched").GetAsyncEnumerator();
-        await DemandAsync("a watch", StoreSeconds, async () =>
+        await DemandAsync("a watch", async () =>
         {
             var change = changes.MoveNextAsync();
             await to.Store.SetAsync("watched", MessagePayload.FromText("a"));
@@ -127,16 +125,17 @@ internal sealed class ForgottenConnections
     }
 
     /// <summary>Makes a call once, which opens its connections, and again when those are forgotten.</summary>
-    private async Task DemandAsync(string name, double seconds, Func<Task> call)
+    private async Task DemandAsync(string name, Func<Task> call)
     {
         await call();
         await World.PassAsync(World.Between(6, 8));
         World.Note($"a firewall forgets all connections before {name}");
         World.Network.ForgetConnections();
+        await World.PassAsync(0.01); // a stream that opens in the same moment fails, like an open one
         var calling = call();
-        if (!await World.UntilAsync(seconds, () => calling.IsCompleted))
+        if (!await World.UntilAsync(Seconds, () => calling.IsCompleted))
         {
-            World.Fail(new ViolationException("forgotten", $"{name} takes more than {seconds} s"));
+            World.Fail(new ViolationException("forgotten", $"{name} takes more than {Seconds} s"));
         }
 
         await calling;

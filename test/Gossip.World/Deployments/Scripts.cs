@@ -26,7 +26,10 @@ internal static class Scripts
         ["forgotten-client-of-one"] = On(new(1, Seeds: 1), ForgottenConnections.CallFromClientAsync),
         ["forgotten-client-of-three"] = On(new(3, Seeds: 3), ForgottenConnections.CallFromClientAsync),
         ["forgotten-cache"] = On(new(3, Seeds: 3), ForgottenConnections.UseCacheAsync, static services => services.AddGossipCache()),
-        ["stream-through-silences"] = On(new(3, Seeds: 3), ForgottenConnections.KeepStreamAsync),
+        ["stream-through-silences"] = On(
+            new(3, Seeds: 3),
+            ForgottenConnections.KeepStreamAsync,
+            static services => services.Configure<GossipOptions>(static options => options.SilenceTimeout = TimeSpan.FromSeconds(30))),
         ["silo-without-connections"] = On(new(2, Seeds: 1) { HasSiloPorts = true }, static cluster => new DeliveryAlarms(cluster).PlayAsync()),
         ["past-clients"] = On(new(1, Seeds: 1), Visits.PlayAsync),
         ["same-voters-after-cut-link"] = On(new(5, Seeds: 1), ReplaceVoterBehindCutsAsync),

@@ -252,6 +252,16 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         UpdateReads(now);
     }
 
+    /// <summary>Resends the changes that a replaced connection to a node may have lost. Their next retry could come after their deadline.</summary>
+    public void OnConnectionReplaced(long now, NodeId node)
+    {
+        foreach (var pending in _pending.Values.Where(pending => pending.Target == node && !pending.IsPausing))
+        {
+            _coordinator.Node = node;
+            Send(now, pending, takeOver: false);
+        }
+    }
+
     public void OnTick(long now)
     {
         foreach (var pending in _pending.Values.ToArray())

@@ -136,6 +136,8 @@ internal sealed class NodeCoordination : INodeService, ICoordination, IAsyncDisp
 
     public void OnLinkEvent(LinkEvent linkEvent) => Host?.Agreement.OnLinkEvent(linkEvent);
 
+    public void OnConnectionReplaced(NodeInstance peer, NodeEndpoint endpoint) => Host?.Agreement.OnConnectionReplaced(peer, endpoint);
+
     public Task LeaveAsync(CancellationToken deadline) => Host?.Agreement.LeaveAsync(deadline) ?? Task.CompletedTask;
 
     public void Rejoin()

@@ -14,7 +14,7 @@ internal sealed class StallDetector(LaneOutbox outbox)
 
     public bool IsStalled { get; private set; }
 
-    /// <summary>For how many seconds calls have waited since the last acknowledgement, on whichever path.</summary>
+    /// <summary>For how many seconds packets have waited since the last acknowledgement, on whichever path.</summary>
     public int StalledSeconds { get; private set; }
 
     /// <summary>Records a packet that the other node must acknowledge.</summary>

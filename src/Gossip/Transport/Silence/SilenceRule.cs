@@ -25,20 +25,21 @@ internal enum TrialState
 /// Decides what to do about a connection on which this node has sent, and has received nothing since. Only an answer on a new connection shows that the fault
 /// is the connection's: a paused or unreachable peer gives none. Ticks are counted, so that a pause of this node is no silence. Pure.
 /// </summary>
+/// <remarks>A replacement takes 1.2 s. One must fit into a lease of the cache, and two into a write that passes the coordinator.</remarks>
 internal sealed class SilenceRule
 {
     /// <summary>The silence before the first tick. Nearly all answers are quicker.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
-    public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Leaves TCP the time for one retransmission.</summary>
-    private const int TicksForAnswer = 2;
+    private const int TicksForAnswer = 3;
 
-    private const int TicksBetweenTrials = 8;
+    private const int TicksBetweenTrials = 20;
 
     /// <summary>Half a minute, for which the streams on a replaced connection may still recover.</summary>
-    private const int TicksUntilClose = 120;
+    private const int TicksUntilClose = 300;
 
     private State _state = State.Unasked;
     private long _ticks;

@@ -9,7 +9,10 @@ internal sealed class SilenceWatch(StreamConnection connection, ConnectionTable 
     /// A frame that follows received bytes so soon is taken for an answer, which needs none. If it was a request, its retry starts the watch. The time lies
     /// between a lane's delayed acknowledgement and its first retry.
     /// </summary>
-    private static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A connection that has received bytes so recently needs no check, which would cost a round trip.</summary>
+    private static readonly TimeSpan BusyTime = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock _gate = new(); // never held while calling the table or the sink
     private volatile Silence? _silence;
@@ -41,7 +44,7 @@ internal sealed class SilenceWatch(StreamConnection connection, ConnectionTable 
     /// <inheritdoc cref="ITransport.CheckConnectionAsync"/>
     public Task CheckAsync()
     {
-        if (!connection.IsEstablished || Quiet < SilenceRule.Patience || Begin() is not { } silence)
+        if (!connection.IsEstablished || Quiet < BusyTime || Begin() is not { } silence)
         {
             return Task.CompletedTask;
         }

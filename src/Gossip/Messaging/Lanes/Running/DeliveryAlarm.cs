@@ -15,7 +15,7 @@ internal sealed partial class DeliveryAlarm(LaneTable table, NodeInstance target
 
     private const long NotRaised = long.MinValue;
 
-    /// <summary>How long an alarm outlasts the last waiting message. Without messages, no acknowledgement can end it.</summary>
+    /// <summary>How long an alarm outlasts the last attempt to send. Without attempts, no acknowledgement can end it.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
 
     private long _raisedUntil = NotRaised;
