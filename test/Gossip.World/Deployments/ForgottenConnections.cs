@@ -81,7 +81,7 @@ internal sealed class ForgottenConnections
         }
     }
 
-    private static async Task EchoAsync(IGossipStream stream)
+    private static async Task EchoAsync(GossipStream stream)
     {
         await stream.Output.WriteAsync(new byte[] { 7 });
         var read = await stream.Input.ReadAsync();
