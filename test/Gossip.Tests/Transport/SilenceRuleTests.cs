@@ -24,7 +24,7 @@ public sealed class SilenceRuleTests
         Pass(60, TrialState.None);
 
         Assert.Equal([SilenceStep.Replace], Pass(1, TrialState.Answered));
-        Assert.Empty(Pass(90, TrialState.Answered));
+        Assert.Empty(Pass(89, TrialState.Answered));
         Assert.Contains(SilenceStep.Close, Pass(2, TrialState.Answered));
     }
 

@@ -169,7 +169,8 @@ public sealed class StreamFaultTests : IAsyncDisposable
             await Task.Delay(Timeout.Infinite, token).ContinueWith(_ => Interlocked.Increment(ref ended), TaskScheduler.Default);
         });
         var opened = 0;
-        for (var i = 0; i < 200; i++)
+        var counters = b.Streams.Service.Counters;
+        while (counters.Accepted.Value + counters.Refused.Value < 200) // an opening that is cancelled while its connection is checked is not sent
         {
             using var source = new CancellationTokenSource();
             var opening = a.Streams.OpenAsync(b.Id, Type, cancellationToken: source.Token);
@@ -187,7 +188,9 @@ public sealed class StreamFaultTests : IAsyncDisposable
         }
 
         Assert.True(opened < 200, "nothing was given up");
-        await Awaiting.UntilAsync(() => b.Streams.Service.Counters.Accepted.Value + b.Streams.Service.Counters.Refused.Value >= 200); // no opening is on its way any more
+
+        // After this refusal, no opening is on its way any more.
+        await Assert.ThrowsAnyAsync<GossipException>(() => a.Streams.OpenAsync(b.Id, Type + 1, cancellationToken: TestContext.Current.CancellationToken));
         await NothingLeftAsync(cluster);
         Assert.Equal(accepted, ended);
     }
