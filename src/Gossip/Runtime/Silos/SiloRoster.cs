@@ -64,7 +64,8 @@ internal sealed class SiloRoster(INodeContext node)
 
     private ClusterView Judge(ClusterView view)
     {
-        var members = view.Members.AddRange(RememberAndFindMissing(view));
+        var missing = RememberAndFindMissing(view);
+        var members = view.Members.RemoveAll(member => member.AwaitsFacts && missing.Exists(silo => silo.Id == member.Id)).AddRange(missing);
         var judged = ImmutableArray.CreateRange(members, member => SiloRules.Judge(member, StateOf(member), _notices.GetValueOrDefault(member.Instance)));
         foreach (var gone in _notices.Count == 0 ? [] : _notices.Keys.Except(members.Select(static member => member.Instance)).ToArray())
         {
@@ -102,9 +103,13 @@ internal sealed class SiloRoster(INodeContext node)
         }
 
         _lastSeen = seen;
-        missing.RemoveAll(silo => view.Find(silo.Id) is not null);
+        missing.RemoveAll(silo => view.Find(silo.Id) is { } member && !IsReturning(member, silo));
         return [.. missing.OrderByDescending(static silo => silo.Instance.Generation).DistinctBy(static silo => silo.Id)];
     }
+
+    /// <summary>Whether a client has found a forgotten silo again, but not yet its tags. Until then, the remembered ones count.</summary>
+    private static bool IsReturning(ClusterMember member, ClusterMember remembered) =>
+        member is { IsPresent: true, AwaitsFacts: true } && member.Instance == remembered.Instance;
 
     private MessageHostState? StateOf(ClusterMember member) =>
         SiloRules.AddressOf(member) is { } address && _states.TryGetValue(address, out var state) ? state : null;
