@@ -14,8 +14,9 @@ public interface IGossipMessaging
     /// <exception cref="PayloadException">The object cannot be encoded.</exception>
     /// <exception cref="MessageTooLargeException">
     /// The payload exceeds its limit (see <see cref="GossipMessaging.MaxMessageSize"/> and <see cref="MessagingOptions.MaxMessageBytes"/>), or the headers
-    /// exceed their limits (32 headers, 4096 bytes).
+    /// exceed their limits (32 headers, 4096 bytes), or Orleans' <c>RequestContext</c> exceeds 96 KiB.
     /// </exception>
+    /// <exception cref="MemberUnreachableException">This Orleans client knows no silo, because it cannot read Orleans' membership.</exception>
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
     /// <exception cref="GossipStateException">The node has not started, or has left the cluster.</exception>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is not positive, or exceeds one hour.</exception>

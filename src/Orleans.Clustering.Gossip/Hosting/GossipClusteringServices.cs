@@ -39,7 +39,9 @@ internal static class GossipClusteringServices
     private static void AddMessages(IServiceCollection services)
     {
         services.AddSingleton<OrleansCodec>();
+        services.AddSingleton<CallFilterWarning>();
         services.AddSingleton<OrleansMessageHost>();
+        services.AddSingleton<RequestContextHeader>();
         services.AddSingleton<IMessageHost>(static provider => provider.GetRequiredService<OrleansMessageHost>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, HandlerLifecycle>();
         services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>, HandlerLifecycle>();

@@ -85,6 +85,7 @@ internal static partial class GossipConfiguration
         section.Flag(nameof(options.AllowKeyChanges), value => options.AllowKeyChanges = value);
         section.Flag(nameof(options.AllowUpdates), value => options.AllowUpdates = value);
         section.Flag(nameof(options.AllowLeaveRequests), value => options.AllowLeaveRequests = value);
+        section.Flag(nameof(options.UseVersion04Rules), value => options.UseVersion04Rules = value);
         section.Flag(nameof(options.AllowPlaintext), value => options.AllowPlaintext = value);
         section.List(nameof(options.AllowedNetworks), options.AllowedNetworks, isSecurityOption: true);
         section.Size<int>(nameof(options.MaxDatagramSize), value => options.MaxDatagramSize = value);
@@ -136,6 +137,7 @@ internal static partial class GossipConfiguration
         section.Size<long>(nameof(messaging.HandlerBytes), value => messaging.HandlerBytes = value);
         section.Size<int>(nameof(messaging.MaxMessageBytes), value => messaging.MaxMessageBytes = value);
         section.Number<int>(nameof(messaging.MaxPending), value => messaging.MaxPending = value);
+        section.Size<long>(nameof(messaging.MaxPendingBytes), value => messaging.MaxPendingBytes = value);
         section.Number<int>(nameof(messaging.SendQueue), value => messaging.SendQueue = value);
         section.Size<int>(nameof(messaging.RelayBytes), value => messaging.RelayBytes = value);
         section.Duration(nameof(messaging.BroadcastWindow), value => messaging.BroadcastWindow = value);
