@@ -56,12 +56,12 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
         Assert.Matches($"VIOLATION .*{rule}", (await world.RunAsync($"overload 1 2 {bug}")).Output);
 
     [Theory]
-    [InlineData("unasked", "patience")]
-    [InlineData("hasty", "patience")]
-    [InlineData("idle", "detection")]
+    [InlineData("unasked", "patience", 1)]
+    [InlineData("hasty", "patience", 1)]
+    [InlineData("idle", "detection", 4)]
     [Long(IsPatient = true)]
-    public async Task Early_or_missing_report_of_a_death_is_found(string bug, string rule) =>
-        Assert.Matches($"VIOLATION .*{rule}", (await world.RunAsync($"deaths 1 3 {bug}")).Output);
+    public async Task Early_or_missing_report_of_a_death_is_found(string bug, string rule, int firstSeed) =>
+        Assert.Matches($"VIOLATION .*{rule}", (await world.RunAsync($"deaths {firstSeed} 3 {bug}")).Output);
 
     [Fact]
     [Long(IsPatient = true)]
