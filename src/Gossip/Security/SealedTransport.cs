@@ -46,6 +46,9 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
     /// <summary>Explains refused joins. The transport disposes it.</summary>
     public ClusterInquiry? Inquiry { get; init; }
 
+    /// <summary>The number of replay windows for frames.</summary>
+    public int WindowCount => _streamOpener.WindowCount;
+
     public NodeEndpoint LocalEndpoint => _inner.LocalEndpoint;
 
     public bool StreamOnly => _inner.StreamOnly;
@@ -134,6 +137,8 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
         }
     }
 
+    public Task CheckConnectionAsync(in NodeEndpoint peer) => _inner.CheckConnectionAsync(peer);
+
     public bool IsReceivingFrom(in NodeEndpoint peer) => _inner.IsReceivingFrom(peer);
 
     // Wrap would keep an entry for ever if the dial fails.
@@ -143,6 +148,13 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
 
     public void Disconnect(in NodeEndpoint peer, Func<ITransportConnection, bool> keep, Exception reason) =>
         _inner.Disconnect(peer, keep, reason);
+
+    /// <inheritdoc cref="SealSession.Shrink"/>
+    public void Shrink(IReadOnlySet<NodeInstance> senders)
+    {
+        _datagramOpener.Shrink(senders);
+        _streamOpener.Shrink(senders);
+    }
 
     public void OnDatagram(in NodeEndpoint from, ReadOnlySpan<byte> packet)
     {
@@ -261,6 +273,12 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
     }
 
     public void OnSendSpaceAvailable(ITransportConnection connection) => Sink.OnSendSpaceAvailable(Wrap(connection));
+
+    public SilentPeer? FindSilentPeer(ITransportConnection connection) => Sink.FindSilentPeer(new SealedConnection(this, connection));
+
+    public void Ask(ITransportConnection connection, ReadOnlySpan<byte> question) => connection.TryQueue(new(question) { Seal = FrameSeal });
+
+    public void OnReplaced(SilentPeer peer) => Sink.OnReplaced(peer);
 
     public TimeSpan GetReceiveTimeout(TimeSpan longest) => Sink.GetReceiveTimeout(longest);
 

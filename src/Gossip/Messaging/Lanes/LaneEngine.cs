@@ -68,6 +68,9 @@ internal sealed class LaneEngine
     /// <summary>Whether the other node has not acknowledged any further packet for a while. Can be read without the host's lock.</summary>
     public bool IsStalled => _stall.IsStalled;
 
+    /// <inheritdoc cref="StallDetector.StalledSeconds"/>
+    public int StalledSeconds => _stall.StalledSeconds;
+
     /// <summary>Whether the latest transmission failed. Can be read without the host's lock.</summary>
     public bool HasFailures => _backoff.Failures > 0;
 
@@ -148,6 +151,25 @@ internal sealed class LaneEngine
     {
         EndAll(_closeReason ??= reason);
         _out.Drop();
+    }
+
+    /// <summary>Closes an engine that has been idle since a time, and returns the numbers for its successor. Otherwise returns null.</summary>
+    public LaneNumbers? TryRetire(long idleSince)
+    {
+        if (IdleSince is not { } since || since > idleSince)
+        {
+            return null;
+        }
+
+        Close(Answer.MemberLeft);
+        return new LaneNumbers(_in.Numbers, _out.LastCall);
+    }
+
+    /// <summary>Continues where a retired engine has stopped. Called before any other input.</summary>
+    public void Resume(LaneNumbers numbers)
+    {
+        _in.Resume(numbers.Incoming);
+        _out.Resume(numbers.LastCall);
     }
 
     // Packets of the other node, and the answers to its messages.

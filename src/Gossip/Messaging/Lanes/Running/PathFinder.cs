@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Transport;
 
 namespace Gossip.Messaging;
@@ -13,11 +14,14 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
 
     private long _directProbeAt = long.MinValue;
 
+    public DeliveryAlarm Alarm { get; } = new(table, target, lane.Engine);
+
     /// <summary>Whether a frame holds up the direct connection. That link is slow and not cut, and a relay would only add copies to its load.</summary>
     private bool IsDirectPathBusy => table.Host.Silos.View.Find(target.Id) is { } member && table.Host.Transport.IsReceivingFrom(member.Endpoint);
 
     public void OnPacketSent()
     {
+        Alarm.OnPacketSent();
         if (lane.Route.IsRelayed && table.Now >= _directProbeAt)
         {
             ProbeDirectPath();
@@ -28,6 +32,7 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
     {
         try
         {
+            Alarm.OnStalled();
             if (lane.Route.IsRelayed)
             {
                 ProbeDirectPath();
@@ -60,6 +65,18 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
             return;
         }
 
+        SwitchTo(connection);
+    }
+
+    /// <summary>Moves the lanes of both nodes to the new connection. Each would keep the silent one for seconds, because it still takes frames.</summary>
+    public void OnConnectionReplaced(in NodeEndpoint endpoint)
+    {
+        _ = table.Host.Transport.TrySendFrame(endpoint, Write(PathProbe.Switch));
+        SwitchTo(null);
+    }
+
+    private void SwitchTo(ITransportConnection? connection)
+    {
         _directProbeAt = long.MinValue; // after a pause, the relay may merely have won a race
         lane.Route.SwitchTo(connection);
         using var turn = lane.BeginTurn();
