@@ -74,6 +74,15 @@ internal sealed class Council(PartitionTable table, Seat own, Func<NodeInstance,
             PartitionTable.CountOf(heard & Saying(status => (status.Suspects & seat.Bit) != 0)) + PartitionTable.CountOf(suspects & seat.Bit);
     }
 
+    /// <summary>Whether this seat suspects most seats, while exactly half suspect it. Others can then find it sick although it does not.</summary>
+    public bool IsDisputed(ulong suspects)
+    {
+        var running = table.All & ~Ended;
+        var accusers = Others(static peer => peer.IsHeard) & Saying(status => (status.Suspects & own.Bit) != 0);
+        var count = PartitionTable.CountOf(running);
+        return 2 * PartitionTable.CountOf(accusers) == count && 2 * PartitionTable.CountOf(suspects & running) > count;
+    }
+
     /// <summary>Finds the starved seats that no partition depends on. They get no new lease, so the old one runs out while they are judged.</summary>
     public ulong FindDispensable(TimeSpan ownDelay) => Others(peer => peer.IsStarved(ownDelay)) is not 0 and var starved
         && table.Partitions.All(partition => (partition.Readers & ~starved) != 0) ? starved : 0;

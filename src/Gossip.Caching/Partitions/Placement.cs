@@ -27,6 +27,11 @@ internal sealed class Placement
             return null;
         }
 
+        if (council.IsDisputed(own.Suspects))
+        {
+            return null; // this seat and another coordinator would move the same partitions back and forth
+        }
+
         var stopping = Saying(static status => status.IsStopping);
         var next = Admit(table, peers, isUrgent: (table.All & ~stopping) == 0);
         if (((next.All & ~(stopping | sick)) is not 0 and var well ? well : next.All & ~stopping) is not (not 0 and var keepers))
