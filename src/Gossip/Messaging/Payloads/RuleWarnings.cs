@@ -77,7 +77,7 @@ internal sealed partial class RuleWarnings
             + "If you rename one, keep its stored name with [JsonPropertyName].",
     };
 
-    [LoggerMessage(420, LogLevel.Warning, "{Type} {Explanation} This is logged once for each type.")]
+    [LoggerMessage(413, LogLevel.Warning, "{Type} {Explanation} This is logged once for each type.")]
     private static partial void LogDifference(ILogger logger, Type type, string explanation);
 
     public void WarnOfMembers(Type type, RuleDifference difference, IEnumerable<string> names)
