@@ -12,7 +12,7 @@ internal sealed class SendWindow
 
     public bool HasSpace => _sent - _finished < (ulong)_size;
 
-    /// <summary>Whether both nodes let messages wait. The window then limits only posted messages, whose refusal nobody would see.</summary>
+    /// <summary>Whether both nodes let messages wait. The window then limits only posted messages, which report no refusal.</summary>
     public bool IsLifted { get; set; }
 
     public bool LetsMessagePass => IsLifted || HasSpace;

@@ -32,7 +32,7 @@ public sealed record SendOptions
     /// <summary>Whether the sender tries another target after a refusal.</summary>
     internal bool MovesOn { get; init; }
 
-    /// <summary>Whether nobody learns the outcome, so that a refusal by the target would lose the message in silence.</summary>
+    /// <summary>Whether the message comes from TryPost. Its caller gets no outcome, and so would not see a refusal.</summary>
     internal bool IsPosted { get; init; }
 
     /// <inheritdoc cref="Messaging.Envelope.IsImpatient"/>
