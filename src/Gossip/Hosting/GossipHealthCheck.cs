@@ -25,7 +25,8 @@ namespace Gossip.Hosting;
 /// none of these states. A node that has passed the check with a majority is only degraded when it loses that majority, because all nodes would fail
 /// together. Without a <see cref="ReadinessHistory"/>, the check is strict and makes no such exception.
 /// </remarks>
-internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? history = null, IConfiguration? configuration = null) : IHealthCheck
+internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? history = null, IConfiguration? configuration = null, SiloHost? host = null)
+    : IHealthCheck
 {
     /// <summary>The local health score (0 to 8) at or above which unanswered probes are probably this node's own fault.</summary>
     private const int DegradedHealthScore = 4;
@@ -65,6 +66,11 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
         if (node.Messages.Service.DeliveryProblems is [_, ..] failing)
         {
             result = new HealthCheckResult(status, $"{result.Description} {string.Join(' ', failing)}", result.Exception, result.Data);
+        }
+
+        if (host?.FindProblem(node) is { } apart)
+        {
+            result = new HealthCheckResult(status, $"{result.Description} {apart}", result.Exception, result.Data);
         }
 
         var (rivalry, role) = FindRivalry(node.View);
@@ -169,13 +175,36 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
             ? HealthCheckResult.Degraded($"{summary} This node's probes go unanswered. It may be overloaded, or its network may be failing.", data: data)
             : HealthCheckResult.Healthy(summary, data);
 
-        async ValueTask<HealthCheckResult?> CheckQuorumAsync(string subject, TableStatus status) =>
-            !status.HasQuorum && status.IsWaitingForNodes
-                && !await runtime.Seeds.HasUnknownNodesAsync(includeUnresolved: status.IsFounded, cancellationToken).ConfigureAwait(false)
-                ? HealthCheckResult.Degraded($"{subject} is waiting for nodes that have not started yet. {status.Diagnosis}", data: data)
-            : !status.HasQuorum ? ReportNoQuorum(context, status, $"{subject} has no quorum. {status.Diagnosis}", data)
-            : status.MissingVoters > 0 ? HealthCheckResult.Degraded($"{subject} is missing a voter. {status.Diagnosis}", data: data)
-            : status.Diagnosis.Length > 0 ? HealthCheckResult.Degraded(status.Diagnosis, data: data)
-            : null;
+        async ValueTask<HealthCheckResult?> CheckQuorumAsync(string subject, TableStatus status)
+        {
+            if (status.HasQuorum)
+            {
+                var trouble = status.MissingVoters > 0 ? $"{subject} is missing a voter. {status.Diagnosis}" : status.Diagnosis;
+                return trouble.Length > 0 ? HealthCheckResult.Degraded(trouble, data: data) : null;
+            }
+
+            if (status.IsWaitingForNodes
+                && !await runtime.Seeds.HasUnknownNodesAsync(includeUnresolved: status.IsFounded, cancellationToken).ConfigureAwait(false))
+            {
+                return HealthCheckResult.Degraded($"{subject} is waiting for nodes that have not started yet. {status.Diagnosis}", data: data);
+            }
+
+            return await IsStoreRollingOutAsync(status, runtime, cancellationToken).ConfigureAwait(false)
+                ? HealthCheckResult.Degraded($"The store does not exist yet. It is created when enough silos have its settings. {status.Diagnosis}", data: data)
+                : ReportNoQuorum(context, status, $"{subject} has no quorum. {status.Diagnosis}", data);
+        }
+    }
+
+    /// <summary>Whether a silo beside a database waits for others to get the settings of the store. They get them only after this silo is ready.</summary>
+    private async Task<bool> IsStoreRollingOutAsync(TableStatus status, NodeRuntime runtime, CancellationToken cancellationToken)
+    {
+        if (!node.Options.IsBesideProvider || !status.IsUnheardOf)
+        {
+            return false;
+        }
+
+        // Without a disk, this may be a restarted voter that is cut off. A rollout that went on would lose the store.
+        return node.Options.Table is { DataDirectory: not null }
+            || !await runtime.Seeds.HasUnknownNodesAsync(includeUnresolved: false, cancellationToken).ConfigureAwait(false);
     }
 }

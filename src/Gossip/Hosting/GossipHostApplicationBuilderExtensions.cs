@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Gossip;
+using Gossip.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Microsoft.Extensions.Hosting;
@@ -12,6 +13,7 @@ public static class GossipHostApplicationBuilderExtensions
     /// <see cref="GossipStreams"/> can be injected. The node starts and stops with the host. Its options come from the <c>Gossip</c> configuration section,
     /// then from <paramref name="configure"/>.
     /// </summary>
+    /// <remarks>On the host of an Orleans silo, a node without seeds and addresses joins the other silos, as with <c>silo.AddGossip()</c>.</remarks>
     /// <typeparam name="TBuilder">The type of the builder.</typeparam>
     /// <param name="builder">The application builder.</param>
     /// <param name="configure">Sets options in code. Default: none.</param>
@@ -21,6 +23,7 @@ public static class GossipHostApplicationBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.AddGossip(configure);
+        SiloHost.OfferNode(builder);
         return builder;
     }
 

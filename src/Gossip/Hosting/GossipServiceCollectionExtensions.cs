@@ -160,6 +160,7 @@ public static class GossipServiceCollectionExtensions
         services.AddOptions<GossipOptions>().ValidateOnStart();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<GossipOptions>, GossipOptionsValidator>());
         services.AddSingleton(provider => CreateNode(services, provider));
+        services.AddSingleton(_ => new SiloHost(services));
         services.AddSingleton(provider => new HostedStart(provider.GetRequiredService<GossipNode>()));
         services.AddSingleton(provider => provider.GetRequiredService<GossipNode>().Messages);
         services.AddSingleton(provider => provider.GetRequiredService<GossipNode>().Topics);
@@ -200,6 +201,7 @@ public static class GossipServiceCollectionExtensions
             TemporaryHost.Isolate(node.Options, provider.GetService<IHostEnvironment>(), node.Logger);
         }
 
+        provider.GetRequiredService<SiloHost>().Warn(node);
         node.Messages.Service.Hosted.Host = provider.GetService<IMessageHost>();
         if (!node.Options.UseVersion04Rules && provider.GetService<SubscriberService>() is { } subscribers)
         {

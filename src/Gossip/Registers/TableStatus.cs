@@ -81,6 +81,9 @@ public sealed record TableStatus
     /// <summary>Whether the table is only waiting for nodes to start, that is, for nodes that this node has never seen.</summary>
     internal bool IsWaitingForNodes { get; init; }
 
+    /// <summary>Whether neither this node nor any member that it knows has a trace of the register.</summary>
+    internal bool IsUnheardOf { get; init; }
+
     /// <summary>Whether this node cannot do its part as a voter yet, so that a rolling restart must not go on to the next node.</summary>
     internal bool IsPreparing { get; init; }
 }

@@ -20,6 +20,7 @@ internal static class TableStatusReport
             KnownVersion = keys.HeightStep == 1 ? KnownVersion(engine, keys, view) : null, // otherwise gossip tells it only roughly
             Diagnosis = hasProblem ? DescribeUnavailability(engine, setup, now) : engine.DescribeOwnTrouble(),
             IsWaitingForNodes = hasProblem && WaitsForNodes(engine, setup, now),
+            IsUnheardOf = IsUnheardOf(engine, setup),
             IsPreparing = engine.AwaitsCopy,
         };
     }
@@ -44,6 +45,9 @@ internal static class TableStatusReport
         {
             Zone = peer?.Notice?.Zone ?? "",
         };
+
+    private static bool IsUnheardOf(AgreementEngine engine, AgreementSetup setup) =>
+        engine.Configuration is null && !setup.ReplacesDamagedStore && !engine.Peers.Values.Any(static peer => peer.Notice is { Lineage.IsNone: false });
 
     /// <summary>Whether the only problem is that this node has not met enough other nodes yet, as at the start of a cluster.</summary>
     private static bool WaitsForNodes(AgreementEngine engine, AgreementSetup setup, long now)

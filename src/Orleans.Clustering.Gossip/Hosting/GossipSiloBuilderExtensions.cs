@@ -49,6 +49,8 @@ public static class GossipSiloBuilderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<SiloNode>());
         services.AddSingleton<IHealthCheckParticipant>(static provider => provider.GetRequiredService<SiloNode>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MembershipFeed>();
+        ReminderChoice.Register(services);
+        services.AddSingleton<ReminderTables>();
         services.AddSingleton<VoteWriter>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, DeathReporter>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, DebuggerWatch>();

@@ -26,9 +26,11 @@ public static class GossipStoreSiloBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.AddReminders().Services;
-        services.TryAddSingleton<SiloStore>();
+        AddStore(services);
+        ReminderChoice.Register(services);
         services.AddSingleton<IReminderTable, GossipReminderTable>(); // the last registration wins, as with Orleans' own providers
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, ReminderOptionsValidator>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, ReplacedRemindersWarning>());
         ProviderSection.Reminders.Use<GossipReminderOptions>(services, builder.Configuration, Options.DefaultName, GossipRemindersProviderBuilder.Bind);
         services.Configure(configure ?? (static _ => { }));
         return builder;
@@ -47,7 +49,7 @@ public static class GossipStoreSiloBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        builder.Services.TryAddSingleton<SiloStore>();
+        AddStore(builder.Services);
         builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, GrainStorageDurabilityCheck>());
         builder.Services.AddGrainStorage(name, static (services, storage) => ActivatorUtilities.CreateInstance<GossipGrainStorage>(services, storage));
         ProviderSection.GrainStorage(name).Use<GossipGrainStorageOptions>(
@@ -86,8 +88,14 @@ public static class GossipStoreSiloBuilderExtensions
     public static ISiloBuilder UseGossipLeases(this ISiloBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.TryAddSingleton<SiloStore>();
+        AddStore(builder.Services);
         builder.Services.AddSingleton<ILeaseProvider, GossipLeaseProvider>();
         return builder;
+    }
+
+    private static void AddStore(IServiceCollection services)
+    {
+        services.TryAddSingleton<SiloStore>();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, StoreStart>());
     }
 }

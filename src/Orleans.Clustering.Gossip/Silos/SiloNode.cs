@@ -12,7 +12,7 @@ namespace Orleans.Clustering.Gossip;
 /// table. The node is started on first use, either by the silo's lifecycle or by a tool that uses the table without a silo. The service container disposes the
 /// node, even if the silo never started.
 /// </summary>
-internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthCheckParticipant
+internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthCheckParticipant
 {
     /// <summary>
     /// The lifecycle stage of the node, which is also that of Orleans' listeners. This stage starts before the silo needs the table. The silo's last write to
@@ -34,11 +34,14 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
     private readonly NodeStart _start;
     private readonly NodeStop _stop;
     private readonly TableChoice _table;
+    private readonly ILogger _logger;
+    private volatile bool _isListed;
     private volatile bool _isStopping;
 
     public SiloNode(GossipNode node, NodeStop stop, IOptions<GossipClusteringOptions> options, IServiceProvider services, ILogger<SiloNode> logger)
     {
         (Node, _stop, _options, _services) = (node, stop, options.Value, services);
+        _logger = logger;
         _table = services.GetRequiredService<TableChoice>();
         _start = new NodeStart(node, StartNodeAsync);
         var host = services.GetService<IHostApplicationLifetime>();
@@ -56,6 +59,12 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
 
     /// <summary>The first lifecycle stage at which the node is running.</summary>
     public int RunningStage => (_table.IsBeside ? BesideStage : Stage) + 1;
+
+    /// <summary>Whether the node has no seeds but the rows of another provider's table.</summary>
+    public bool IsFoundThroughOrleans => _options.SeedProviders.OfType<SiloSeeds>().Any();
+
+    /// <summary>Whether nodes that start at the same time can find this one yet.</summary>
+    public bool CanBeFound => _isListed || !IsFoundThroughOrleans;
 
     /// <summary>Fires when the host begins to stop.</summary>
     public CancellationToken Stopping { get; }
@@ -138,6 +147,7 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
 
     private async Task StartBesideAsync(CancellationToken cancellationToken)
     {
+        _isListed = true;
         await StartAsync(cancellationToken).ConfigureAwait(false);
         await _services.GetRequiredService<SplitGuard>().CheckMembersAsync(Node, cancellationToken).ConfigureAwait(false);
     }
@@ -156,8 +166,18 @@ internal sealed class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthC
             await _services.GetRequiredService<SplitGuard>().CheckReplacedAsync(Silo, Stopping).ConfigureAwait(false);
         }
 
+        if (!CanBeFound && _options.Table is { InitialNodes: > 1 })
+        {
+            LogUsedEarly();
+        }
+
         await Node.StartAsync(Stopping).ConfigureAwait(false);
     }
+
+    [LoggerMessage(EventId = 71, Level = LogLevel.Warning,
+        Message = "The store or a lock is used before Orleans has listed this silo, and the voters find each other by that list. A call that holds up the "
+            + "silo's start can fail. Make it in AddStartupTask at the default stage, or in a hosted service after UseOrleans. Or set Gossip:Seeds.")]
+    private partial void LogUsedEarly();
 
     private Task BeginStop(CancellationToken cancellationToken)
     {

@@ -6,7 +6,9 @@ namespace Orleans.Clustering.Gossip;
 /// <remarks>The methods with a cancellation token are virtual for the same reason as those of <see cref="GossipMembershipTable"/>.</remarks>
 internal class GossipReminderTable(SiloStore store) : IReminderTable
 {
-    public Task StartAsync(CancellationToken cancellationToken = default) => store.WaitUntilReadableAsync(cancellationToken);
+    /// <summary>Orleans calls this before it lists the silo. If the voters find each other by those rows, <see cref="StoreStart"/> waits instead.</summary>
+    public Task StartAsync(CancellationToken cancellationToken = default) =>
+        store.CanBeFound ? store.WaitUntilReadableAsync(store.InitializationTimeout, cancellationToken) : Task.CompletedTask;
 
     public Task<ReminderTableData> ReadRows(GrainId grainId) => ReadRows(grainId, CancellationToken.None);
 
@@ -26,6 +28,11 @@ internal class GossipReminderTable(SiloStore store) : IReminderTable
     /// <summary>Lists one prefix after the other, because Orleans already asks for all of a silo's ranges at once.</summary>
     public virtual async Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken)
     {
+        if (store is { IsFoundThroughOrleans: true, WasReadable: false })
+        {
+            await StartAsync(cancellationToken).ConfigureAwait(false); // Orleans would repeat a failed first read only after 30 s
+        }
+
         List<ReminderEntry> reminders = [];
         foreach (var prefix in ReminderRow.PrefixesOf(begin, end))
         {

@@ -19,10 +19,22 @@ internal sealed class SiloStore(IServiceProvider services)
             + "call AddGossip() on the silo, which keeps its clustering provider.");
 
     private volatile bool _isLarge;
+    private volatile bool _wasReadable;
 
     public GossipStore Entries => _silo.Node.Store;
 
     public SiloAddress? Silo => _silo.Silo;
+
+    /// <inheritdoc cref="SiloNode.IsFoundThroughOrleans"/>
+    public bool IsFoundThroughOrleans => _silo.IsFoundThroughOrleans;
+
+    /// <inheritdoc cref="SiloNode.CanBeFound"/>
+    public bool CanBeFound => _silo.CanBeFound;
+
+    /// <summary>Whether a wait for the store has ever succeeded.</summary>
+    public bool WasReadable => _wasReadable;
+
+    public TimeSpan InitializationTimeout => services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value.InitializationTimeout;
 
     /// <summary>
     /// Whether the store has outgrown the limits of version 0.2, so that its silos cannot read it. That is for good. A silo that does not vote learns
@@ -42,10 +54,9 @@ internal sealed class SiloStore(IServiceProvider services)
     /// Waits until the store can be read. A read needs a majority of the voters (the members that hold the store), and the first silos of a cluster
     /// start before that majority exists.
     /// </summary>
-    /// <exception cref="GossipClusteringException">The store could not be read within <see cref="GossipClusteringOptions.InitializationTimeout"/>.</exception>
-    public async Task WaitUntilReadableAsync(CancellationToken cancellationToken)
+    /// <exception cref="GossipClusteringException">The store could not be read in time.</exception>
+    public async Task WaitUntilReadableAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var timeout = services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value.InitializationTimeout;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _silo.Stopping);
         deadline.CancelAfter(timeout);
         CoordinationUnavailableException? lastError = null;
@@ -56,6 +67,8 @@ internal sealed class SiloStore(IServiceProvider services)
             {
                 await Task.Delay(RetryPause, TimeProvider.System, deadline.Token).ConfigureAwait(false); // some reads fail immediately
             }
+
+            _wasReadable = true;
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {

@@ -31,14 +31,16 @@ internal sealed class DatabaseCluster(string kind) : IAsyncDisposable
 
     private Task Ready => field ??= Database.StartAsync();
 
-    public Task<IHost> AddSiloAsync(Action<ISiloBuilder>? configure = null) => AddAsync(builder => builder.UseOrleans(silo =>
+    public Task<IHost> AddSiloAsync(Action<ISiloBuilder>? configure = null) => AddAsync(builder => UseSilo(builder, configure));
+
+    public void UseSilo(HostApplicationBuilder builder, Action<ISiloBuilder>? configure = null) => builder.UseOrleans(silo =>
     {
         Database.AddTo(silo).UseSmallCache().ConfigureEndpoints(Address, FreePorts.FindConsecutive(1), FreePorts.FindConsecutive(1));
 
         // Orleans' own probes declare no silo dead: neither on a busy machine, nor in place of gossip.
         silo.Configure<ClusterMembershipOptions>(static options => (options.NumMissedProbesLimit, options.TableRefreshTimeout) = (1000, TimeSpan.FromSeconds(2)));
         configure?.Invoke(silo);
-    }));
+    });
 
     public Task<IHost> AddClientAsync(Action<IClientBuilder> configure) => AddAsync(builder => builder.UseOrleansClient(client =>
         configure(Database.AddTo(client).Configure<GatewayOptions>(static options => options.GatewayListRefreshPeriod = TimeSpan.FromSeconds(2)))));
@@ -67,7 +69,7 @@ internal sealed class DatabaseCluster(string kind) : IAsyncDisposable
         }
     }
 
-    private async Task<IHost> AddAsync(Action<HostApplicationBuilder> configure)
+    public async Task<IHost> AddAsync(Action<HostApplicationBuilder> configure)
     {
         await Ready;
         var builder = Host.CreateEmptyApplicationBuilder(null);

@@ -313,6 +313,9 @@ public class GossipOptions
     /// <summary>Whether the seeds are the other silos of Orleans' membership. An empty list is then no fault.</summary>
     internal bool HasSilosAsSeeds { get; private set; }
 
+    /// <summary>Whether the node runs beside another clustering provider of Orleans, with seeds from there or its own.</summary>
+    internal bool IsBesideProvider { get; private set; }
+
     /// <summary>Whether the seeds list all nodes, and this node may vote. Other nodes often share the configuration, and need not be listed.</summary>
     internal bool ObeysNodeList => !Client && Table is { Votes: true }
         && (SeedsListAllNodes || SeedProviders.Any(static provider => provider is ICompleteSeedProvider or ServiceSeeds { IsComplete: true }));
@@ -326,6 +329,7 @@ public class GossipOptions
     public void UseSilosAsSeeds(ISeedProvider silos)
     {
         ArgumentNullException.ThrowIfNull(silos);
+        IsBesideProvider = true;
         if (Seeds.Count == 0 && !HasSeedProviders && !SeedsListAllNodes)
         {
             SeedProviders.Add(silos);

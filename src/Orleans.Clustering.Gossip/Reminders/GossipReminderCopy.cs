@@ -1,0 +1,152 @@
+using System.Globalization;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>
+/// Copies all reminders between a database and the silos' store. <see cref="PlanAsync"/> finds what would change, <see cref="ToString"/> says it, and
+/// <see cref="RunAsync"/> does it. The source never changes. A target that a silo uses only gets the reminders that it lacks.
+/// </summary>
+public sealed partial class GossipReminderCopy
+{
+    private const int WritesAtOnce = 16;
+
+    private readonly IServiceProvider _services;
+    private readonly ReminderChanges _changes;
+    private readonly IReminderTable _target;
+
+    private GossipReminderCopy(IServiceProvider services, ReminderChanges changes, IReminderTable target)
+    {
+        _services = services;
+        _changes = changes;
+        _target = target;
+    }
+
+    /// <summary>The source.</summary>
+    public ReminderHome From { get; private init; }
+
+    /// <summary>The target.</summary>
+    public ReminderHome To { get; private init; }
+
+    /// <summary>The number of reminders in the source.</summary>
+    public int Count { get; private init; }
+
+    /// <summary>The number of reminders that the target lacks.</summary>
+    public int ToAdd => _changes.Added.Count;
+
+    /// <summary>The number of reminders in the target that get the times of the source.</summary>
+    public int ToReplace => _changes.Replaced.Count;
+
+    /// <summary>The number of reminders that the target loses, because the source lacks them.</summary>
+    public int ToRemove => _changes.Removed.Count;
+
+    /// <summary>Whether an active silo uses the target, or cannot be asked. Nothing in the target is then replaced or removed.</summary>
+    public bool IsTargetInUse { get; private init; }
+
+    /// <summary>Compares the reminders of both places, and changes nothing.</summary>
+    /// <param name="services">The services of an active silo that has the store, and the database's reminder provider.</param>
+    /// <param name="from">The source.</param>
+    /// <param name="to">The target.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The plan.</returns>
+    /// <exception cref="ArgumentException">The source and the target are not the two places.</exception>
+    /// <exception cref="GossipClusteringException">The source is empty while the target is not, or the silo lacks one of them.</exception>
+    public static async Task<GossipReminderCopy> PlanAsync(
+        IServiceProvider services, ReminderHome from, ReminderHome to, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        if (from == to || !Enum.IsDefined(from) || !Enum.IsDefined(to))
+        {
+            throw new ArgumentException($"Reminders cannot be copied from {from} to {to}. Name Database and GossipStore, in either order.", nameof(to));
+        }
+
+        var tables = services.GetService<ReminderTables>()
+            ?? throw new GossipClusteringException("Reminders can be copied only on a silo that calls AddGossip() or UseGossipClustering().");
+        var source = await tables.OpenAsync(from, cancellationToken).ConfigureAwait(false);
+        var target = await tables.OpenAsync(to, cancellationToken).ConfigureAwait(false);
+        var reminders = await ReadAllAsync(source, cancellationToken).ConfigureAwait(false);
+        var existing = await ReadAllAsync(target, cancellationToken).ConfigureAwait(false);
+        if (reminders.Count == 0 && existing.Count > 0)
+        {
+            throw new GossipClusteringException(string.Create(
+                CultureInfo.InvariantCulture,
+                $"The source {from} has no reminders, but the target {to} has {existing.Count}, so nothing is copied. Check the direction and the ServiceId."));
+        }
+
+        var isTargetInUse = tables.IsInUse(to);
+        return new(services, ReminderChanges.Between(reminders, existing, isTargetInUse), target)
+        {
+            From = from,
+            To = to,
+            Count = reminders.Count,
+            IsTargetInUse = isTargetInUse,
+        };
+    }
+
+    /// <summary>Logs the plan, changes the target, and compares both places again. After a failure, it is safe to plan and run again.</summary>
+    /// <param name="cancellationToken">Stops the copy half done.</param>
+    /// <returns>A task that completes when the target has all reminders of the source.</returns>
+    /// <exception cref="GossipClusteringException">Reminders have changed since the plan was made.</exception>
+    public async Task RunAsync(CancellationToken cancellationToken = default)
+    {
+        var current = await PlanAsync(_services, From, To, cancellationToken).ConfigureAwait(false);
+        if (!current._changes.AreAmong(_changes))
+        {
+            throw ChangedMeanwhile("since the plan was made, so nothing is copied");
+        }
+
+        var logger = _services.GetRequiredService<ILogger<GossipReminderCopy>>();
+        LogBegins(logger, current);
+        await current.ApplyAsync(cancellationToken).ConfigureAwait(false);
+
+        var rest = await PlanAsync(_services, From, To, cancellationToken).ConfigureAwait(false);
+        if (rest._changes.Count > 0)
+        {
+            throw ChangedMeanwhile("during the copy, so it is incomplete");
+        }
+
+        LogDone(logger, To, rest.Count, From);
+    }
+
+    /// <summary>Says what <see cref="RunAsync"/> would do.</summary>
+    /// <returns>The source, the target and the numbers of changes.</returns>
+    public override string ToString()
+    {
+        var plan = string.Create(
+            CultureInfo.InvariantCulture, $"Copy {Count} reminders from {From} to {To}: add {ToAdd}, replace {ToReplace} and remove {ToRemove} there.");
+        return IsTargetInUse ? $"{plan} A silo uses the target or cannot be asked, so all reminders there stay as they are." : plan;
+    }
+
+    private static async Task<IList<ReminderEntry>> ReadAllAsync(IReminderTable table, CancellationToken cancellationToken)
+    {
+        var wholeRing = await table.ReadRows(0, 0).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return wholeRing.Reminders;
+    }
+
+    private static GossipClusteringException ChangedMeanwhile(string when) =>
+        new($"Reminders have changed {when}. Keep grains from registering and removing reminders, then plan and run the copy again.");
+
+    private async Task ApplyAsync(CancellationToken cancellationToken)
+    {
+        var options = new ParallelOptions { MaxDegreeOfParallelism = WritesAtOnce, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(_changes.Added.Concat(_changes.Replaced), options, (reminder, _) => new(WriteAsync(reminder))).ConfigureAwait(false);
+        await Parallel.ForEachAsync(_changes.Removed, options, (old, _) => new(_target.RemoveRow(old.GrainId, old.ReminderName, old.ETag!)))
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Leaves out the source's etag, which some providers would take for a condition.</summary>
+    private Task<string> WriteAsync(ReminderEntry reminder) => _target.UpsertRow(new ReminderEntry
+    {
+        GrainId = reminder.GrainId,
+        ReminderName = reminder.ReminderName,
+        StartAt = reminder.StartAt,
+        Period = reminder.Period,
+    });
+
+    [LoggerMessage(EventId = 73, Level = LogLevel.Information, Message = "A copy of reminders begins. {Plan}")]
+    private static partial void LogBegins(ILogger logger, GossipReminderCopy plan);
+
+    [LoggerMessage(EventId = 74, Level = LogLevel.Information, Message = "{Target} now has all {Count} reminders of {Source}.")]
+    private static partial void LogDone(ILogger logger, ReminderHome target, int count, ReminderHome source);
+}

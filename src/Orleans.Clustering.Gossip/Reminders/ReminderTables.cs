@@ -1,0 +1,72 @@
+using Gossip;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Opens the reminder tables of a running silo, including the one that Orleans has not started, and knows which are in use.</summary>
+internal sealed class ReminderTables(IServiceProvider services, ReminderChoice choice)
+{
+    private readonly Lock _gate = new();
+    private Task? _databaseStart;
+
+    public async Task<IReminderTable> OpenAsync(ReminderHome home, CancellationToken cancellationToken)
+    {
+        if (services.GetRequiredService<ISiloStatusOracle>().CurrentStatus != SiloStatus.Active)
+        {
+            throw new GossipClusteringException("Reminders can be copied only on an active silo. Wait until the host has started.");
+        }
+
+        return home == ReminderHome.GossipStore ? OpenStore() : await OpenDatabaseAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Whether an active silo may keep its reminders there. A silo that gossip does not reach may use either place.</summary>
+    public bool IsInUse(ReminderHome home)
+    {
+        var members = services.GetRequiredService<GossipNode>().View.Present.ToLookup(SiloAddressMetadata.SiloOf);
+        var active = services.GetRequiredService<ISiloStatusOracle>().GetApproximateSiloStatuses(onlyActive: true).Keys;
+        return active.Any(silo => members[silo].FirstOrDefault() is not { } member || HomeOf(member) == home);
+    }
+
+    private static ReminderHome HomeOf(global::Gossip.ClusterMember member) =>
+        member.Metadata.ContainsKey(ReminderChoice.InStoreKey) ? ReminderHome.GossipStore : ReminderHome.Database;
+
+    private GossipReminderTable OpenStore()
+    {
+        if (services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value.Table is null)
+        {
+            throw new GossipClusteringException(
+                "Reminders cannot be copied, because the store is off on this silo. Roll out Gossip:Table:InitialNodes and Gossip:Table:DataDirectory first.");
+        }
+
+        return new GossipReminderTable(new SiloStore(services));
+    }
+
+    private async Task<IReminderTable> OpenDatabaseAsync(CancellationToken cancellationToken)
+    {
+        var table = services.GetServices<IReminderTable>().LastOrDefault(static table => table is not GossipReminderTable)
+            ?? throw new GossipClusteringException(
+                "Reminders cannot be copied, because this silo has no reminder provider for a database. "
+                + "Add it by Orleans:Reminders:ProviderType, or in code before UseGossipReminders().");
+        if (choice.IsOurs)
+        {
+            await StartOnceAsync(table).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        return table;
+    }
+
+    /// <summary>Each start of a provider can open a connection, which only the silo's end closes.</summary>
+    private Task StartOnceAsync(IReminderTable table)
+    {
+        lock (_gate)
+        {
+            if (_databaseStart is null or { IsFaulted: true } or { IsCanceled: true })
+            {
+                _databaseStart = Task.Run(() => table.StartAsync(CancellationToken.None));
+            }
+
+            return _databaseStart;
+        }
+    }
+}

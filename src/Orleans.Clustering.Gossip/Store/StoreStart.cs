@@ -1,0 +1,36 @@
+using Microsoft.Extensions.Logging;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>
+/// Lets a silo that finds the others through Orleans' table wait for the store, before stream providers and startup tasks use it. The wait begins when
+/// that table lists the silo, and the silo starts even without the store: a platform may start the missing voters only after this silo.
+/// </summary>
+internal sealed partial class StoreStart(SiloStore store, ILogger<StoreStart> logger) : ILifecycleParticipant<ISiloLifecycle>
+{
+    /// <summary>The wait as a part of <c>InitializationTimeout</c>, so 30 s by default.</summary>
+    private const int Parts = 6;
+
+    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(StoreStart), ServiceLifecycleStage.ApplicationServices - 1, WaitAsync);
+
+    private async Task WaitAsync(CancellationToken cancellationToken)
+    {
+        if (!store.IsFoundThroughOrleans)
+        {
+            return;
+        }
+
+        try
+        {
+            await store.WaitUntilReadableAsync(store.InitializationTimeout / Parts, cancellationToken).ConfigureAwait(false);
+        }
+        catch (GossipClusteringException e)
+        {
+            LogStartsWithout(e.Message);
+        }
+    }
+
+    [LoggerMessage(EventId = 70, Level = LogLevel.Warning,
+        Message = "This silo starts without the store. Its reminders, grain storage and leases there work when enough silos run. {Reason}")]
+    private partial void LogStartsWithout(string reason);
+}
