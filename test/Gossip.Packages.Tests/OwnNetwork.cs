@@ -26,6 +26,13 @@ internal sealed class OwnNetwork : IAsyncDisposable
     /// <summary>Starts a program of .NET there.</summary>
     public TestProcess Start(string program, params string[] arguments) => TestProcess.Start("nsenter", ["--target", $"{_holder.Id}", "--net", "dotnet", program, .. arguments]);
 
+    /// <summary>Adds an address that programs do not take for loopback.</summary>
+    public async Task AddAddressAsync(string address)
+    {
+        await using var ip = TestProcess.Start("nsenter", "--target", $"{_holder.Id}", "--net", "ip", "address", "add", address, "dev", "lo");
+        Xunit.Assert.True(await ip.WaitForExitAsync() == 0, ip.Output);
+    }
+
     public ValueTask DisposeAsync() => _holder.DisposeAsync();
 
     private static async Task<bool> CanCreateAsync()

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Tool;
 
 namespace Gossip.AspNetCore;
 
@@ -15,7 +16,7 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
     private static readonly TimeSpan VoterTimeout = TimeSpan.FromSeconds(3);
 
     private (Guid Incarnation, int Version)? _silosRead;
-    private ImmutableArray<DashboardSilo> _silos = [];
+    private ImmutableArray<SiloEntry> _silos = [];
 
     public async Task<DashboardState> ReadAsync(GossipNode node, CancellationToken cancellationToken)
     {
@@ -51,14 +52,16 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
 
         var held = await locks.ConfigureAwait(false);
         var (topics, hasMoreTopics) = DashboardTopic.List(node.Topics, view);
+        var areSilosOfTable = SiloMembers.IsMembership(_silos, view);
         return state with
         {
             Members = [.. await members.ConfigureAwait(false)],
             Table = table is null ? null : DashboardTable.Of(table),
             Locks = [.. (held ?? []).Select(DashboardLock.Of)],
             AreLocksKnown = held is not null,
-            AreSilosCurrent = await silos.ConfigureAwait(false),
-            Silos = _silos,
+            AreSilosCurrent = !areSilosOfTable || await silos.ConfigureAwait(false),
+            AreSilosOfGossip = !areSilosOfTable,
+            Silos = DashboardSilo.List(areSilosOfTable ? _silos : SiloMembers.List(node)),
             Topics = topics,
             HasMoreTopics = hasMoreTopics,
         };
@@ -111,7 +114,8 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
             return false;
         }
 
-        (_silosRead, _silos) = ((table.Incarnation, snapshot.Version.Number), DashboardSilo.List(snapshot));
+        _silosRead = (table.Incarnation, snapshot.Version.Number);
+        _silos = [.. SiloEntry.ReadAll(snapshot)];
         return true;
     }
 

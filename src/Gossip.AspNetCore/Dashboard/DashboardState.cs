@@ -25,8 +25,11 @@ internal sealed record DashboardState(long Time, string State, bool AllowsChange
 
     public ImmutableArray<DashboardSilo> Silos { get; init; } = [];
 
-    /// <summary>Whether the table could be read. If not, <see cref="Silos"/> are those of the last read.</summary>
+    /// <summary>Whether <see cref="Silos"/> are current. If the table cannot be read, they are those of the last read.</summary>
     public bool AreSilosCurrent { get; init; }
+
+    /// <summary>Whether <see cref="Silos"/> come from the members, as beside another clustering provider.</summary>
+    public bool AreSilosOfGossip { get; init; }
 
     public ImmutableArray<DashboardTopic> Topics { get; init; } = [];
 
@@ -101,10 +104,12 @@ internal sealed record DashboardLock(string Name, string Id, string Holder, stri
 /// <summary>An Orleans silo. Its address has no generation, and a silo whose row is unreadable has an empty name.</summary>
 internal sealed record DashboardSilo(string Name, string Status, string Address)
 {
-    public static ImmutableArray<DashboardSilo> List(TableSnapshot table) =>
+    public static ImmutableArray<DashboardSilo> List(IEnumerable<SiloEntry> silos) =>
     [
-        .. table.Rows.Select(static row => SiloEntry.Read(row.Key, row.Value.Span)).OfType<SiloEntry>().Select(static silo =>
-            new DashboardSilo(DashboardJson.Shorten(silo.Name ?? "", DashboardJson.MaxValueLength), silo.Status, silo.Address.Split('@')[0])),
+        .. silos.Select(static silo => new DashboardSilo(
+            DashboardJson.Shorten(silo.Name ?? "", DashboardJson.MaxValueLength),
+            silo.Status,
+            DashboardJson.Shorten(SiloMembers.EndpointOf(silo.Address), DashboardJson.MaxValueLength))),
     ];
 }
 

@@ -25,9 +25,10 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
     private readonly NodeLogger _logger = new(log);
     private readonly List<ServiceProvider> _services = [];
     private readonly ApplicationLifetime _lifetime = new(NullLogger<ApplicationLifetime>.Instance);
+    private readonly Lazy<LocalSilo?> _localSilo = new(() => LocalSilo.Find(settings.ReadApplication(parsed)));
     private GossipNode? _client;
     private bool _shellHasMember;
-    private bool _usesSiloServiceId;
+    private NameSource? _names;
 
     /// <summary>The name of the cluster, once a node has started.</summary>
     public string ClusterName { get; private set; } = "";
@@ -38,10 +39,18 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
     /// <summary>Cancelled when a node of this keeper accepts a request to leave. The verb must then end, which stops the node.</summary>
     public CancellationToken LeaveRequested => _lifetime.ApplicationStopping;
 
+    /// <summary>Whether the settings or this machine's listeners show a silo that takes its gossip address from Orleans.</summary>
+    public bool IsBesideOtherProvider => SiloSettings.NamesOtherProvider(ReadApplicationConfiguration())
+        || (LocalSilo is not null && !SiloSettings.HasAddresses(settings.Read(parsed, Names)));
+
+    public LocalSilo? LocalSilo => _localSilo.Value;
+
+    private NameSource Names => _names ??= SiloSettings.ListNameSources(ReadApplicationConfiguration())[0];
+
     /// <summary>Creates a keeper for a single command of a shell. Call it on the shell's keeper.</summary>
     /// <param name="ownTimeout">The command's own timeout, or null to use the shell's.</param>
     public NodeKeeper CreateForShellCommand(TimeSpan? ownTimeout) =>
-        new(settings, parsed, log, ownTimeout ?? timeout) { _shellHasMember = Member is not null, _usesSiloServiceId = _usesSiloServiceId };
+        new(settings, parsed, log, ownTimeout ?? timeout) { _shellHasMember = Member is not null, _names = _names };
 
     /// <summary>Gets a node that is connected to the cluster: this keeper's member if it has one, otherwise a client.</summary>
     /// <exception cref="ToolException">No member was reached.</exception>
@@ -78,6 +87,11 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
 
         void ConfigureMember(GossipOptions options)
         {
+            if (SiloSettings.IsOfOrleans(ReadApplicationConfiguration())) // without settings, a member joins no cluster by a guess
+            {
+                LocalSilo?.Complete(options);
+            }
+
             NodeSettings.ConfigureAsNonVotingMember(options);
             if (!_shellHasMember) // if the shell runs a member, that member already uses the id and address from the command line
             {
@@ -91,9 +105,22 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
     /// <inheritdoc cref="NodeSettings.ReadApplication"/>
     public IConfigurationRoot ReadApplicationConfiguration() => settings.ReadApplication(parsed);
 
-    /// <summary>Reads the options without starting a node.</summary>
+    /// <summary>Reads the options of the tool's client without starting it.</summary>
     /// <exception cref="OptionsValidationException">A value is wrong.</exception>
-    public GossipOptions ReadOptions(Action<GossipOptions> configure) => BuildServices(configure).GetRequiredService<IOptions<GossipOptions>>().Value;
+    public GossipOptions ReadClientOptions() => ReadOptions(ConfigureAsClient);
+
+    /// <summary>Reads the options of the application's own node.</summary>
+    /// <exception cref="OptionsValidationException">A value is wrong.</exception>
+    public GossipOptions ReadApplicationOptions() => ReadOptions(options =>
+    {
+        // Remote seeds demand a BindAddress. But --seed is only for the tool, and a silo gets its address from Orleans. The client checks these seeds.
+        var needsNoAddress = settings.OverridesSeeds(parsed) || LocalSilo is not null;
+        if (needsNoAddress && options is { BindAddress: null, WebOnly: false, Client: false })
+        {
+            options.Seeds.Clear();
+            options.SeedsListAllNodes = false;
+        }
+    });
 
     public async ValueTask DisposeAsync()
     {
@@ -103,26 +130,61 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
         }
     }
 
-    /// <summary>Starts a client. If it reaches no member, Orleans' service id is tried, because the configuration need not show that it is a silo's.</summary>
+    private GossipOptions ReadOptions(Action<GossipOptions> configure) => BuildServices(configure).GetRequiredService<IOptions<GossipOptions>>().Value;
+
+    private void ConfigureAsClient(GossipOptions options)
+    {
+        if (options.Seeds.Count == 0) // listing the sockets of a busy server takes time
+        {
+            LocalSilo?.Complete(options);
+        }
+
+        NodeSettings.ConfigureAsClient(options);
+    }
+
+    /// <summary>Starts a client. If it reaches no member, the other names that the application may have are tried.</summary>
     private async Task<GossipNode> ConnectAsync(Action<GossipOptions> configure, CancellationToken cancellationToken)
     {
-        configure = NodeSettings.ConfigureAsClient + configure;
+        configure = ConfigureAsClient + configure;
         var client = await StartAsync(configure, static _ => { }, cancellationToken);
-        if (MemberHelpers.SeesOthers(client) || !MayBeSilos(ReadOptions(configure)))
+        if (MemberHelpers.SeesOthers(client))
         {
             return client;
         }
 
-        _usesSiloServiceId = true;
-        var siloClient = await StartAsync(configure, static _ => { }, cancellationToken);
-        _usesSiloServiceId = MemberHelpers.SeesOthers(siloClient);
-        await (_usesSiloServiceId ? client : siloClient).StopAsync(cancellationToken);
-        return _usesSiloServiceId ? siloClient : client;
+        var firstNames = Names;
+        var firstOptions = ReadOptions(configure);
+        var otherNames = SiloSettings.ListNameSources(ReadApplicationConfiguration())[^1];
+        if (!IsWorthTrying(otherNames, firstOptions))
+        {
+            return client;
+        }
+
+        _names = otherNames;
+        var other = await StartAsync(configure, static _ => { }, cancellationToken);
+        if (MemberHelpers.SeesOthers(other))
+        {
+            await client.StopAsync(cancellationToken);
+            return other;
+        }
+
+        _names = firstNames;
+        ClusterName = firstOptions.ClusterName;
+        await other.StopAsync(cancellationToken);
+        return client;
     }
 
-    /// <summary>A seed must have named that id in its refusal, so that a silent seed does not cost its timeout twice. Guessed ports log no refusal.</summary>
-    private bool MayBeSilos(GossipOptions options) => options.ServiceId.Length == 0 && (options is { Seeds.Count: 0, SeedsFile: null }
-        || _logger.Problems.Any(static problem => problem.Contains($"its ServiceId is '{SiloSettings.DefaultServiceId}'", StringComparison.Ordinal)));
+    /// <summary>A seed must have refused the names, so that a silent seed does not cost its timeout twice. Guessed ports log no refusal.</summary>
+    private bool IsWorthTrying(NameSource names, GossipOptions tried)
+    {
+        if (names == Names || (names == NameSource.SiloDefault && tried.ServiceId.Length > 0))
+        {
+            return false;
+        }
+
+        var refusal = names == NameSource.SiloDefault ? $"its ServiceId is '{SiloSettings.DefaultServiceId}'" : "belongs to another cluster";
+        return tried is { Seeds.Count: 0, SeedsFile: null } || _logger.Problems.Any(problem => problem.Contains(refusal, StringComparison.Ordinal));
+    }
 
     private async Task<GossipNode> StartAsync(Action<GossipOptions> configure, Action<GossipNode> addHandlers, CancellationToken cancellationToken)
     {
@@ -137,13 +199,17 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
     private ServiceProvider BuildServices(Action<GossipOptions> configure)
     {
         var services = new ServiceCollection()
-            .AddSingleton(settings.Read(parsed))
+            .AddSingleton(settings.Read(parsed, Names))
             .AddSingleton<IHostApplicationLifetime>(_lifetime)
             .AddLogging(logging => logging.SetMinimumLevel(LogLevel.Debug).AddProvider(_logger))
             .AddGossip(options =>
             {
                 settings.Apply(parsed, options);
-                options.ServiceId = _usesSiloServiceId ? SiloSettings.DefaultServiceId : options.ServiceId;
+                if (Names == NameSource.SiloDefault)
+                {
+                    options.ServiceId = SiloSettings.DefaultServiceId;
+                }
+
                 configure(options);
                 if (options.Table is { } table && timeout is { } given)
                 {

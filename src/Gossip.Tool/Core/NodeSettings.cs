@@ -10,6 +10,9 @@ namespace Gossip.Tool;
 /// </summary>
 internal sealed class NodeSettings
 {
+    /// <summary>The address of the tool's member if the application has none.</summary>
+    public const string DefaultBindAddress = $"{Loopback}:0";
+
     private const string DefaultConfigFile = "appsettings.json";
     private const string Loopback = "127.0.0.1";
 
@@ -48,12 +51,12 @@ internal sealed class NodeSettings
     public IEnumerable<Option> All => [_config, _seeds, _cluster, _options];
 
     /// <summary>Reads the configuration as a host does: the file, then the environment, then the command line.</summary>
-    public IConfiguration Read(ParseResult parsed)
+    public IConfiguration Read(ParseResult parsed, NameSource names)
     {
         var application = ReadApplication(parsed);
         return new ConfigurationBuilder()
             .AddConfiguration(application)
-            .AddInMemoryCollection(SiloSettings.Read(application))
+            .AddInMemoryCollection(names == NameSource.Host ? [] : SiloSettings.Read(application))
             .AddInMemoryCollection(Overrides(parsed))
             .Build();
     }
@@ -76,6 +79,8 @@ internal sealed class NodeSettings
 
         return builder.AddEnvironmentVariables().Build();
     }
+
+    public bool OverridesSeeds(ParseResult parsed) => parsed.GetValue(_seeds) is { Length: > 0 };
 
     /// <summary>Applies <c>--cluster</c> and <c>--seed</c>, after the configuration has been bound.</summary>
     public void Apply(ParseResult parsed, GossipOptions options)
@@ -132,7 +137,7 @@ internal sealed class NodeSettings
                 $"{host}:{(applicationAddress.Port > 0 ? applicationAddress.Port : bind?.Port is > 0 and var port ? port : GossipAddress.DefaultPort)}");
         }
 
-        options.BindAddress = $"{bind?.Host ?? Loopback}:0";
+        options.BindAddress = bind is null ? DefaultBindAddress : $"{bind.Host}:0";
         options.AdvertiseAddress = advertised?.Host;
         options.NodeId = null;
         options.AllowLeaveRequests = false; // only an agent ends when its node leaves

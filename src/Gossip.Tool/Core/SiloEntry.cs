@@ -5,7 +5,7 @@ namespace Gossip.Tool;
 
 /// <summary>An Orleans silo, as its row in the table describes it. The Orleans provider's <c>SiloRow</c> writes the format.</summary>
 /// <param name="Name">The silo's name. Null if the row is unreadable.</param>
-/// <param name="Status">A name of Orleans' <c>SiloStatus</c>, or <c>Unreadable</c> for a damaged row or a later format.</param>
+/// <param name="Status">A name of Orleans' <c>SiloStatus</c>, gossip's <c>Suspect</c>, or <c>Unreadable</c> for a damaged row or a later format.</param>
 /// <param name="Address">The silo's address, as Orleans writes it: with its port and generation.</param>
 /// <param name="GatewayPort">The port for Orleans clients, or 0.</param>
 /// <param name="Host">The name of the silo's machine.</param>
@@ -24,6 +24,8 @@ internal sealed partial record SiloEntry(string? Name, string Status, string Add
 
     [GeneratedRegex("^[^@]+:[0-9]+@-?[0-9]+$", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex AddressPattern { get; }
+
+    public static IEnumerable<SiloEntry> ReadAll(TableSnapshot table) => table.Rows.Select(static row => Read(row.Key, row.Value.Span)).OfType<SiloEntry>();
 
     /// <summary>Reads a row. Returns null if it describes no silo. In every format, a silo's row repeats its key after the number of the format.</summary>
     public static SiloEntry? Read(string key, ReadOnlySpan<byte> row)

@@ -11,33 +11,60 @@ internal static class SiloSettings
     /// <summary>The service id of a silo that configures none. That of other nodes is empty.</summary>
     public const string DefaultServiceId = "default";
 
+    private const string ProviderKey = $"{SectionName}:ProviderType";
+
     /// <summary>The keys of <c>Orleans:Clustering</c> that are not options of a node.</summary>
     public static readonly IReadOnlyList<string> SiloOnlyKeys =
         ["ProviderType", "ConnectionString", "ConnectionName", "ServiceKey", "Leases", .. SiloOptionKeys.All];
 
+    public static bool IsOfOrleans(IConfiguration application) => application.GetSection("Orleans").Exists();
+
+    public static bool NamesGossip(IConfiguration application) => application[ProviderKey] == "Gossip";
+
+    public static bool NamesOtherProvider(IConfiguration application) => application[ProviderKey] is not (null or "Gossip" or "Default");
+
+    public static bool HasAddresses(IConfiguration settings) => HasSeeds(settings) || Has(settings, nameof(GossipOptions.BindAddress));
+
     /// <summary>Gets the section of the clustering provider. Returns null if the application is no silo, or uses another provider.</summary>
     public static IConfigurationSection? FindSection(IConfiguration application) =>
-        application.GetSection("Orleans").Exists() && application[$"{SectionName}:ProviderType"] is null or "Gossip" or "Default"
-            ? application.GetSection(SectionName)
-            : null;
+        IsOfOrleans(application) && !NamesOtherProvider(application) ? application.GetSection(SectionName) : null;
 
-    /// <summary>
-    /// Gets the silo's settings, with their keys moved to the section <c>Gossip</c>. Returns nothing if the silo uses another clustering provider.
-    /// </summary>
+    /// <summary>Gets the names that the application's node may have, the most likely first. Beside another provider, only a host's node needs seeds.</summary>
+    public static NameSource[] ListNameSources(IConfiguration application)
+    {
+        if (!IsOfOrleans(application))
+        {
+            return [NameSource.Host, NameSource.SiloDefault];
+        }
+
+        if (!NamesOtherProvider(application))
+        {
+            return [NameSource.Silo, NameSource.SiloDefault];
+        }
+
+        return HasSeeds(application) ? [NameSource.Host, NameSource.Silo] : [NameSource.Silo, NameSource.Host];
+    }
+
+    /// <summary>Gets the silo's settings, with their keys moved to the section <c>Gossip</c>. The section of another provider is left out.</summary>
     public static IEnumerable<KeyValuePair<string, string?>> Read(IConfiguration application)
     {
         var gossipSection = application.GetSection(GossipOptions.SectionName);
-        if (FindSection(application) is not { } clustering)
+        if (!IsOfOrleans(application))
         {
             return [];
         }
 
-        var settings = clustering.AsEnumerable(makePathsRelative: true)
+        var clustering = FindSection(application);
+        var settings = (clustering?.AsEnumerable(makePathsRelative: true) ?? [])
             .Where(static setting => !SiloOnlyKeys.Contains(setting.Key, StringComparer.OrdinalIgnoreCase)).ToDictionary(StringComparer.OrdinalIgnoreCase);
         Add(nameof(GossipOptions.ClusterName), application["Orleans:ClusterId"]);
         Add(nameof(GossipOptions.ServiceId), application["Orleans:ServiceId"] ?? DefaultServiceId);
-        Add(nameof(GossipOptions.Seeds), clustering["ConnectionString"]);
-        Add(nameof(GossipOptions.Seeds), application.GetConnectionString(clustering["ConnectionName"] ?? clustering["ServiceKey"] ?? ""));
+        if (clustering is not null)
+        {
+            Add(nameof(GossipOptions.Seeds), clustering["ConnectionString"]);
+            Add(nameof(GossipOptions.Seeds), application.GetConnectionString(clustering["ConnectionName"] ?? clustering["ServiceKey"] ?? ""));
+        }
+
         return settings.Where(static setting => setting.Value is not null)
             .Select(setting => KeyValuePair.Create($"{gossipSection.Path}:{setting.Key}", setting.Value));
 
@@ -49,4 +76,8 @@ internal static class SiloSettings
             }
         }
     }
+
+    private static bool HasSeeds(IConfiguration settings) => Has(settings, nameof(GossipOptions.Seeds)) || Has(settings, nameof(GossipOptions.SeedsFile));
+
+    private static bool Has(IConfiguration settings, string option) => settings.GetSection(GossipOptions.SectionName).GetSection(option).Exists();
 }

@@ -56,9 +56,9 @@ internal static class DoctorVerb
             yield return finding;
         }
 
-        var options = call.Nodes.ReadOptions(static _ => { });
-        var (seeds, seedFindings) = await SeedCheck.ReadAsync(call.Nodes.ReadOptions(NodeSettings.ConfigureAsClient), call.Token);
-        foreach (var finding in OptionCheck.Run(options).Concat(seedFindings))
+        var options = call.Nodes.ReadApplicationOptions();
+        var (seeds, seedFindings) = await SeedCheck.ReadAsync(call.Nodes.ReadClientOptions(), call.Token);
+        foreach (var finding in OptionCheck.Run(options, call.Nodes.LocalSilo).Concat(seedFindings))
         {
             yield return finding;
         }
@@ -69,9 +69,13 @@ internal static class DoctorVerb
         }
 
         var node = await call.Nodes.GetNodeAsync(call.Token);
-        if (call.Nodes.ReadOptions(static _ => { }).ServiceId is var serviceId && serviceId != options.ServiceId)
+        var accepted = call.Nodes.ReadClientOptions();
+        if (accepted.ClusterName != options.ClusterName || accepted.ServiceId != options.ServiceId)
         {
-            yield return new("names", Verdict.Note, $"The members' ServiceId is '{serviceId}', as in Orleans silos. Other nodes must set it to join.");
+            yield return new(
+                "names",
+                Verdict.Note,
+                $"The members' ClusterName is '{accepted.ClusterName}', and their ServiceId is '{accepted.ServiceId}'. Other nodes need both to join.");
         }
 
         foreach (var finding in await SeedCheck.JoinAsync(node, seeds, call.Token))

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 
 namespace Gossip.Tool;
 
@@ -15,12 +17,41 @@ internal static class RecoverVerb
         return new Verb(
             "recover",
             "Restore the table, the locks and the store from their latest surviving copies after a majority of the voters is permanently lost.",
-            call => call.Get(confirm) ? RecoverAsync(call, call.Get(locksOption)) : SurveyAsync(call, call.Get(locksOption)),
+            call => RunAsync(call, call.Get(confirm), call.Get(locksOption)),
             "gossip table recover",
             "gossip table recover --yes")
         {
             locksOption, confirm,
         };
+    }
+
+    private static async Task<int> RunAsync(Call call, bool isConfirmed, bool isLocksOnly)
+    {
+        var client = isConfirmed ? await call.OwnNodes.GetNodeAsync(call.Token) : await call.JoinForTableAsync();
+        if (await HasStoreAsync(call, client))
+        {
+            return isConfirmed ? await RecoverAsync(call, isLocksOnly) : await SurveyAsync(call, isLocksOnly);
+        }
+
+        if (isConfirmed)
+        {
+            throw new ToolException(ExitCode.Failed, $"Nothing was recovered. {TableVerb.NoStore}");
+        }
+
+        Print(call, []);
+        call.Output.Hint($"There is nothing to recover. {TableVerb.NoStore}");
+        return ExitCode.Success;
+    }
+
+    /// <summary>A new client may still be learning of the table, so it gets the time of one read before a recovery is called needless.</summary>
+    private static async Task<bool> HasStoreAsync(Call call, GossipNode client)
+    {
+        if (await TableVerb.AreSilosWithoutStoreAsync(call, client))
+        {
+            await TableVerb.ProbeAsync(call, client, isLocksOnly: false);
+        }
+
+        return !await TableVerb.AreSilosWithoutStoreAsync(call, client);
     }
 
     private static async Task<int> SurveyAsync(Call call, bool isLocksOnly)
@@ -48,14 +79,7 @@ internal static class RecoverVerb
             call.Output.Hint("The copies of the lock store cannot be listed until the table works. The recovery restores it too.");
         }
 
-        call.Output.Table<Copy>(
-            copies,
-            new("NODE", static copy => copy.Node.DisplayName),
-            new("EPOCH", static copy => copy.Epoch.ToString(CultureInfo.InvariantCulture)),
-            new("REVISION", static copy => copy.Revision.ToString(CultureInfo.InvariantCulture)),
-            new("VERSION", static copy => copy.Version.ToString(CultureInfo.InvariantCulture)),
-            new("DIGEST", static copy => copy.Digest),
-            new("COPY OF", static copy => copy.Register));
+        Print(call, copies);
         call.Output.Hint(
             "The first copy of each is the latest. Make sure that the lost nodes are stopped and stay stopped. Then add --yes to recover from those copies.");
         return ExitCode.Success;
@@ -64,6 +88,16 @@ internal static class RecoverVerb
             (await RetryAsync(call, () => recovery.SurveyAsync(call.Token)))
                 .Select(copy => new Copy(copy.Node, copy.Epoch, copy.Revision, copy.Ballot, copy.Digest, copy.Version, copy.Age, register)));
     }
+
+    private static void Print(Call call, List<Copy> copies) =>
+        call.Output.Table<Copy>(
+            copies,
+            new("NODE", static copy => copy.Node.DisplayName),
+            new("EPOCH", static copy => copy.Epoch.ToString(CultureInfo.InvariantCulture)),
+            new("REVISION", static copy => copy.Revision.ToString(CultureInfo.InvariantCulture)),
+            new("VERSION", static copy => copy.Version.ToString(CultureInfo.InvariantCulture)),
+            new("DIGEST", static copy => copy.Digest),
+            new("COPY OF", static copy => copy.Register));
 
     /// <summary>Only a voting node can perform a recovery, so the tool starts one. When that node stops, another member replaces it as a voter.</summary>
     private static async Task<GossipNode> StartVoterAsync(Call call)
@@ -74,10 +108,40 @@ internal static class RecoverVerb
         void Configure(GossipOptions options)
         {
             options.Table!.Votes = true;
-            if (options is { Seeds.Count: 0, SeedsFile: null } && client.View.Present.FirstOrDefault(static member => !member.IsLocal) is { } found)
+            if (client.View.Present.FirstOrDefault(static member => !member.IsLocal) is not { } found)
+            {
+                return;
+            }
+
+            if (options is { Seeds.Count: 0, SeedsFile: null })
             {
                 options.Seeds.Add(MemberHelpers.Address(found));
             }
+
+            if (options.BindAddress == NodeSettings.DefaultBindAddress && FindOwnAddress(found.Address) is { } own)
+            {
+                options.BindAddress = new IPEndPoint(own, 0).ToString();
+            }
+        }
+    }
+
+    /// <summary>Gets the address from which this machine reaches a member beyond loopback. Connecting a UDP socket sends nothing.</summary>
+    private static IPAddress? FindOwnAddress(IPEndPoint member)
+    {
+        if (member.Port == 0 || IPAddress.IsLoopback(member.Address))
+        {
+            return null;
+        }
+
+        try
+        {
+            using var socket = new Socket(member.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            socket.Connect(member);
+            return ((IPEndPoint)socket.LocalEndPoint!).Address;
+        }
+        catch (SocketException)
+        {
+            return null; // without a route, only the operator can choose a BindAddress
         }
     }
 

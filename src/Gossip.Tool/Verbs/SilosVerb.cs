@@ -3,47 +3,68 @@ using System.Globalization;
 
 namespace Gossip.Tool;
 
-/// <summary>Lists the Orleans silos of the membership table.</summary>
+/// <summary>Lists the Orleans silos: those of the membership table if the cluster keeps it, and otherwise those among the members.</summary>
 internal static class SilosVerb
 {
-    private const string OtherProvider = "If another provider keeps Orleans' membership table, list the silos with `gossip members`.";
-
     public static Command Create() =>
         new Verb("silos", "List the Orleans silos with their names, statuses and addresses.", RunAsync, "gossip silos", "gossip silos --json");
 
     private static async Task<int> RunAsync(Call call)
     {
         var node = await call.JoinForTableAsync();
-        var members = node.View.Members.ToLookup(SiloOf, StringComparer.Ordinal);
-        var hasServingSilos = node.View.Present.Any(static member => SiloOf(member) is not null && !member.Metadata.ContainsKey(IMessageHost.PausedKey));
-        if (hasServingSilos && !(await node.GetTableStatusAsync(call.Token)).IsFounded)
+        var rows = await ReadRowsAsync(call, node);
+        if (SiloMembers.IsMembership(rows, node.View))
         {
-            throw new ToolException(ExitCode.Unavailable, $"No member has a table. {OtherProvider}");
+            Print(call, rows);
         }
-
-        var table = await node.Table.ReadAllAsync(call.Token);
-        List<SiloEntry> silos =
-        [
-            .. table.Rows.Select(static row => SiloEntry.Read(row.Key, row.Value.Span)).OfType<SiloEntry>()
-                .Select(silo => silo with { Node = members[silo.Address].FirstOrDefault()?.Id.DisplayName })
-                .OrderBy(static silo => silo.Status == "Dead").ThenBy(static silo => silo.Name, StringComparer.Ordinal).ThenBy(static silo => silo.Started),
-        ];
-        call.Output.Table<SiloEntry>(
-            silos,
-            new("NAME", static silo => silo.Name),
-            new("STATUS", static silo => silo.Status),
-            new("ADDRESS", static silo => silo.Address),
-            new("HOST", static silo => silo.Host),
-            new("STARTED", static silo => silo.Started?.ToString("u", CultureInfo.InvariantCulture)),
-            new("NODE", static silo => silo.Node));
-        if (silos.Count == 0)
+        else
         {
-            call.Output.Hint(hasServingSilos ? $"The table lists no silos. {OtherProvider}" : "The table lists no silos.");
+            PrintMembers(call, node);
         }
 
         return ExitCode.Success;
     }
 
-    private static string? SiloOf(ClusterMember member) =>
-        member.Metadata.TryGetValue("orleans.silo", out var value) && value.TryGet<string>(out var address) ? address : null;
+    private static async Task<List<SiloEntry>> ReadRowsAsync(Call call, GossipNode node)
+    {
+        if (await TableVerb.AreSilosWithoutStoreAsync(call, node))
+        {
+            return [];
+        }
+
+        try
+        {
+            var table = await node.Table.ReadAllAsync(call.Token);
+            var members = node.View.Members.ToLookup(SiloMembers.AddressOf, StringComparer.Ordinal);
+            return [.. SiloEntry.ReadAll(table).Select(silo => silo with { Node = members[silo.Address].FirstOrDefault()?.Id.DisplayName })];
+        }
+        catch (TableUnavailableException) when (call.Nodes.IsBesideOtherProvider)
+        {
+            call.Output.Hint("The voters do not answer. `gossip table status` says why.");
+            return [];
+        }
+        catch (TableUnavailableException) when (SiloMembers.Serving(node.View).Any())
+        {
+            PrintMembers(call, node);
+            throw; // the table may be Orleans' membership
+        }
+    }
+
+    private static void PrintMembers(Call call, GossipNode node)
+    {
+        var silos = SiloMembers.List(node).ToList();
+        Print(call, silos);
+        call.Output.Hint(silos.Count == 0
+            ? "The table lists no silos."
+            : "These are the silos among `gossip members`. Orleans' membership table was not read, so silos without gossip are missing.");
+    }
+
+    private static void Print(Call call, List<SiloEntry> silos) => call.Output.Table<SiloEntry>(
+        [.. silos.OrderBy(static silo => silo.Status == "Dead").ThenBy(static silo => silo.Name, StringComparer.Ordinal).ThenBy(static silo => silo.Started)],
+        new("NAME", static silo => silo.Name),
+        new("STATUS", static silo => silo.Status),
+        new("ADDRESS", static silo => silo.Address),
+        new("HOST", static silo => silo.Host),
+        new("STARTED", static silo => silo.Started?.ToString("u", CultureInfo.InvariantCulture)),
+        new("NODE", static silo => silo.Node));
 }

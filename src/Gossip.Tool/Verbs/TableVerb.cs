@@ -16,6 +16,9 @@ internal static class TableVerb
     /// <summary>The name of the register of locks and the store in results.</summary>
     public const string LockStore = "lock store";
 
+    public const string NoStore = "These silos have no store, so they need no voters. "
+        + "If they should have one, set Table.InitialNodes on all silos, and start that many.";
+
     private const int MinIdDigits = 4;
 
     public static Command Create() => new Verb("table", "Show and recover the cluster's table and lock store, and their voters.")
@@ -26,6 +29,10 @@ internal static class TableVerb
     public static Option<bool> LocksOption() => new("--locks") { Description = "Act only on the locks and the store, and not on the table" };
 
     public static ToolException CoordinationNotUsedError() => new(ExitCode.Failed, "No node has used a lock or the store yet.");
+
+    /// <summary>Whether silos serve although no member has a table. Another provider then keeps their membership.</summary>
+    public static async Task<bool> AreSilosWithoutStoreAsync(Call call, GossipNode node) =>
+        SiloMembers.Serving(node.View).Any() && !(await node.GetTableStatusAsync(call.Token)).IsFounded;
 
     /// <summary>Reads from the table and the lock store, because only a read proves a majority. Returns the errors of the reads.</summary>
     public static async Task<(string? Table, string? LockStore)> ProbeAsync(Call call, GossipNode node, bool isLocksOnly)
@@ -68,6 +75,12 @@ internal static class TableVerb
             var errors = await ProbeAsync(call, node, call.Get(locksOption));
             var error = errors.Table ?? errors.LockStore;
             var status = await node.GetTableStatusAsync(call.Token);
+            if (await AreSilosWithoutStoreAsync(call, node))
+            {
+                call.Output.Line(status, NoStore);
+                return ExitCode.Unavailable; // scripts wait for a store by this code
+            }
+
             List<(string Name, TableStatus Status)> registers = call.Get(locksOption) ? [] : [(Table, status)];
             if (status.Coordination is { } lockStore)
             {

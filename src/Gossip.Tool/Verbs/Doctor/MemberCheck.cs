@@ -26,7 +26,10 @@ internal static class MemberCheck
             FindDatagramProblem(await node.ExplainAsync(member.Id, cancellationToken), TimeProvider.System.GetUtcNow()) is { } problem
                 ? new Finding(Subject(member), Verdict.Note, problem)
                 : null));
-        return members.SelectMany(member => Examine(member, options))
+        var dead = members.Where(static member => member.State == MemberState.Dead);
+        var deaths = await Task.WhenAll(dead.Select(member => node.ExplainAsync(member.Id, cancellationToken)));
+        var successors = Replacements.Find(members, [.. deaths.OfType<Explanation>()]);
+        return members.SelectMany(member => Examine(member, successors.GetValueOrDefault(member.Id), options))
             .Concat(answers.Select(CompareClocks))
             .Concat(CompareProfiles(answers, options.Profile))
             .Concat(datagramFindings.OfType<Finding>());
@@ -97,12 +100,13 @@ internal static class MemberCheck
 
     private static string Subject(ClusterMember member) => $"member {member.Id.DisplayName} at {MemberHelpers.Address(member)}";
 
-    private static IEnumerable<Finding> Examine(ClusterMember member, GossipOptions options)
+    private static IEnumerable<Finding> Examine(ClusterMember member, ClusterMember? successor, GossipOptions options)
     {
         var subject = Subject(member);
         yield return member.State switch
         {
             MemberState.Alive or MemberState.Leaving or MemberState.Left => new(subject, Verdict.Good, $"It is {member.State}."),
+            MemberState.Dead when successor is not null => new(subject, Verdict.Note, $"Its silo is dead, and was replaced by {Subject(successor)}."),
             MemberState.Dead =>
                 new(subject, Verdict.Problem, "It is dead: it crashed, or the others cannot reach that address. "
                     + "If it is running, set its AdvertiseAddress to an address that they can reach, and open UDP and TCP."),

@@ -6,7 +6,7 @@ namespace Gossip.Tool;
 /// <summary>Shows the options that must agree with those of other nodes, and tests the bind address. It contacts no node.</summary>
 internal static class OptionCheck
 {
-    public static IEnumerable<Finding> Run(GossipOptions options)
+    public static IEnumerable<Finding> Run(GossipOptions options, LocalSilo? silo)
     {
         yield return new(
             "names",
@@ -17,15 +17,21 @@ internal static class OptionCheck
         yield return options.EncryptionKeys.Count > 0
             ? new("keys", Verdict.Good, $"{string.Join(", ", keys)}. All nodes must have the first key.")
             : new("keys", Verdict.Note, "No keys are configured, so traffic is not encrypted, and nodes with EncryptionKeys refuse this node.");
-        yield return CheckBindAddress(options);
+        yield return CheckBindAddress(options, silo);
     }
 
     /// <summary>Checks whether the application's bind address is available, by binding to it.</summary>
-    private static Finding CheckBindAddress(GossipOptions options)
+    private static Finding CheckBindAddress(GossipOptions options, LocalSilo? silo)
     {
+        if (options.BindAddress is null && silo is not null)
+        {
+            return new("port", Verdict.Good, $"This machine listens at {silo.Listener}, the gossip port of its silo.");
+        }
+
         if (options.BindAddress is null)
         {
-            return new("port", Verdict.Note, "BindAddress is not set, so the node listens on loopback, and other machines cannot reach it.");
+            return new("port", Verdict.Note, "BindAddress is not set, so the node listens on loopback, and other machines cannot reach it. "
+                + "A silo with AddGossip() listens at its own address instead.");
         }
 
         if (!IPEndPoint.TryParse(options.BindAddress, out var endpoint) || endpoint.Port == 0)

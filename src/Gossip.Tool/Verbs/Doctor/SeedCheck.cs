@@ -39,7 +39,8 @@ internal static class SeedCheck
             "seed", result.Succeeded ? Verdict.Good : Verdict.Problem, result.Error?.Message ?? $"{result.Address} answers, and accepts this node."));
 
     private static Finding DescribeNoSeeds(GossipNode node) => MemberHelpers.SeesOthers(node)
-        ? new("seeds", Verdict.Note, "No seed is configured, so only nodes on this machine find each other. For several machines, set Gossip:Seeds.")
+        ? new("seeds", Verdict.Note, "No seed is configured, so only nodes on this machine find each other. For several machines, set Gossip:Seeds. "
+            + "Silos with AddGossip() need no seeds.")
         : new("seeds", Verdict.Problem, "No seed is configured, and no member of this cluster was found on this machine. "
             + "Start one, set Gossip:Seeds, or pass an address with --seed. If a node runs here, --seed 127.0.0.1:11511 shows why it refuses.");
 

@@ -1,0 +1,59 @@
+using System.Globalization;
+
+namespace Gossip.Tool;
+
+/// <summary>Finds the silos among the members, for clusters whose membership table another provider keeps.</summary>
+internal static class SiloMembers
+{
+    /// <summary>The generation in a silo's address counts the seconds from this time to the silo's start.</summary>
+    private static readonly DateTimeOffset GenerationEpoch = new(2022, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    /// <summary>Gets the address of a member's silo, with its generation. Null if the member has no silo.</summary>
+    public static string? AddressOf(ClusterMember member) => TextOf(member, "orleans.silo");
+
+    /// <summary>Gets the addresses of the silos that are present, and neither start nor stop.</summary>
+    public static IEnumerable<string> Serving(ClusterView view) =>
+        view.Present.Where(static member => !member.Metadata.ContainsKey(IMessageHost.PausedKey)).Select(AddressOf).OfType<string>();
+
+    public static bool IsStopping(ClusterMember member) => member.State == MemberState.Leaving || TextOf(member, IMessageHost.PausedKey) == "stopping";
+
+    /// <summary>Whether the rows are Orleans' membership. A cluster that has moved to another provider may still have its old rows.</summary>
+    public static bool IsMembership(IReadOnlyCollection<SiloEntry> rows, ClusterView view)
+    {
+        var serving = Serving(view).ToHashSet(StringComparer.Ordinal);
+        return serving.Count == 0 ? rows.Count > 0 : rows.Any(row => serving.Contains(row.Address));
+    }
+
+    /// <summary>Lists the silos under the names of their nodes. On the node of a silo, Orleans' membership decides which of them are dead.</summary>
+    public static IEnumerable<SiloEntry> List(GossipNode node)
+    {
+        var members = node.View.Members;
+        var living = node.Messages.HostLink.Silos;
+        foreach (var member in living.Concat(members).DistinctBy(AddressOf, StringComparer.Ordinal))
+        {
+            if (AddressOf(member) is { } address)
+            {
+                var status = living.Any(silo => silo.Instance == member.Instance) ? StatusOfLiving(member) : "Dead";
+                yield return new SiloEntry(member.Id.DisplayName, status, address, null, null, StartOf(address)) { Node = member.Id.DisplayName };
+            }
+        }
+    }
+
+    /// <summary>Gets a silo's address without its generation.</summary>
+    public static string EndpointOf(string address) => address.Split('@')[0];
+
+    public static DateTimeOffset? StartOf(string address) =>
+        address.Split('@') is [_, var generation] && int.TryParse(generation, CultureInfo.InvariantCulture, out var seconds)
+            ? GenerationEpoch.AddSeconds(seconds)
+            : null;
+
+    private static string StatusOfLiving(ClusterMember member) => member switch
+    {
+        { State: MemberState.Suspect } => "Suspect",
+        _ when IsStopping(member) => "ShuttingDown",
+        _ when member.Metadata.ContainsKey(IMessageHost.PausedKey) => "Joining",
+        _ => "Active",
+    };
+
+    private static string? TextOf(ClusterMember member, string key) => member.Metadata.TryGet(key, out string? text) ? text : null;
+}

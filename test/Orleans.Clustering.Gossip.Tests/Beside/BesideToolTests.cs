@@ -1,0 +1,182 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Gossip;
+using Gossip.Tests;
+using Gossip.Tests.Node;
+using Gossip.Tests.Transport;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Samples;
+using Xunit;
+
+namespace Orleans.Clustering.Gossip.Tests;
+
+/// <summary>The tool and the dashboard for silos on Redis. The tool is a process with a silo's variables, and gets no seed.</summary>
+[Real]
+public sealed class BesideToolTests : IAsyncDisposable
+{
+    private static readonly string Tool = Path.Combine(
+        AppContext.BaseDirectory.Replace(Path.Combine("test", "Orleans.Clustering.Gossip.Tests"), Path.Combine("src", "Gossip.Tool"), StringComparison.Ordinal),
+        "Gossip.Tool.dll");
+
+    private readonly DatabaseCluster _cluster = new(Database.Redis);
+    private readonly DirectoryInfo _disks = Directory.CreateTempSubdirectory("gossip-tool-");
+    private readonly string _key = GossipKeys.Generate();
+    private string? _providerType;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public async ValueTask DisposeAsync()
+    {
+        await _cluster.DisposeAsync();
+        _disks.Delete(recursive: true);
+    }
+
+    [Theory]
+    [InlineData(null, 0)]
+    [InlineData("Redis", 0)]
+    [InlineData("Redis", 2)]
+    public async Task Healthy_cluster_is_shown_and_has_no_problem(string? providerType, int initialNodes)
+    {
+        _providerType = providerType;
+        var before = DateTimeOffset.UtcNow.AddSeconds(-1);
+        var silos = await StartAsync(2, initialNodes);
+
+        Assert.Equal(2, JsonElement.Parse(await RunAsync(silos[0], "members --json")).GetArrayLength());
+        var listed = JsonElement.Parse(await RunAsync(silos[0], "silos --json --timeout 1m"));
+        Assert.Equal(silos.Select(static silo => $"{silo.Address().ToParsableString()} Active").Order(StringComparer.Ordinal), Describe(listed));
+        Assert.InRange(listed[0].GetProperty("started").GetDateTimeOffset(), before, DateTimeOffset.UtcNow.AddMinutes(1));
+        Assert.Equal(silos.Select(static silo => $"{silo.Address().Endpoint} Active").Order(StringComparer.Ordinal), await ReadDashboardAsync(silos[0]));
+        Assert.DoesNotMatch("BindAddress|majority", await RunAsync(silos[0], "doctor --timeout 1m"));
+    }
+
+    [Fact]
+    public async Task Cluster_without_a_store_misses_no_majority()
+    {
+        var silos = await StartAsync(1, initialNodes: 0);
+
+        Assert.Equal("[]", (await RunAsync(silos[0], "table recover --json --timeout 1s")).Trim());
+        Assert.StartsWith("Nothing was recovered. These silos have no store", await RunAsync(silos[0], "table recover --yes --timeout 1s", exitCode: 1), StringComparison.Ordinal);
+        Assert.StartsWith("These silos have no store", await RunAsync(silos[0], "table status --timeout 1s", exitCode: 3), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Store_without_a_majority_is_recovered()
+    {
+        var silos = await StartAsync(3, initialNodes: 3);
+        var survivor = silos[0].Get<GossipNode>();
+        await survivor.Store.SetAsync("color", "blue", cancellationToken: Token);
+        await Awaiting.UntilAsync(async () => await survivor.GetTableStatusAsync(Token) is { Voters.Length: 3, Coordination: { Voters.Length: 3, Diagnosis: "" } });
+
+        // The nodes end before their silos, so that they cannot hand over their votes.
+        await Task.WhenAll(silos[1..].Select(static silo => silo.Get<GossipNode>().RuntimeOrNull!.DisposeAsync().AsTask()));
+        await _cluster.StopAsync(silos[1]);
+        await _cluster.StopAsync(silos[2]);
+        await Awaiting.UntilAsync(() => survivor.View.Present.Count() == 1);
+
+        Assert.Matches("PROBLEM  table: There is no majority.*gossip table recover", await RunAsync(silos[0], "doctor --timeout 1s", exitCode: 1));
+        Assert.Matches($"Active +{silos[0].Address().Endpoint}", await RunAsync(silos[0], "silos --timeout 1s"));
+        Assert.Contains($"{silos[0].Address().Endpoint} Active", await ReadDashboardAsync(silos[0]));
+        Assert.Contains(survivor.Id.DisplayName, await RunAsync(silos[0], "table recover"), StringComparison.Ordinal);
+        Assert.Contains("The locks and the store continue", await RunAsync(silos[0], "table recover --yes --timeout 20s"), StringComparison.Ordinal);
+        Assert.Equal("blue", await RunAsync(silos[0], "store get color --timeout 1m"));
+    }
+
+    [Fact]
+    public async Task Crashed_silo_is_a_problem_until_it_is_replaced()
+    {
+        var silos = await StartAsync(1, initialNodes: 0);
+        var witness = silos[0].Get<GossipNode>();
+
+        // A silo in this process cannot crash, but a node with a silo's address can.
+        var address = SiloAddress.New(_cluster.Address, FreePorts.FindConsecutive(1), silos[0].Address().Generation).ToParsableString();
+        await using var nodes = new LocalCluster { Name = _cluster.Id };
+        var victim = await nodes.JoinAsync(witness, options =>
+        {
+            options.ServiceId = _cluster.Id;
+            options.EncryptionKeys.Add(_key);
+            options.Metadata["orleans.silo"] = address;
+        });
+        await witness.UntilWatchingAsync(victim);
+        await nodes.KillAsync(victim);
+        await Awaiting.UntilAsync(() => witness.View.Find(victim.Id)?.State == MemberState.Dead);
+        Assert.Matches("PROBLEM  member .*It is dead", await RunAsync(silos[0], "doctor", exitCode: 1));
+        Assert.Matches($"Dead +{address}", await RunAsync(silos[0], "silos"));
+
+        await Awaiting.UntilAsync(() => SiloAddress.AllocateNewGeneration() > silos[0].Address().Generation);
+        var successor = await AddSiloAsync(initialNodes: 0);
+        await UntilServingAsync([silos[0], successor]);
+
+        Assert.Contains($"was replaced by member {successor.Get<GossipNode>().Id.DisplayName}", await RunAsync(silos[0], "doctor"), StringComparison.Ordinal);
+        await _cluster.StopAsync(silos[0]);
+        await RunAsync(successor, "doctor");
+    }
+
+    private static IEnumerable<string> Describe(JsonElement silos) =>
+        silos.EnumerateArray().Select(static silo => $"{silo.GetProperty("address")} {silo.GetProperty("status")}").Order(StringComparer.Ordinal);
+
+    private static Task UntilServingAsync(IHost[] silos) => Awaiting.UntilAsync(() => silos.All(silo => silos.Length == silo.Get<GossipNode>().View.Present
+        .Count(static member => member.Metadata.ContainsKey("orleans.silo") && !member.Metadata.ContainsKey(IMessageHost.PausedKey))));
+
+    private static async Task<IEnumerable<string>> ReadDashboardAsync(IHost silo)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Services.AddSingleton(silo.Get<GossipNode>());
+        await using var application = builder.Build();
+        application.MapGossipDashboard("/cluster");
+        await application.StartAsync(Token);
+        using var client = new HttpClient();
+        using var events = new StreamReader(await client.GetStreamAsync(application.Urls.First() + "/cluster/events", Token));
+        var state = JsonElement.Parse((await events.ReadLineAsync(Token))!["data: ".Length..]);
+        Assert.True(state.GetProperty("areSilosCurrent").GetBoolean());
+        return Describe(state.GetProperty("silos"));
+    }
+
+    private async Task<IHost[]> StartAsync(int count, int initialNodes)
+    {
+        var silos = await Task.WhenAll(Enumerable.Range(0, count).Select(_ => AddSiloAsync(initialNodes)));
+        await UntilServingAsync(silos);
+        await Task.WhenAll(silos.Select(static silo => silo.UntilHealthAsync(HealthStatus.Healthy)));
+        return silos;
+    }
+
+    private Task<IHost> AddSiloAsync(int initialNodes)
+    {
+        var disk = Path.Combine(_disks.FullName, $"{Guid.NewGuid():N}");
+        return _cluster.AddSiloAsync(silo => silo.AddGossip(options =>
+        {
+            options.EncryptionKeys.Add(_key);
+            if (initialNodes > 0)
+            {
+                options.Table!.InitialNodes = initialNodes;
+                options.Table.DataDirectory = disk;
+            }
+        }));
+    }
+
+    private async Task<string> RunAsync(IHost silo, string command, int exitCode = 0)
+    {
+        var start = new ProcessStartInfo("dotnet", [Tool, .. command.Split(' ')]) { WorkingDirectory = _disks.FullName };
+        start.Environment["Gossip__EncryptionKeys__0"] = _key;
+        start.Environment["Gossip__Profile"] = nameof(GossipProfile.Local);
+        start.Environment["Orleans__ClusterId"] = _cluster.Id;
+        start.Environment["Orleans__ServiceId"] = _cluster.Id;
+        start.Environment["Orleans__Endpoints__AdvertisedIPAddress"] = $"{silo.Address().Endpoint.Address}";
+        start.Environment["Orleans__Endpoints__SiloPort"] = $"{silo.Address().Endpoint.Port}";
+        if (_providerType is not null)
+        {
+            start.Environment["Orleans__Clustering__ProviderType"] = _providerType;
+            start.Environment["Orleans__Clustering__ConnectionString"] = _cluster.Database.Connection;
+        }
+
+        var result = await TestProcess.RunAsync(start);
+        Assert.True(result.ExitCode == exitCode, $"gossip {command}: {result}");
+        return result.Output + result.Errors;
+    }
+}
