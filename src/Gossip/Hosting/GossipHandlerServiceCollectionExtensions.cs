@@ -10,6 +10,39 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class GossipHandlerServiceCollectionExtensions
 {
     /// <summary>
+    /// Registers a service for each <see cref="IMessageHandler{TMessage}"/> and <see cref="IRequestHandler{TRequest, TReply}"/> that it implements. Each call
+    /// is handled in its own service scope. The service is scoped, unless it is already registered with another lifetime.
+    /// </summary>
+    /// <typeparam name="THandler">The service.</typeparam>
+    /// <param name="services">The service collection.</param>
+    /// <param name="options">The concurrency and ordering, which apply to each type separately. By default, many calls run concurrently, in no order.</param>
+    /// <returns>The service collection.</returns>
+    /// <remarks>If a type cannot be serialized, or a request has another handler, creating the node throws a <see cref="MessageTypeException"/>.</remarks>
+    /// <exception cref="MessageTypeException">The service implements neither interface.</exception>
+    public static IServiceCollection AddGossipHandler<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors | DynamicallyAccessedMemberTypes.Interfaces)] THandler>(
+            this IServiceCollection services, HandlerOptions? options = null)
+        where THandler : class
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        var handlers = HandlerFinder.Find(typeof(THandler), options);
+        if (handlers.Count == 0)
+        {
+            throw new MessageTypeException(
+                $"{typeof(THandler)} is no handler. Give AddGossipHandler a class that implements Gossip.IMessageHandler<TMessage> "
+                + "or Gossip.IRequestHandler<TRequest, TReply>.");
+        }
+
+        services.TryAddScoped<THandler>();
+        foreach (var handler in handlers)
+        {
+            services.AddSingleton(handler);
+        }
+
+        return services;
+    }
+
+    /// <summary>
     /// Registers a service as the handler of a message type, through <see cref="IGossipMessaging.Handle{T}"/>. Each message is handled in its own service
     /// scope. The service is scoped, unless it is already registered with another lifetime.
     /// </summary>
@@ -30,9 +63,7 @@ public static class GossipHandlerServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         services.TryAddScoped<THandler>();
-        return services.AddSingleton(new ScopedHandler(
-            (messages, scopes) => messages.HandleNamed($"{typeof(THandler)}", InScope<TMessage, THandler>(scopes), options),
-            identity: (typeof(TMessage), typeof(THandler))));
+        return services.AddSingleton(ScopedHandler.OfMessage<TMessage>(typeof(THandler), options));
     }
 
     /// <summary>
@@ -55,7 +86,7 @@ public static class GossipHandlerServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         services.TryAddScoped<THandler>();
-        return services.AddSingleton(new ScopedHandler((messages, scopes) => messages.HandleRequest(InScope<TRequest, TReply, THandler>(scopes), options)));
+        return services.AddSingleton(ScopedHandler.OfRequest<TRequest, TReply>(typeof(THandler), options));
     }
 
     /// <summary>
@@ -82,7 +113,7 @@ public static class GossipHandlerServiceCollectionExtensions
         where THandler : class, IMessageHandler<TMessage> =>
         AddSubscriber<THandler>(services, pattern, options, new ScopedSubscriber(
             new Interest(pattern, options?.QueueGroup),
-            (topics, scopes, token) => topics.SubscribeAsync(pattern, InScope<TMessage, THandler>(scopes), options, token)));
+            (topics, scopes, token) => topics.SubscribeAsync(pattern, ScopedCalls.To<TMessage>(typeof(THandler), scopes), options, token)));
 
     /// <summary>
     /// Lets a service answer the requests to topics while the host runs, through <see cref="IGossipTopics.HandleRequestAsync{TRequest, TReply}"/>. Each request
@@ -100,7 +131,7 @@ public static class GossipHandlerServiceCollectionExtensions
         where THandler : class, IRequestHandler<TRequest, TReply> =>
         AddSubscriber<THandler>(services, pattern, options, new ScopedSubscriber(
             new Interest(TopicRequests.Checked(pattern, isPattern: true), TopicRequests.Group),
-            (topics, scopes, token) => topics.HandleRequestAsync(pattern, InScope<TRequest, TReply, THandler>(scopes), options, token)));
+            (topics, scopes, token) => topics.HandleRequestAsync(pattern, ScopedCalls.To<TRequest, TReply>(typeof(THandler), scopes), options, token)));
 
     private static IServiceCollection AddSubscriber<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
         IServiceCollection services, string pattern, SubscribeOptions? options, ScopedSubscriber subscriber)
@@ -113,24 +144,4 @@ public static class GossipHandlerServiceCollectionExtensions
         services.TryAddSingleton<SubscriberService>();
         return services.AddSingleton(subscriber).AddHostedService(static provider => provider.GetRequiredService<SubscriberService>());
     }
-
-    private static Func<TMessage, MessageContext, CancellationToken, ValueTask> InScope<TMessage, THandler>(IServiceScopeFactory scopes)
-        where THandler : class, IMessageHandler<TMessage> => async (message, context, cancellationToken) =>
-    {
-        var scope = scopes.CreateAsyncScope();
-        await using (scope.ConfigureAwait(false))
-        {
-            await scope.ServiceProvider.GetRequiredService<THandler>().HandleAsync(message, context, cancellationToken).ConfigureAwait(false);
-        }
-    };
-
-    private static Func<TRequest, MessageContext, CancellationToken, ValueTask<TReply>> InScope<TRequest, TReply, THandler>(IServiceScopeFactory scopes)
-        where THandler : class, IRequestHandler<TRequest, TReply> => async (request, context, cancellationToken) =>
-    {
-        var scope = scopes.CreateAsyncScope();
-        await using (scope.ConfigureAwait(false))
-        {
-            return await scope.ServiceProvider.GetRequiredService<THandler>().HandleAsync(request, context, cancellationToken).ConfigureAwait(false);
-        }
-    };
 }

@@ -10,5 +10,11 @@ internal sealed class ScopedHandler(Action<GossipMessaging, IServiceScopeFactory
     /// <summary>Equal for registrations of which only the first counts.</summary>
     public object Identity => identity ?? this;
 
+    public static ScopedHandler OfMessage<TMessage>(Type service, HandlerOptions? options) =>
+        new((messages, scopes) => messages.HandleNamed($"{service}", ScopedCalls.To<TMessage>(service, scopes), options), (typeof(TMessage), service));
+
+    public static ScopedHandler OfRequest<TRequest, TReply>(Type service, HandlerOptions? options, object? identity = null) =>
+        new((messages, scopes) => messages.HandleRequest(ScopedCalls.To<TRequest, TReply>(service, scopes), options), identity);
+
     public void AddTo(GossipMessaging messages, IServiceScopeFactory scopes) => add(messages, scopes);
 }

@@ -5,11 +5,11 @@ public interface IGossipMessaging
 {
     /// <summary>Sends an object.</summary>
     /// <typeparam name="T">The type of the object.</typeparam>
-    /// <param name="target">The recipients. The node sends to itself only as the owner of a key.</param>
+    /// <param name="target">The recipients. <see cref="Target"/> says when the sender is one of them.</param>
     /// <param name="message">The object.</param>
     /// <param name="options">The delivery, timeout and other options. Default: reliable delivery with the default timeout.</param>
     /// <param name="cancellationToken">Stops retrying. Targets that already have the message may still handle it.</param>
-    /// <returns>The outcome at each target. A failed delivery does not throw, so check <see cref="SendResult.Succeeded"/>.</returns>
+    /// <returns>The outcome at each target. A failed delivery does not throw, so call <see cref="SendResult.EnsureHandled"/>.</returns>
     /// <exception cref="MessageTypeException">The type cannot be serialized, or the type number is out of range.</exception>
     /// <exception cref="PayloadException">The object cannot be encoded.</exception>
     /// <exception cref="MessageTooLargeException">
@@ -97,7 +97,7 @@ public interface IGossipMessaging
     /// <remarks>Ending the enumeration early cancels the remaining requests and the tokens of their handlers.</remarks>
     /// <typeparam name="TRequest">The type of the request.</typeparam>
     /// <typeparam name="TReply">The type of a reply, which may be null, or <see cref="MessageReply"/> for any.</typeparam>
-    /// <param name="target">The recipients. The node asks itself only as the owner of a key.</param>
+    /// <param name="target">The recipients. <see cref="Target"/> says when the sender is one of them.</param>
     /// <param name="request">The request.</param>
     /// <param name="options">The timeout and other options. See <see cref="RequestOptions.Timeout"/> for the default.</param>
     /// <param name="cancellationToken">Cancels the requests that are not answered yet.</param>

@@ -32,6 +32,16 @@ public sealed class GossipStoppedException : GossipException
     }
 }
 
+/// <summary>Thrown by <see cref="SendResult.EnsureHandled"/>. Some targets may have handled the message.</summary>
+public sealed class GossipSendException : GossipException
+{
+    /// <summary>Creates the exception.</summary>
+    public GossipSendException(string message)
+        : base(message)
+    {
+    }
+}
+
 /// <summary>The base class of the exceptions for a request that could not be delivered, or that failed at its target.</summary>
 public abstract class RequestException : GossipException
 {

@@ -7,6 +7,18 @@ namespace Orleans.Hosting;
 /// <remarks>Messages pass no grain call filter. Authorize them with middleware (<see cref="GossipMessaging.Use"/>).</remarks>
 public static class GossipHandlerSiloBuilderExtensions
 {
+    /// <summary>
+    /// Adds a class for each <see cref="IMessageHandler{TMessage}"/> and <see cref="IRequestHandler{TRequest, TReply}"/> that it implements. It runs
+    /// while the silo is active. Each call gets a <typeparamref name="THandler"/> in its own service scope.
+    /// </summary>
+    /// <param name="builder">The silo builder.</param>
+    /// <param name="options">The concurrency and ordering, which apply to each type separately. By default, many calls run concurrently, in no order.</param>
+    /// <returns>The silo builder.</returns>
+    /// <exception cref="MessageTypeException">The class implements neither interface.</exception>
+    public static ISiloBuilder AddGossipHandler<THandler>(this ISiloBuilder builder, HandlerOptions? options = null)
+        where THandler : class =>
+        builder.ConfigureServices(services => services.AddGossipHandler<THandler>(options));
+
     /// <summary>Handles the messages of a type while the silo is active. Each gets a <typeparamref name="THandler"/> in its own service scope.</summary>
     /// <param name="builder">The silo builder.</param>
     /// <param name="options">The concurrency and ordering. By default, many calls run at the same time, in no particular order.</param>

@@ -1,3 +1,5 @@
+using Gossip.Messaging;
+
 namespace Gossip;
 
 /// <summary>A message handler that is created by dependency injection. Register it with <c>AddGossipHandler</c> or <c>AddGossipSubscriber</c>.</summary>
@@ -10,9 +12,11 @@ public interface IMessageHandler<in TMessage>
     /// <param name="cancellationToken">Fires when the node stops.</param>
     /// <returns>A task that completes when the message is handled.</returns>
     ValueTask HandleAsync(TMessage message, MessageContext context, CancellationToken cancellationToken);
+
+    internal static void Accept(IHandlerVisitor visitor) => visitor.VisitMessage<TMessage>();
 }
 
-/// <summary>A request handler for dependency injection. Register it with <c>AddGossipRequestHandler</c> or <c>AddGossipRequestSubscriber</c>.</summary>
+/// <summary>A request handler for dependency injection. Register it with <c>AddGossipHandler</c> or <c>AddGossipRequestSubscriber</c>.</summary>
 /// <typeparam name="TRequest">The type of the requests.</typeparam>
 /// <typeparam name="TReply">The type of the replies.</typeparam>
 public interface IRequestHandler<in TRequest, TReply>
@@ -23,4 +27,6 @@ public interface IRequestHandler<in TRequest, TReply>
     /// <param name="cancellationToken">Fires when the request is cancelled or times out, or when the node stops.</param>
     /// <returns>The reply.</returns>
     ValueTask<TReply> HandleAsync(TRequest request, MessageContext context, CancellationToken cancellationToken);
+
+    internal static void Accept(IHandlerVisitor visitor) => visitor.VisitRequest<TRequest, TReply>();
 }

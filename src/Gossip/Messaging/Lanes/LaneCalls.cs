@@ -194,11 +194,12 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
 
     /// <summary>Handles the refusal of a frame. The calls that the other node may have handled end with <see cref="SendOutcome.Left"/>.</summary>
     /// <param name="refused">The number of the refused frame, or 0 for none.</param>
-    /// <param name="ifUnhandled">The outcome of the other started calls, or null if they continue.</param>
+    /// <param name="ifUnhandled">The outcome of the other started calls, or null if they continue, because the other node still runs.</param>
     public void OnRefused(ulong refused, Answer? ifUnhandled)
     {
         var firstRefused = lane.FirstRefused(refused);
-        EndStarted(call => lane.Find(call.Number)?.IsKnownUnhandled(firstRefused) == true ? ifUnhandled : Answer.MemberLeft);
+        var ifUncertain = ifUnhandled is null ? Answer.SenderForgotten : Answer.MemberLeft;
+        EndStarted(call => lane.Find(call.Number)?.IsKnownUnhandled(firstRefused) == true ? ifUnhandled : ifUncertain);
     }
 
     public void EndAll(Answer answer)

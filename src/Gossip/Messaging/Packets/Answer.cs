@@ -11,6 +11,9 @@ internal readonly record struct Answer(
 
     public static Answer MemberLeft => new(SendOutcome.Left, "the member left, died or restarted");
 
+    /// <summary>The member still runs, but no longer knows whether it has handled the message.</summary>
+    public static Answer SenderForgotten => new(SendOutcome.Left, "the member had given this node up, and may lack the message");
+
     /// <summary>The outcome of a call that was still pending when this node stopped.</summary>
     public static Answer Stopped => new(SendOutcome.TimedOut, Refusal.Stopping);
 

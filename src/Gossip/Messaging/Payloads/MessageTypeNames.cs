@@ -47,7 +47,7 @@ internal static class MessageTypeNames
 
         var interfaces = own.GetInterfaces();
         bases.AddRange(interfaces.OrderBy(type => interfaces.Count(type.IsAssignableFrom)).ThenBy(Of, StringComparer.Ordinal)); // the most specific first
-        Type[] all = [.. bases.Where(static type => !IsOfFramework(type)).Take(MaxOfValue - 2).Prepend(own).Append(declared).Distinct()];
+        Type[] all = [.. bases.Where(SelectsHandlers).Take(MaxOfValue - 2).Prepend(own).Append(declared).Distinct()];
         var names = new byte[all.Length == 1 ? 0 : all.Length * sizeof(int)];
         for (var i = 0; i < names.Length; i += sizeof(int))
         {
@@ -75,6 +75,12 @@ internal static class MessageTypeNames
 
     /// <summary>Gets the name of a type if this process knows it, and otherwise its number.</summary>
     public static string Describe(int type) => Known.TryGetValue(type, out var name) ? name : type.ToString(CultureInfo.InvariantCulture);
+
+    private static bool SelectsHandlers(Type type)
+    {
+        var namesReply = type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IGossipRequest<>);
+        return !namesReply && !IsOfFramework(type);
+    }
 
     private static class Named<T>
     {

@@ -278,6 +278,7 @@ public sealed class MessageTypeRegistry
 
             _byType[type] = _byName[MessageTypeNames.NumberOf<T>()] = format;
             _byNumber.Add(number, type);
+            RequestCaller.Prepare<T>();
         }
     }
 }

@@ -74,9 +74,13 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
     public Task<MessagePayload> RequestAnyAsync(Target target, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(target);
-        return target.IsSingleNode ? RequestCoreAsync(target, type, payload, options, cancellationToken)
-            : IsForSilos(type) ? AnySilo.RequestAsync(target, type, payload, messaging.Hosted.Complete(type, options), cancellationToken)
-            : RequestCoreAsync(ChooseOne(target, type).ToTarget(), type, payload, options, cancellationToken);
+        return target switch
+        {
+            { IsSingleNode: true } => RequestCoreAsync(target, type, payload, options, cancellationToken),
+            SingleSilo silo => RequestCoreAsync(NodeOf(silo, type), type, payload, options, cancellationToken),
+            _ when IsForSilos(type) => AnySilo.RequestAsync(target, type, payload, messaging.Hosted.Complete(type, options), cancellationToken),
+            _ => RequestCoreAsync(ChooseOne(target, type).ToTarget(), type, payload, options, cancellationToken),
+        };
     }
 
     public Target.Recipient ChooseOne(Target target, int type)
@@ -143,6 +147,14 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
                 return new GatheredReply<TReply>(recipient.Instance, error);
             }
         }
+    }
+
+    private Target NodeOf(SingleSilo silo, int type)
+    {
+        messaging.ThrowIfStopping();
+        messaging.HostLink.ThrowIfSilosAreUnknown(silo, type);
+        var recipient = _sender.Resolve(silo, type)[0];
+        return recipient.IsPresent ? recipient.ToTarget() : throw new MemberUnreachableException(recipient.Instance, recipient.Refusal?.Error);
     }
 
     private bool IsForSilos(int type) => type >= MessageTypeNumber.Unregistered && host.Silos.HasSilos;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
+using Gossip.Messaging;
 using Gossip.Primitives;
 
 namespace Gossip;
@@ -66,6 +67,17 @@ public sealed class SendResult
     /// </summary>
     /// <remarks>For a reliable message from a silo or an Orleans client, true means that each active silo that the target matches has handled it.</remarks>
     public bool Succeeded { get; }
+
+    /// <summary>Throws unless each living target has handled the message, and at least one target has.</summary>
+    /// <remarks>Unlike <see cref="Succeeded"/>, this accepts a target that has left, died or restarted, and refuses <see cref="SendOutcome.Sent"/>.</remarks>
+    /// <exception cref="GossipSendException">The check failed. The exception message names each living target that may lack the message.</exception>
+    public void EnsureHandled()
+    {
+        if (HandledRule.FindFailure(this) is { } failure)
+        {
+            throw new GossipSendException(failure);
+        }
+    }
 
     /// <summary>Formats the outcome at each target, for people and logs.</summary>
     /// <returns>For example <c>362a2e4f@4833: Handled, 9a1b22c0@4911: NoHandler (no handler for message type 200)</c>.</returns>

@@ -33,6 +33,14 @@ public sealed class MessageHostLink
     /// <summary>Reverses <see cref="Pack"/>.</summary>
     public static MessagePayload Unpack(byte[] packed) => BundleFormat.Open(BundleFormat.Kind, packed);
 
+    /// <summary>Creates a target for one silo, which can be the sender's own.</summary>
+    /// <param name="address">The value of the silo's metadata key <c>orleans.silo</c>.</param>
+    public static Target TargetOf(string address)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(address);
+        return new SingleSilo(address);
+    }
+
     /// <summary>Sets the node's copy of Orleans' membership.</summary>
     /// <param name="states">The state of each silo, by the value of its metadata key <c>orleans.silo</c>. Do not change it afterwards.</param>
     public void Follow(IReadOnlyDictionary<string, MessageHostState> states)
@@ -63,6 +71,8 @@ public sealed class MessageHostLink
 
     /// <summary>Makes all senders go on without this node. Call it before the handlers close. It waits for a silent node for 2 s.</summary>
     public Task EndServingAsync(CancellationToken cancellationToken) => _notices.GiveAsync(isStopping: true, cancellationToken);
+
+    internal void LetMembersStandForSilos() => _node.Silos.MembersStandForSilos = true;
 
     /// <summary>Prevents an empty result, which would say that no silo matches the target.</summary>
     internal void ThrowIfSilosAreUnknown(Target target, int type)

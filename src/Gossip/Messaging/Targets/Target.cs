@@ -10,8 +10,8 @@ namespace Gossip;
 
 /// <summary>
 /// Selects the recipients of a message. A target is evaluated for each message against the members that are present at that time: alive, suspected or
-/// leaving (<see cref="ClusterMember.IsPresent"/>). The sender itself is a recipient only with <see cref="IncludingSelf"/>, or as the
-/// <see cref="Owner"/> of a key. A target can be kept and reused.
+/// leaving (<see cref="ClusterMember.IsPresent"/>). The sender itself is a recipient only with <see cref="IncludingSelf"/>, as one of the
+/// <see cref="Silos()"/>, or as the <see cref="Owner"/> of a key. A target can be kept and reused.
 /// </summary>
 /// <remarks>For a silo or an Orleans client, a silo stays present until Orleans declares it dead. A send does not wait for silos that start or stop.</remarks>
 public abstract class Target
@@ -22,7 +22,7 @@ public abstract class Target
     {
     }
 
-    /// <summary>All present members.</summary>
+    /// <summary>All other present members. In Orleans, use <see cref="Silos()"/>, which includes the sender.</summary>
     public static Target All { get; } = new Filtered(_ => true);
 
     /// <summary>All clients of the cluster, for <c>SendAsync</c> only. Each gets the message at most once, through one of its members.</summary>
@@ -53,7 +53,23 @@ public abstract class Target
         return new NodeList([.. ids]);
     }
 
-    /// <summary>Creates a target for all present members with a tag.</summary>
+    /// <summary>Gets a target for all Orleans silos, including the sender's own.</summary>
+    /// <remarks>It selects no client, and no member without a silo. In a <c>GossipTestCluster</c>, each member stands for a silo.</remarks>
+    /// <returns>The target.</returns>
+    public static Target Silos() => SiloGroup.Whole;
+
+    /// <summary>Creates a target for all Orleans silos with a tag, including the sender's own.</summary>
+    /// <remarks><inheritdoc cref="Silos()" path="/remarks/node()"/></remarks>
+    /// <param name="tag">The tag, which is case-sensitive.</param>
+    /// <returns>The target.</returns>
+    /// <exception cref="ArgumentException"><paramref name="tag"/> is null or empty.</exception>
+    public static Target Silos(string tag)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(tag);
+        return new SiloGroup(tag);
+    }
+
+    /// <summary>Creates a target for all other present members with a tag. In Orleans, use <see cref="Silos(string)"/>, which includes the sender.</summary>
     /// <param name="tag">The tag, which is case-sensitive.</param>
     /// <returns>The target.</returns>
     /// <exception cref="ArgumentException"><paramref name="tag"/> is null or empty.</exception>
@@ -212,6 +228,8 @@ public abstract class Target
         {
             null when IsClient => null,
             null => new Answer(SendOutcome.Unreachable, "the node is not known"),
+            { Role: SiloRole.Unknown, State: MemberState.Left } silo => new Answer(
+                SendOutcome.Unreachable, $"this node knows no silo {silo.Name}: check that it is active, because a restarted silo has a new address"),
             { Role: SiloRole.Unknown } silo => new Answer(
                 SendOutcome.Unreachable,
                 $"Orleans lists the silo {silo.Name} as active, but gossip has not brought its tags: check its gossip port, and that it runs gossip"),
@@ -270,7 +288,7 @@ public abstract class Target
     }
 
     /// <summary>Selects the present members that meet a condition.</summary>
-    private abstract class Members : Target
+    internal abstract class Members : Target
     {
         /// <summary>Equal for targets that select the same members.</summary>
         public virtual object Key => this;

@@ -19,6 +19,9 @@ internal sealed class SiloRoster(INodeContext node)
     /// <summary>Whether an active silo that gossip has never found is no target. Set before the node starts.</summary>
     public bool IgnoresSilosWithoutNodes { get; set; }
 
+    /// <summary>Whether a target for silos selects plain members, so that a test needs no Orleans. Set before the node starts.</summary>
+    public bool MembersStandForSilos { get; set; }
+
     /// <summary>The view. In a cluster without silos, it is that of gossip.</summary>
     public ClusterView View => Latest.Judged;
 
@@ -101,7 +104,7 @@ internal sealed class SiloRoster(INodeContext node)
             }
             else if (state == MessageHostState.Active && !IgnoresSilosWithoutNodes)
             {
-                missing.Add(new ClusterMember(NodeId.Derive("silos", address)) { Name = address, State = MemberState.Dead, Role = SiloRole.Unknown });
+                missing.Add(SiloRules.StandIn(address));
             }
         }
 

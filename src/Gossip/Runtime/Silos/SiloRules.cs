@@ -15,6 +15,10 @@ internal static class SiloRules
     /// <summary>Gets the address by which Orleans knows a member's silo, or null.</summary>
     public static string? AddressOf(ClusterMember member) => TextOf(member, AddressKey);
 
+    /// <summary>Creates the member that stands for a silo which gossip has not found.</summary>
+    public static ClusterMember StandIn(string address) =>
+        new(NodeId.Derive("silos", address)) { Name = address, State = MemberState.Dead, Role = SiloRole.Unknown };
+
     /// <param name="member">The member as gossip sees it.</param>
     /// <param name="state">Its state in this node's copy of Orleans' membership, if it is listed there.</param>
     /// <param name="notice">The role that the member has told this node, which arrives before gossip and Orleans show it.</param>

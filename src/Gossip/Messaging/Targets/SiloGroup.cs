@@ -1,0 +1,33 @@
+using System.Collections.Immutable;
+using Gossip.Runtime;
+
+namespace Gossip.Messaging;
+
+/// <summary>A target for all silos, or for those with a tag. The sender can be one of them.</summary>
+internal sealed class SiloGroup(string? tag) : Target.Members
+{
+    private readonly string? _tag = tag;
+
+    public static SiloGroup Whole { get; } = new(tag: null);
+
+    internal override bool MayIncludeSender => true;
+
+    // The role cannot decide this, because an Orleans client that is a member has one too.
+    public override bool Includes(ClusterMember member) => SiloRules.AddressOf(member) is not null && (_tag is null || member.HasTag(_tag));
+
+    // Programs create this target anew for each message, and equal targets share their cached recipients.
+    public override bool Equals(object? obj) => obj is SiloGroup other && other._tag == _tag;
+
+    public override int GetHashCode() => HashCode.Combine(_tag);
+
+    internal override ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache)
+    {
+        if (!host.Silos.MembersStandForSilos)
+        {
+            return base.Resolve(host, view, cache);
+        }
+
+        var members = _tag is null ? All : Tag(_tag);
+        return members.IncludingSelf().Resolve(host, view, cache);
+    }
+}
