@@ -48,7 +48,7 @@ try
     var home = await FindGrainAsync();
     var sent = await tea.SetPriceAsync(3);
     var receivers = string.Join(" and ", sent.Targets.Select(static result => result.Target.Id.DisplayName).Order());
-    checklist.Check("route", sent.Succeeded && receivers == "ana and ben", $"a grain on {home} sent to the tag web, which reached {receivers}");
+    checklist.Check("route", receivers == "ana and ben", $"a grain on {home} sent to the tag web, which reached {receivers}");
 
     var clock = Stopwatch.StartNew();
     others.Kill(home);

@@ -17,9 +17,12 @@ internal interface IProductGrain : IGrainWithStringKey
 [RequireTag("shop")]
 internal sealed class ProductGrain(IGossipMessaging messaging, IGossipMembers members) : Grain, IProductGrain
 {
-    // The grain's own silo may have the tag too. Without IncludingSelf(), it would be skipped.
-    public async Task<SendResult> SetPriceAsync(decimal price) =>
-        await messaging.SendAsync(Target.Tag("web").IncludingSelf(), new PriceChanged(this.GetPrimaryKeyString(), price));
+    public async Task<SendResult> SetPriceAsync(decimal price)
+    {
+        var result = await messaging.SendAsync(Target.Silos("web"), new PriceChanged(this.GetPrimaryKeyString(), price));
+        result.EnsureHandled();
+        return result;
+    }
 
     public Task<string> GetSiloNameAsync() => Task.FromResult(members.View.Local.Name);
 }

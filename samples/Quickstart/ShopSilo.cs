@@ -15,7 +15,7 @@ internal static class ShopSilo
         // These two calls are all that your own silo needs.
         builder.UseOrleans(static silo => silo
             .UseGossipClustering()
-            .AddGossipHandler<PriceChanged, PriceHandler>());
+            .AddGossipHandler<PriceHandler>());
 
         // Orleans would report the kill at length.
         builder.Logging.SetMinimumLevel(LogLevel.Error).AddFilter("Orleans", LogLevel.None).AddFilter("Orleans.Clustering.Gossip", LogLevel.Error);

@@ -93,12 +93,15 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         Skipping.Unless(Workshop.HasProgram("clang") || Workshop.HasProgram("gcc"), "The compiler of native AOT needs the linker of clang or gcc.");
         await workshop.WithPackagesAsync();
         var project = await NewProject.CreateAsync(workshop, "console", "Native");
+        await project.AddPackageAsync("Microsoft.Extensions.DependencyInjection", "10.0.0");
         await project.AddPackageAsync("Orleans.Gossip", workshop.Version);
         var (program, output) = await project.PublishNativeAsync();
         Assert.Contains("GOSSIP001: MessagePack generates code at run time for the attributes of Letter", output, StringComparison.Ordinal);
         Assert.Contains("Register Parcel with a codec", output, StringComparison.Ordinal);
         Assert.DoesNotContain("warning IL", output, StringComparison.Ordinal);
-        Assert.Contains("received an order of 2 lamps", await Workshop.RunAsync(Path.GetDirectoryName(program)!, program), StringComparison.Ordinal);
+        var printed = await Workshop.RunAsync(Path.GetDirectoryName(program)!, program);
+        Assert.Contains("received an order of 2 lamps", printed, StringComparison.Ordinal);
+        Assert.Contains("the desk answers 4 rings", printed, StringComparison.Ordinal);
     }
 
     /// <summary>The registration for a host reaches most of the library. Of the three small packages, the trimmer keeps and checks all code.</summary>

@@ -54,6 +54,16 @@ public partial class DocumentationTests
         Assert.Contains($"dotnet add ../MyApp package {project.Descendants("PackageId").Single().Value}", RepositoryFile.Read("README.md"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Readme_example_compiles_with_the_other_way_in()
+    {
+        var code = Example().Match(RepositoryFile.Read("README.md")).Groups["code"].Value;
+        var beside = code.Replace("// silo.", "silo.", StringComparison.Ordinal);
+
+        Assert.NotEqual(code, beside);
+        Assert.Empty(Errors(Compiler.Usings("worker", hasOrleans: true), Compiler.Parse(beside)));
+    }
+
     /// <summary>The host of .NET Aspire is a project of its own, whose packages only its sample has.</summary>
     [Fact]
     [Long]

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip;
 
 namespace Shop.Contracts;
 
@@ -9,8 +10,8 @@ public interface ICatalogGrain : IGrainWithIntegerKey
     Task<PriceList> GetPricesAsync();
 
     /// <summary>Saves a price, and sends the new list to all silos.</summary>
-    /// <returns>Whether each silo has the new list. If not, call again.</returns>
-    Task<bool> SetPriceAsync(string product, decimal price);
+    /// <exception cref="GossipSendException">The price is saved, but a silo may lack it. Call again.</exception>
+    Task SetPriceAsync(string product, decimal price);
 }
 
 /// <summary>The message that refreshes a silo. It has all prices, so it also makes up for a message that the silo missed.</summary>
@@ -19,7 +20,7 @@ public sealed record PriceList(long Version, ImmutableDictionary<string, decimal
 
 /// <summary>Asks a silo for the price that it has in memory.</summary>
 [GenerateSerializer, Alias("price-query")]
-public sealed record PriceQuery(string Product);
+public sealed record PriceQuery(string Product) : IGossipRequest<Quote>;
 
 [GenerateSerializer, Alias("quote")]
 public sealed record Quote(string Silo, decimal? Price);

@@ -15,7 +15,7 @@ internal sealed class CatalogGrain([PersistentState("prices", CatalogGrain.Stora
 
     public Task<PriceList> GetPricesAsync() => Task.FromResult(Current);
 
-    public async Task<bool> SetPriceAsync(string product, decimal price)
+    public async Task SetPriceAsync(string product, decimal price)
     {
         catalog.State.Prices[product] = price;
         catalog.State.Version++;
@@ -30,8 +30,8 @@ internal sealed class CatalogGrain([PersistentState("prices", CatalogGrain.Stora
         }
 
         // A silo that has died meanwhile loads the prices when it starts again.
-        var result = await messaging.SendAsync(Target.All.IncludingSelf(), Current);
-        return result.Targets.All(silo => silo.Outcome is SendOutcome.Handled or SendOutcome.Left);
+        var result = await messaging.SendAsync(Target.Silos(), Current);
+        result.EnsureHandled();
     }
 }
 

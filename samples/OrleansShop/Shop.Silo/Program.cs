@@ -19,9 +19,8 @@ builder.UseOrleans(silo =>
             throw new InvalidOperationException($"Shop:Table is '{other}'. Set it to Gossip or Redis.");
     }
 
-    silo.AddGossipHandler<PriceList, LocalPrices>()
-        .AddGossipRequestHandler<PriceQuery, Quote, LocalPrices>()
-        .AddGossipRequestHandler<Order, Receipt?, Packer>()
+    silo.AddGossipHandler<LocalPrices>()
+        .AddGossipHandler<Packer>()
         .AddStartupTask<PriceLoader>();
 });
 

@@ -32,12 +32,13 @@ app.MapHealthChecks("/live", new() { Predicate = check => check.Tags.Contains("l
 app.MapGet("/silos", (Dispatcher dispatcher) => dispatcher.Silos);
 
 app.MapPut("/prices/{product}/{price:decimal}", async (string product, decimal price, IGrainFactory grains) =>
-    await grains.GetGrain<ICatalogGrain>(0).SetPriceAsync(product, price)
-        ? Results.NoContent()
-        : Unavailable("The price is saved, but a silo may lack it. Send it again."));
+{
+    await grains.GetGrain<ICatalogGrain>(0).SetPriceAsync(product, price);
+    return Results.NoContent();
+});
 
 app.MapGet("/prices/{product}", (string product, IGossipMessaging messaging, CancellationToken cancellationToken) => messaging
-    .RequestEachAsync<PriceQuery, Quote>(Target.All, new PriceQuery(product), cancellationToken)
+    .RequestEachAsync(Target.Silos(), new PriceQuery(product), cancellationToken)
     .Where(answer => answer.Succeeded)
     .Select(answer => answer.Reply)
     .OrderBy(quote => quote.Silo));
@@ -49,7 +50,7 @@ app.MapPost("/orders/{product}/{count:int:min(1)}", async (string product, int c
         return Unavailable($"No silo with the tag '{SiloTags.Packing}' is ready. Start one.");
     }
 
-    var receipt = await messaging.RequestAsync<Order, Receipt?>(packers, new Order(product, count));
+    var receipt = await messaging.RequestAsync(packers, new Order(product, count));
     return receipt is null ? Results.NotFound("This product has no price. Set one first.") : Results.Ok(receipt);
 });
 

@@ -1,4 +1,5 @@
 using System.Reflection;
+using Gossip.Messaging;
 using Gossip.Testing;
 using Xunit;
 
@@ -100,6 +101,38 @@ public sealed class ShortCallTests
     }
 
     [Fact]
+    public async Task Members_of_a_test_cluster_stand_for_silos()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        foreach (var (name, node) in cluster.Nodes)
+        {
+            node.Messages.HandleRequest<AskName, string>((_, _, _) => ValueTask.FromResult(name));
+        }
+
+        await cluster.RunAsync(cluster["a"].AddTagAsync("web", Token), Token);
+
+        Assert.Equal(["a", "b"], await AskAsync(Target.Silos()));
+        Assert.Equal(["a"], await AskAsync(Target.Silos("web")));
+
+        Task<List<string>> AskAsync(Target target) => cluster.RunAsync(
+            cluster["a"].Messages.RequestEachAsync(target, new AskName(1), Token).Select(static each => each.Reply).Order(StringComparer.Ordinal).ToListAsync(Token).AsTask(),
+            Token);
+    }
+
+    [Fact]
+    public async Task Typed_request_reaches_a_mock_as_the_long_call()
+    {
+        var messages = DispatchProxy.Create<IGossipMessaging, Mock>();
+        var options = new RequestOptions { IsIdempotent = true };
+
+        Assert.Equal("AskName, String", await messages.RequestAsync(Target.Silos("web"), new AskName(1), options, Token));
+        Assert.Equal([Target.Silos("web"), new AskName(1), options, Token], ((Mock)messages).Arguments);
+    }
+
+    [Fact]
+    public void Interface_of_a_typed_request_does_not_travel() => Assert.Empty(MessageTypeNames.OfValue(typeof(AskName), typeof(AskName)));
+
+    [Fact]
     public async Task Publication_needs_no_registered_type()
     {
         await using var cluster = await GossipTestCluster.StartAsync("a", "b");
@@ -168,4 +201,17 @@ public sealed class ShortCallTests
         cancellationToken: Token);
 
     private sealed record Order(string Item, int Count);
+
+    private sealed record AskName(int Number) : IGossipRequest<string>;
+
+    public class Mock : DispatchProxy
+    {
+        internal object?[] Arguments { get; private set; } = [];
+
+        protected override object Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            Arguments = args!;
+            return Task.FromResult(string.Join(", ", targetMethod!.GetGenericArguments().Select(static type => type.Name)));
+        }
+    }
 }
