@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Globalization;
 using Gossip.Tests;
 using Xunit;
@@ -52,7 +51,7 @@ public sealed class TwinTests
 
     private static async Task PlayAsync(IEnumerable<TwinRun> runs, int atOnce)
     {
-        await SkipUnlessPossibleAsync();
+        await NetworkTrial.SkipUnlessPossibleAsync(TwinRun.LogFolder);
         var failures = new ConcurrentQueue<string>();
         var options = new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = TestContext.Current.CancellationToken };
         await Parallel.ForEachAsync(runs, options, async (run, _) =>
@@ -63,16 +62,5 @@ public sealed class TwinTests
             }
         });
         Assert.True(failures.IsEmpty, string.Join('\n', failures));
-    }
-
-    private static async Task SkipUnlessPossibleAsync()
-    {
-        const string Needs = "The twin test needs Linux, root, and the packages util-linux, iproute2, nftables and redis-server.";
-        const string Trial = "PATH=$PATH:/usr/sbin:/sbin; setpriv --pdeathsig=KILL unshare --net sh -ec 'ip link set lo up; nft add table ip trial; redis-server --version'";
-        Skipping.Unless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, Needs);
-        var log = new ProcessLog("trial", Directory.CreateDirectory(TwinRun.LogFolder).FullName);
-        await using var trial = TestProcess.Start(new ProcessStartInfo("sh", ["-c", Trial]), log: log);
-        var exitCode = await trial.WaitForExitAsync();
-        Skipping.Unless(exitCode == 0, $"{Needs} {trial.Output}");
     }
 }

@@ -10,10 +10,17 @@ internal sealed class RoutedNetwork(Launcher launcher, Machine router)
 
     public Machine Router => router;
 
-    public static async Task<RoutedNetwork> CreateAsync(Launcher launcher, TwinScene scene)
+    public static async Task<RoutedNetwork> CreateAsync(Launcher launcher)
     {
         var router = await Machine.CreateAsync(launcher, RouterAddress);
         await router.RunScriptAsync($"ip address add {RouterAddress} dev lo; echo 1 >/proc/sys/net/ipv4/ip_forward");
+        return new RoutedNetwork(launcher, router);
+    }
+
+    public static async Task<RoutedNetwork> CreateAsync(Launcher launcher, TwinScene scene)
+    {
+        var network = await CreateAsync(launcher);
+        var router = network.Router;
         if (!scene.HasUdp)
         {
             await router.RunAsync("nft", "table ip tcp_only { chain forward { type filter hook forward priority 0; ip protocol udp drop; }; }");
@@ -28,7 +35,7 @@ internal sealed class RoutedNetwork(Launcher launcher, Machine router)
                 """);
         }
 
-        return new RoutedNetwork(launcher, router);
+        return network;
     }
 
     public async Task<Machine> AddMachineAsync()

@@ -1,0 +1,50 @@
+using Gossip.Tests;
+using Xunit;
+
+namespace Gossip.Twins.Tests.Procedures;
+
+[Long]
+public sealed class ProductionPageTests
+{
+    [Theory(Explicit = true)]
+    [InlineData(ChosenIn.Code, 2)]
+    [InlineData(ChosenIn.Configuration, 3)]
+    [Follows("production.md", "A new ClusterId", 3)]
+    public async Task New_cluster_id_keeps_the_store_there_and_back(ChosenIn chosen, int siloCount)
+    {
+        await using var site = await ShopSite.CreateAsync(chosen);
+        await site.OpenPortAndDistributeKeyAsync();
+        var servers = await site.AddServersAsync(3);
+        var silos = servers[..siloCount];
+        var thirdVoter = servers[siloCount..];
+        var client = await site.AddServerAsync();
+        await StartAsync("shop");
+        await client.ExpectAsync(Verb.RegisterReminders, ShopProtocol.Grains);
+
+        var visits = 0;
+        foreach (var id in new[] { "shop-2", "shop" })
+        {
+            // Step 1
+            await client.StopAsync();
+            await servers.StopAsync();
+
+            // Steps 2 and 3
+            await StartAsync(id);
+
+            visits++;
+            await silos[0].ExpectAsync(Verb.Increment, visits);
+            await client.ExpectAsync(Verb.CountReminders, ShopProtocol.Grains);
+        }
+
+        await silos.WaitForRemindersAsync();
+
+        async Task StartAsync(string id)
+        {
+            var release = Release.WithoutDatabase(chosen).Set("Orleans:ClusterId", id);
+            await thirdVoter.LaunchAsync(release with { Role = ShopRole.Voter });
+            await silos.StartAsync(release);
+            await Task.WhenAll(thirdVoter.Select(static voter => voter.WaitForAsync(Verb.Ready, ShopProtocol.Healthy)));
+            await client.StartAsync(Release.GossipClient(chosen).Set("Orleans:ClusterId", id));
+        }
+    }
+}

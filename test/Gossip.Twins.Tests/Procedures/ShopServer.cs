@@ -1,0 +1,103 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using System.Threading.Channels;
+using Gossip.Tests;
+using Gossip.Tests.Wire;
+using Xunit;
+
+namespace Gossip.Twins.Tests.Procedures;
+
+/// <summary>A machine with the application's folder and environment, on which one silo, client or voter runs at a time.</summary>
+internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<string> environment)
+{
+    private readonly Channel<string> _answers = Channel.CreateUnbounded<string>();
+
+    public string Address => machine.Address;
+
+    /// <summary>Gets the latest process.</summary>
+    public TestProcess Process { get; private set; } = null!;
+
+    public ConcurrentQueue<string> Ticks { get; } = new();
+
+    /// <summary>Starts the process, and does not wait for its host.</summary>
+    public async Task LaunchAsync(Release release)
+    {
+        await File.WriteAllTextAsync(Path.Combine(folder, "appsettings.json"), JsonSerializer.Serialize(release.Settings));
+        string[] arguments = [release.Role.ToString(), .. release.Calls.Select(static call => call.ToString())];
+        Process = await machine.StartAsync(release.Role.ToString(), CommandOf("test", "Gossip.Procedures.App", arguments), OnLine);
+    }
+
+    public async Task StartAsync(Release release)
+    {
+        await LaunchAsync(release);
+        await Process.WhenAsync(ShopProtocol.Started);
+    }
+
+    public async Task StopAsync()
+    {
+        Assert.False(Process.HasExited, $"{Address} has ended by itself:\n{Process.Output}");
+        Process.Signal("TERM");
+        var exitCode = await Process.WaitForExitAsync();
+        Assert.True(exitCode == 0, $"{Address} has stopped with the code {exitCode}:\n{Process.Output}");
+    }
+
+    public Task CrashAsync()
+    {
+        Process.Kill();
+        return Process.WaitForExitAsync();
+    }
+
+    /// <summary>Loses the machine for good. Its ports refuse no connection, so nothing proves that its process has ended.</summary>
+    public async Task LoseAsync()
+    {
+        await machine.RunScriptAsync("ip link set eth0 down");
+        await CrashAsync();
+    }
+
+    public void MoveDataAway() => Directory.Move(Path.Combine(folder, "data"), Path.Combine(folder, $"data-{Process.Id}"));
+
+    /// <summary>Gets a server with this disk on another machine.</summary>
+    public ShopServer MoveTo(Machine other) => new(other, folder, environment);
+
+    public async Task<string> AskAsync(Verb verb)
+    {
+        await Process.WhenAsync(ShopProtocol.Started);
+        Assert.False(Process.HasExited, $"{Address} has ended by itself:\n{Process.Output}");
+        await Process.WriteLineAsync(verb.ToString());
+        return await _answers.Reader.ReadAsync().AsTask().WaitAsync(Polling.Patience, TestContext.Current.CancellationToken);
+    }
+
+    /// <summary>Asks once.</summary>
+    public async Task ExpectAsync(Verb verb, object expected)
+    {
+        var answer = await AskAsync(verb);
+        Assert.True(answer == expected.ToString(), $"{Address} should answer {verb} with {expected}, but says: {answer}");
+    }
+
+    public Task WaitForAsync(Verb verb, string expected) => Polling.UntilAsync($"{expected} at {Address}", () => AskAsync(verb), answer => answer == expected);
+
+    public Task WaitForReadinessAsync() =>
+        Polling.UntilAsync($"readiness of {Address}", () => AskAsync(Verb.Ready), static answer => answer.Split(' ')[0] is ShopProtocol.Healthy or "Degraded");
+
+    /// <summary>Runs the tool in the application's folder, with its environment. The tool must succeed.</summary>
+    public Task<string> RunToolAsync(params string[] arguments) => machine.RunAsync(CommandOf("src", "Gossip.Tool", arguments));
+
+    private string[] CommandOf(string parent, string project, string[] arguments)
+    {
+        var program = Path.Combine(RepositoryFile.Folder, parent, project, "bin", "Debug", "net10.0", $"{project}.dll");
+        Assert.True(File.Exists(program), $"{project} is not built. Run .ci/run procedures.");
+        return ["env", $"--chdir={folder}", .. environment, "dotnet", program, .. arguments];
+    }
+
+    private void OnLine(string line)
+    {
+        if (line.StartsWith(ShopProtocol.Answer, StringComparison.Ordinal))
+        {
+            _answers.Writer.TryWrite(line[ShopProtocol.Answer.Length..]);
+        }
+        else if (line.StartsWith(ShopProtocol.Tick, StringComparison.Ordinal))
+        {
+            Ticks.Enqueue(line);
+        }
+    }
+}

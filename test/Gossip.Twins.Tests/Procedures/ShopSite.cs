@@ -1,0 +1,71 @@
+using Gossip.Tests;
+
+namespace Gossip.Twins.Tests.Procedures;
+
+/// <summary>The private network of one test. Between its machines, only Orleans' ports are open at first.</summary>
+internal sealed class ShopSite : IAsyncDisposable
+{
+    // Each watcher of settings would take one of the machine's few instances of inotify.
+    private readonly List<string> _environment = ["DOTNET_hostBuilder__reloadConfigOnChange=false"];
+    private readonly Launcher _launcher;
+    private RoutedNetwork _network = null!;
+
+    private ShopSite(string folder) => _launcher = new Launcher(folder);
+
+    public string Folder => _launcher.Folder;
+
+    /// <summary>Creates the network. The test's arguments name the folder of its logs.</summary>
+    public static async Task<ShopSite> CreateAsync(params object[] arguments)
+    {
+        var folder = Path.Combine(ProcessLog.Folder, string.Join('-', arguments));
+        await NetworkTrial.SkipUnlessPossibleAsync(folder);
+        var site = new ShopSite(folder);
+        site._network = await RoutedNetwork.CreateAsync(site._launcher);
+        await site.ChangeFirewallAsync("""
+            table ip site { chain forward { type filter hook forward priority 0; policy drop; ct state established,related accept; tcp dport { 11111, 30000 } accept; }; }
+            """);
+        return site;
+    }
+
+    /// <summary>Opens the gossip port, and gives the key to all processes that start later.</summary>
+    public Task OpenPortAndDistributeKeyAsync()
+    {
+        _environment.Add($"Gossip__EncryptionKeys__0={TwinCluster.CreateKey()}");
+        return ChangeFirewallAsync($"add rule ip site forward th dport {TwinCluster.GossipPort} accept");
+    }
+
+    public Task StartRedisAsync()
+    {
+        SetDatabase(RoutedNetwork.RouterAddress);
+        return RedisServer.StartAsync(_network.Router);
+    }
+
+    public async Task StartAzuriteAsync() => SetDatabase(await AzuriteServer.StartAsync(_network.Router));
+
+    public async Task<ShopServer> AddServerAsync()
+    {
+        var machine = await _network.AddMachineAsync();
+        return new ShopServer(machine, Directory.CreateDirectory(Path.Combine(Folder, machine.Address)).FullName, _environment);
+    }
+
+    public Task<ShopServer[]> AddServersAsync(int count) => Task.WhenAll(Enumerable.Range(0, count).Select(_ => AddServerAsync()));
+
+    /// <summary>Moves the disks of stopped servers to machines with new addresses.</summary>
+    public Task<ShopServer[]> MoveDisksAsync(ShopServer[] servers) => Task.WhenAll(servers.Select(async server => server.MoveTo(await _network.AddMachineAsync())));
+
+    /// <summary>Drops all packets between a group and the other machines.</summary>
+    public Task CutOffAsync(ShopServer[] group)
+    {
+        var addresses = $"{{ {string.Join(", ", group.Select(static server => server.Address))} }}";
+        var rules = $"ip saddr {addresses} ip daddr != {addresses} drop; ip daddr {addresses} ip saddr != {addresses} drop;";
+        return ChangeFirewallAsync($"table ip cut {{ chain forward {{ type filter hook forward priority 0; {rules} }}; }}");
+    }
+
+    public Task HealAsync() => ChangeFirewallAsync("delete table ip cut");
+
+    public ValueTask DisposeAsync() => _launcher.DisposeAsync();
+
+    private void SetDatabase(string connectionString) => _environment.Add($"ConnectionStrings__{ShopProtocol.Database}={connectionString}");
+
+    private async Task ChangeFirewallAsync(string command) => await _network.Router.RunAsync("nft", command);
+}
