@@ -50,7 +50,7 @@ internal static class Setup
             ShopProtocol.DatabaseStorage, options => options.ConfigurationOptions = ConfigurationOptions.Parse(database)),
         Call.GossipStorage => silo.AddGossipGrainStorage(ShopProtocol.StoreStorage),
         Call.AddGossip => silo.AddGossip(),
-        Call.TagAndHandler => silo.AddGossip(static options => options.Tags.Add(Tag)).AddGossipHandler<Price, Prices>(),
+        Call.TagAndHandler => silo.AddGossip(static options => options.Tags.Add(Tag)).AddGossipHandler<Prices>(),
         Call.StoreOptions => silo.AddGossip(static options =>
         {
             options.Table!.InitialNodes = 3;

@@ -65,7 +65,7 @@ internal sealed class Verbs(IServiceProvider services)
 
     private async Task<object> SendAsync()
     {
-        var result = await services.GetRequiredService<IGossipMessaging>().SendAsync(Target.Tag(Setup.Tag).IncludingSelf(), new Price(3));
+        var result = await services.GetRequiredService<IGossipMessaging>().SendAsync(Target.Silos(Setup.Tag), new Price(3));
         return result.Succeeded ? result.Targets.Length : $"Failed: {result}";
     }
 

@@ -175,24 +175,28 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
             ? HealthCheckResult.Degraded($"{summary} This node's probes go unanswered. It may be overloaded, or its network may be failing.", data: data)
             : HealthCheckResult.Healthy(summary, data);
 
-        async ValueTask<HealthCheckResult?> CheckQuorumAsync(string subject, TableStatus status)
+        ValueTask<HealthCheckResult?> CheckQuorumAsync(string subject, TableStatus status) =>
+            JudgeQuorumAsync(context, runtime, subject, status, data, cancellationToken);
+    }
+
+    private async ValueTask<HealthCheckResult?> JudgeQuorumAsync(
+        HealthCheckContext context, NodeRuntime runtime, string subject, TableStatus status, Dictionary<string, object> data, CancellationToken token)
+    {
+        if (status.HasQuorum)
         {
-            if (status.HasQuorum)
-            {
-                var trouble = status.MissingVoters > 0 ? $"{subject} is missing a voter. {status.Diagnosis}" : status.Diagnosis;
-                return trouble.Length > 0 ? HealthCheckResult.Degraded(trouble, data: data) : null;
-            }
-
-            if (status.IsWaitingForNodes
-                && !await runtime.Seeds.HasUnknownNodesAsync(includeUnresolved: status.IsFounded, cancellationToken).ConfigureAwait(false))
-            {
-                return HealthCheckResult.Degraded($"{subject} is waiting for nodes that have not started yet. {status.Diagnosis}", data: data);
-            }
-
-            return await IsStoreRollingOutAsync(status, runtime, cancellationToken).ConfigureAwait(false)
-                ? HealthCheckResult.Degraded($"The store does not exist yet. It is created when enough silos have its settings. {status.Diagnosis}", data: data)
-                : ReportNoQuorum(context, status, $"{subject} has no quorum. {status.Diagnosis}", data);
+            var trouble = status.MissingVoters > 0 ? $"{subject} is missing a voter. {status.Diagnosis}" : status.Diagnosis;
+            return trouble.Length > 0 ? HealthCheckResult.Degraded(trouble, data: data) : null;
         }
+
+        if (status.IsWaitingForNodes
+            && !await runtime.Seeds.HasUnknownNodesAsync(includeUnresolved: status.IsFounded, token).ConfigureAwait(false))
+        {
+            return HealthCheckResult.Degraded($"{subject} is waiting for nodes that have not started yet. {status.Diagnosis}", data: data);
+        }
+
+        return await IsStoreRollingOutAsync(status, runtime, token).ConfigureAwait(false)
+            ? HealthCheckResult.Degraded($"The store does not exist yet. It is created when enough silos have its settings. {status.Diagnosis}", data: data)
+            : ReportNoQuorum(context, status, $"{subject} has no quorum. {status.Diagnosis}", data);
     }
 
     /// <summary>Whether a silo beside a database waits for others to get the settings of the store. They get them only after this silo is ready.</summary>

@@ -199,6 +199,11 @@ internal sealed class NodeRuntime : IAsyncDisposable
     /// <summary>Shuts down all parts immediately, without notifying other nodes.</summary>
     public async ValueTask DisposeAsync()
     {
+        if (_stop.IsCancellationRequested)
+        {
+            return;
+        }
+
         await _stop.CancelAsync().ConfigureAwait(false);
         await _seedLoop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var service in Services.OfType<IAsyncDisposable>().Reverse())

@@ -49,6 +49,7 @@ public sealed class ReminderCopyTests : IAsyncDisposable
     public async Task Silo_that_replaces_a_configured_provider_says_so_and_no_copy_loses_a_reminder()
     {
         var onRedis = await AddConfiguredAsync(static silo => AddStore(silo));
+        await onRedis.UntilHealthAsync(HealthStatus.Healthy); // more than InitialNodes silos create no store
         await RemindAsync(onRedis, 1, 20);
         Assert.DoesNotContain(_cluster.Warnings.Lines, static line => line.Contains("replaces", StringComparison.Ordinal));
         var onGossip = await AddConfiguredAsync(static silo => UseGossip(silo));

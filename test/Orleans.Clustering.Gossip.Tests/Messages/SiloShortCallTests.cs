@@ -83,8 +83,8 @@ public sealed class SiloShortCallTests
         await using var cluster = await SiloCluster.StartAloneAsync(AddDesk);
         var silo = NodesOf(cluster)[0];
         await silo.AddTagAsync("web", Token);
-        var name = cluster.Service<Microsoft.Extensions.Options.IOptions<GossipClusteringOptions>>(cluster.Test.Silos[0]).Value.ClusterName;
-        var options = new GossipOptions { ClusterName = name, BindAddress = "127.0.0.1:0", Seeds = { $"{silo.View.Local.Address}" }, Tags = { "web" } };
+        var names = cluster.Service<Microsoft.Extensions.Options.IOptions<GossipClusteringOptions>>(cluster.Test.Silos[0]).Value;
+        var options = new GossipOptions { ClusterName = names.ClusterName, ServiceId = names.ServiceId, BindAddress = "127.0.0.1:0", Seeds = { $"{silo.View.Local.Address}" }, Tags = { "web" } };
         await using var plain = await GossipNode.StartAsync(options, cancellationToken: Token);
 
         foreach (var sender in new[] { silo, plain })

@@ -129,6 +129,30 @@ public sealed class DamagedVoterTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task No_succession_starts_by_itself_beside_the_damaged_copy_of_a_later_voter()
+    {
+        await KillAsync("a", "b", "c");
+        Array.ForEach(["a", "b", "c"], name => Directory.Delete(PathOf(name), recursive: true));
+        await StartAsync("a", "b");
+        await _cluster.PassAsync(20);
+        await CountToAsync(5);
+        await StartAsync("c");
+        await _cluster.PassAsync(20);
+        await _cluster.UntilHealthyAsync();
+        await KillAsync("b");
+        await CountToAsync(20);
+        await KillAsync("a", "c");
+        Array.ForEach(["a", "b"], name => Directory.Delete(PathOf(name), recursive: true));
+        Change(PathOf("c", Store, "log-0"), static (bytes, end) => bytes[end / 2] ^= 1);
+
+        await StartAsync("c", "a", "b");
+        await _cluster.PassAsync(40);
+
+        AssertLogged("is damaged");
+        await _cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "was damaged");
+    }
+
+    [Fact]
     public async Task Damaged_voter_that_starts_first_lets_the_platform_start_the_next()
     {
         await KillAsync("a", "b", "c");
