@@ -72,7 +72,7 @@ internal sealed class Verbs(IServiceProvider services)
     private async Task<string> CopyRemindersAsync(ReminderHome from, ReminderHome to)
     {
         var copy = await GossipReminderCopy.PlanAsync(services, from, to);
-        await copy.RunAsync();
+        await copy.RunAsync(mayRemove: copy.ToRemove);
         return copy.ToString();
     }
 

@@ -195,7 +195,7 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
         }
 
         return await IsStoreRollingOutAsync(status, runtime, token).ConfigureAwait(false)
-            ? HealthCheckResult.Degraded($"The store does not exist yet. It is created when enough silos have its settings. {status.Diagnosis}", data: data)
+            ? HealthCheckResult.Degraded($"The store does not exist yet, so calls to it fail. {status.Diagnosis}", data: data)
             : ReportNoQuorum(context, status, $"{subject} has no quorum. {status.Diagnosis}", data);
     }
 

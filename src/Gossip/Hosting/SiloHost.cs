@@ -24,8 +24,13 @@ internal sealed partial class SiloHost(IServiceCollection services)
         }
     }
 
-    /// <summary>Describes the problem of a running node, if it has it. A node without seeds is in order once others have joined it.</summary>
-    public string? FindProblem(GossipNode node) => LacksSeeds(node) && node.View.Present.Count() == 1 ? Problem : null;
+    /// <summary>Describes the problem of a running node, if it has it. Without an address, its members are only those of this machine.</summary>
+    public string? FindProblem(GossipNode node)
+    {
+        var hasAddress = node.Options is { BindAddress: not null } or { AdvertiseAddress: not null };
+        var isSeedOfOthers = hasAddress && node.View.Present.Count() > 1;
+        return LacksSeeds(node) && !isSeedOfOthers ? Problem : null;
+    }
 
     public void Warn(GossipNode node)
     {

@@ -106,7 +106,7 @@ public sealed partial class GossipNode
 
     private static InvalidOperationException CreateNoTableException() =>
         new("This node has no table, which the store and locks need. Set GossipOptions.Table, for example to a new TableOptions, before it starts. "
-            + "With Orleans and AddGossip(), set Table.InitialNodes on all silos and clients to the number of silos that always run, such as 3.");
+            + "With Orleans and AddGossip(), set Table.InitialNodes on all silos and clients to the number of silos that first start together, such as 3.");
 
     private NodeTable GetTable() =>
         TableOrNull ?? throw (RuntimeOrNull is null ? new GossipStateException("This operation", State) : CreateNoTableException());

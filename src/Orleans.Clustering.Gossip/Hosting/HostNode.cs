@@ -26,11 +26,30 @@ internal static class HostNode
             return;
         }
 
-        var isOnLoopback = Preview<EndpointOptions>(host, services, isFinal: false) is { AdvertisedIPAddress: { } address } && IPAddress.IsLoopback(address);
-        if (!MayStandAlone(options) && (isOnLoopback || MayLeaveLoopback(options)))
+        if (!MayStandAlone(options) && FitsNames(options, host, services) && FitsAddress(options, host, services))
         {
             services.AddOrleans(static silo => silo.AddGossip());
         }
+    }
+
+    private static bool FitsNames(GossipOptions options, HostBuilderContext host, IServiceCollection services)
+    {
+        var unnamed = new GossipOptions();
+        var orleans = Preview<ClusterOptions>(host, services);
+        var fitsCluster = options.ClusterName == unnamed.ClusterName || options.ClusterName == orleans?.ClusterId;
+        var fitsService = options.ServiceId == unnamed.ServiceId || options.ServiceId == orleans?.ServiceId;
+        return fitsCluster && fitsService;
+    }
+
+    private static bool FitsAddress(GossipOptions options, HostBuilderContext host, IServiceCollection services)
+    {
+        if (Preview<EndpointOptions>(host, services, isFinal: false) is { AdvertisedIPAddress: { } address } && IPAddress.IsLoopback(address))
+        {
+            // Nodes on one machine meet without seeds, so they may have stored data under their own names.
+            return options.Table?.DataDirectory is null;
+        }
+
+        return options.EncryptionKeys.Count > 0 || options.Tls is { RequireClientCertificate: true } || options.AllowPlaintext;
     }
 
     private static bool MayStandAlone(GossipOptions options) => options switch
@@ -47,8 +66,6 @@ internal static class HostNode
         options.UseSilosAsSeeds(new NoSeeds()); // takes them only if the application has given none
         return options.SeedProviders.Count == count;
     }
-
-    private static bool MayLeaveLoopback(GossipOptions options) => options.EncryptionKeys.Count > 0 || options.Tls is not null || options.AllowPlaintext;
 
     /// <summary>Creates options without creating any service of the application. Returns null if they need one, or are invalid.</summary>
     private static T? Preview<T>(HostBuilderContext host, IServiceCollection services, bool isFinal = true)

@@ -41,7 +41,7 @@ public sealed partial class GossipReminderCopy
     /// <summary>The number of reminders that the target loses, because the source lacks them.</summary>
     public int ToRemove => _changes.Removed.Count;
 
-    /// <summary>Whether an active silo uses the target, or cannot be asked. Nothing in the target is then replaced or removed.</summary>
+    /// <summary>Whether a living silo uses the target, or cannot be asked. Nothing in the target is then replaced or removed.</summary>
     public bool IsTargetInUse { get; private init; }
 
     /// <summary>Compares the reminders of both places, and changes nothing.</summary>
@@ -85,11 +85,21 @@ public sealed partial class GossipReminderCopy
     }
 
     /// <summary>Logs the plan, changes the target, and compares both places again. After a failure, it is safe to plan and run again.</summary>
+    /// <param name="mayRemove">The number of reminders that the target may lose. A person should confirm <see cref="ToRemove"/>.</param>
     /// <param name="cancellationToken">Stops the copy half done.</param>
     /// <returns>A task that completes when the target has all reminders of the source.</returns>
-    /// <exception cref="GossipClusteringException">Reminders have changed since the plan was made.</exception>
-    public async Task RunAsync(CancellationToken cancellationToken = default)
+    /// <exception cref="GossipClusteringException">The plan removes more than allowed, or reminders have changed since it was made.</exception>
+    public async Task RunAsync(int mayRemove = 0, CancellationToken cancellationToken = default)
     {
+        ArgumentOutOfRangeException.ThrowIfNegative(mayRemove);
+        if (ToRemove > mayRemove)
+        {
+            throw new GossipClusteringException(string.Create(
+                CultureInfo.InvariantCulture,
+                $"Nothing is copied, because the target {To} would lose {ToRemove} reminders that the source {From} lacks. "
+                + $"Check the direction. If grains have removed them since an earlier copy, pass that number as {nameof(mayRemove)}."));
+        }
+
         var current = await PlanAsync(_services, From, To, cancellationToken).ConfigureAwait(false);
         if (!current._changes.AreAmong(_changes))
         {
@@ -115,7 +125,8 @@ public sealed partial class GossipReminderCopy
     {
         var plan = string.Create(
             CultureInfo.InvariantCulture, $"Copy {Count} reminders from {From} to {To}: add {ToAdd}, replace {ToReplace} and remove {ToRemove} there.");
-        return IsTargetInUse ? $"{plan} A silo uses the target or cannot be asked, so all reminders there stay as they are." : plan;
+        const string InUse = "A silo uses the target or cannot be asked, so all reminders there stay. Any that grains have removed there can come back.";
+        return IsTargetInUse ? $"{plan} {InUse}" : plan;
     }
 
     private static async Task<IList<ReminderEntry>> ReadAllAsync(IReminderTable table, CancellationToken cancellationToken)

@@ -5,8 +5,8 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Says which reminder provider a silo uses, without creating any. Ask it only after the container is built.</summary>
 internal sealed class ReminderChoice(IServiceCollection services)
 {
-    /// <summary>A silo has this metadata key while it keeps its reminders in the store.</summary>
-    public const string InStoreKey = "orleans.reminders";
+    /// <summary>The metadata key of a silo's <see cref="ReminderHome"/>. Silos without reminders, and those before version 0.6, lack it.</summary>
+    private const string HomeKey = "orleans.reminders";
 
     /// <summary>Whether the provider that was registered last, which Orleans uses, is that of this package.</summary>
     public bool IsOurs => Providers.LastOrDefault()?.ImplementationType == typeof(GossipReminderTable);
@@ -29,11 +29,19 @@ internal sealed class ReminderChoice(IServiceCollection services)
         services.PostConfigure<GossipClusteringOptions>(choice.Announce);
     }
 
+    /// <summary>Whether a silo has announced that it keeps its reminders in another place.</summary>
+    public static bool UsesOtherThan(ReminderHome home, global::Gossip.ClusterMember silo) =>
+        silo.Metadata.TryGetValue(HomeKey, out var announced) && announced != home.ToString();
+
     private void Announce(GossipClusteringOptions options)
     {
         if (IsOurs)
         {
-            options.Metadata[InStoreKey] = "store";
+            options.Metadata[HomeKey] = nameof(ReminderHome.GossipStore);
+        }
+        else if (Other is not null)
+        {
+            options.Metadata[HomeKey] = nameof(ReminderHome.Database);
         }
     }
 }

@@ -1,5 +1,6 @@
 using Gossip;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace Orleans.Clustering.Gossip;
@@ -7,6 +8,9 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Opens the reminder tables of a running silo, including the one that Orleans has not started, and knows which are in use.</summary>
 internal sealed class ReminderTables(IServiceProvider services, ReminderChoice choice)
 {
+    /// <summary>Some providers retry their start for ever.</summary>
+    private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(1);
+
     private readonly Lock _gate = new();
     private Task? _databaseStart;
 
@@ -20,16 +24,14 @@ internal sealed class ReminderTables(IServiceProvider services, ReminderChoice c
         return home == ReminderHome.GossipStore ? OpenStore() : await OpenDatabaseAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Whether an active silo may keep its reminders there. A silo that gossip does not reach may use either place.</summary>
+    /// <summary>Whether a living silo may keep its reminders there. A silo that gossip does not reach may use either place.</summary>
     public bool IsInUse(ReminderHome home)
     {
         var members = services.GetRequiredService<GossipNode>().View.Present.ToLookup(SiloAddressMetadata.SiloOf);
-        var active = services.GetRequiredService<ISiloStatusOracle>().GetApproximateSiloStatuses(onlyActive: true).Keys;
-        return active.Any(silo => members[silo].FirstOrDefault() is not { } member || HomeOf(member) == home);
+        var silos = services.GetRequiredService<ISiloStatusOracle>().GetApproximateSiloStatuses(onlyActive: false);
+        var living = silos.Where(static silo => silo.Value != SiloStatus.Dead);
+        return !living.All(silo => members[silo.Key].Any(member => ReminderChoice.UsesOtherThan(home, member)));
     }
-
-    private static ReminderHome HomeOf(global::Gossip.ClusterMember member) =>
-        member.Metadata.ContainsKey(ReminderChoice.InStoreKey) ? ReminderHome.GossipStore : ReminderHome.Database;
 
     private GossipReminderTable OpenStore()
     {
@@ -48,12 +50,21 @@ internal sealed class ReminderTables(IServiceProvider services, ReminderChoice c
             ?? throw new GossipClusteringException(
                 "Reminders cannot be copied, because this silo has no reminder provider for a database. "
                 + "Add it by Orleans:Reminders:ProviderType, or in code before UseGossipReminders().");
-        if (choice.IsOurs)
+        if (!choice.IsOurs)
         {
-            await StartOnceAsync(table).WaitAsync(cancellationToken).ConfigureAwait(false);
+            return table;
         }
 
-        return table;
+        try
+        {
+            await StartOnceAsync(table).WaitAsync(StartPatience, cancellationToken).ConfigureAwait(false);
+            return table;
+        }
+        catch (TimeoutException e)
+        {
+            throw new GossipClusteringException(
+                $"Reminders cannot be copied, because {table.GetType().Name} has not reached its database. Check its settings and the log.", e);
+        }
     }
 
     /// <summary>Each start of a provider can open a connection, which only the silo's end closes.</summary>
@@ -63,7 +74,8 @@ internal sealed class ReminderTables(IServiceProvider services, ReminderChoice c
         {
             if (_databaseStart is null or { IsFaulted: true } or { IsCanceled: true })
             {
-                _databaseStart = Task.Run(() => table.StartAsync(CancellationToken.None));
+                var stopping = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+                _databaseStart = Task.Run(() => table.StartAsync(stopping), stopping);
             }
 
             return _databaseStart;

@@ -54,9 +54,19 @@ public sealed class HostNodeTests
     [InlineData("Seeds", "127.0.0.1:7000", false)]
     [InlineData("SeedsFile", "seeds.txt", false)]
     [InlineData("BindAddress", "127.0.0.1:7000", false)]
+    [InlineData("ClusterName", "shop", false)]
+    [InlineData("ServiceId", "shop", false)]
+    [InlineData("ClusterName", "dev", true)]
     [InlineData("Client", "true", false)]
     public void Settings_decide_even_if_they_come_last(string key, string value, bool isGiven) =>
         Assert.Equal(isGiven, IsGivenToSilo(builder => builder.Configuration[$"Gossip:{key}"] = value));
+
+    [Fact]
+    public void Nodes_on_one_machine_keep_the_names_of_their_data() => Assert.False(IsGivenToSilo(static builder =>
+    {
+        builder.Configuration["Gossip:Table:InitialNodes"] = "3";
+        builder.Configuration["Gossip:Table:DataDirectory"] = Path.Combine(Path.GetTempPath(), "never-opened");
+    }));
 
     [Fact]
     public void Seeds_from_code_keep_the_node_as_it_is()

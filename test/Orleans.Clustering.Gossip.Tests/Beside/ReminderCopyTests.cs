@@ -26,7 +26,7 @@ public sealed class ReminderCopyTests : IAsyncDisposable
         Assert.Equal("Copy 50 reminders from Database to GossipStore: add 50, replace 0 and remove 0 there.", copy.ToString());
         Assert.Equal(50, (await PlanInAsync(onRedis)).ToAdd);
 
-        await copy.RunAsync(Token);
+        await copy.RunAsync(cancellationToken: Token);
         var onGossip = await _cluster.AddSiloAsync(silo => UseGossip(UseRedis(silo)));
         var table = Assert.IsType<GossipReminderTable>(onGossip.Get<IReminderTable>());
         Assert.Equal(await ListAsync(onRedis), await ListAsync(onGossip));
@@ -41,7 +41,9 @@ public sealed class ReminderCopyTests : IAsyncDisposable
         var back = await PlanOutAsync(onGossip);
         Assert.Equal((49, 0, 1, 1), (back.Count, back.ToAdd, back.ToReplace, back.ToRemove));
 
-        await back.RunAsync(Token);
+        await Assert.ThrowsAsync<GossipClusteringException>(() => back.RunAsync(cancellationToken: Token));
+        Assert.Equal(back.ToString(), (await PlanOutAsync(onGossip)).ToString());
+        await back.RunAsync(mayRemove: 1, Token);
         Assert.Equal(await ListAsync(onGossip), await ListAsync(await _cluster.AddSiloAsync(silo => UseRedis(silo))));
     }
 
@@ -62,7 +64,7 @@ public sealed class ReminderCopyTests : IAsyncDisposable
         await RemindAsync(onGossip, 21, 3);
         await Awaiting.UntilAsync(async () => (await PlanInAsync(onRedis)).IsTargetInUse);
         Assert.Equal(0, (await PlanOutAsync(onGossip)).ToRemove);
-        await (await PlanInAsync(onRedis)).RunAsync(Token);
+        await (await PlanInAsync(onRedis)).RunAsync(cancellationToken: Token);
 
         Assert.Equal(23, (await ListAsync(onGossip)).Length);
         Assert.Equal(20, (await ListAsync(onRedis)).Length);
@@ -76,9 +78,21 @@ public sealed class ReminderCopyTests : IAsyncDisposable
         var copy = await PlanInAsync(silo);
         await RemindAsync(silo, 3, 1);
 
-        await Assert.ThrowsAsync<GossipClusteringException>(() => copy.RunAsync(Token));
+        await Assert.ThrowsAsync<GossipClusteringException>(() => copy.RunAsync(cancellationToken: Token));
 
         Assert.Equal(3, (await PlanInAsync(silo)).ToAdd);
+    }
+
+    [Fact]
+    public async Task Silo_that_does_not_announce_its_provider_may_use_the_target()
+    {
+        var silo = await _cluster.AddSiloAsync(silo => UseRedis(AddStore(silo)));
+        Assert.False((await PlanInAsync(silo)).IsTargetInUse);
+
+        await _cluster.AddSiloAsync(static silo => AddStore(silo));
+        await silo.UntilHealthAsync(HealthStatus.Healthy, "Members present: 2");
+
+        await Awaiting.UntilAsync(async () => (await PlanInAsync(silo)).IsTargetInUse);
     }
 
     [Fact]

@@ -96,6 +96,17 @@ public sealed class SiloShortCallTests
     }
 
     [Fact]
+    public async Task Failure_names_the_address_of_the_silo()
+    {
+        await using var cluster = await SiloCluster.StartAloneAsync(AddDesk);
+
+        var result = await NodesOf(cluster)[0].Messages.SendAsync(Target.Silos(), new Twice(1), Token);
+
+        var error = Assert.Throws<GossipSendException>(result.EnsureHandled);
+        Assert.Contains($"silo {cluster.Test.Silos[0].SiloAddress.ToParsableString()}", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Class_that_handles_nothing_is_refused()
     {
         var services = new ServiceCollection();

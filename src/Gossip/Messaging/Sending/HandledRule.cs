@@ -1,8 +1,18 @@
+using System.Runtime.CompilerServices;
+using Gossip.Primitives;
+using Gossip.Runtime;
+
 namespace Gossip.Messaging;
 
-/// <summary>Decides whether a result passes <see cref="SendResult.EnsureHandled"/>. Pure.</summary>
+/// <summary>Decides whether a result passes <see cref="SendResult.EnsureHandled"/>.</summary>
 internal static class HandledRule
 {
+    /// <summary>Not a member of the results, which programs serialize.</summary>
+    private static readonly ConditionalWeakTable<SendResult, ClusterView> Views = [];
+
+    /// <summary>Keeps the view that has the silos' addresses, for the text of a failure.</summary>
+    public static void NoteView(SendResult result, ClusterView view) => Views.AddOrUpdate(result, view);
+
     /// <summary>Gets the text of the exception, or null if the result passes.</summary>
     public static string? FindFailure(SendResult result)
     {
@@ -13,17 +23,26 @@ internal static class HandledRule
 
         if (result.IsEmpty)
         {
-            return "The message was not sent, because no node matches its target. Check the tags, and that such a node runs.";
+            return "The message was not sent, because no node matches its target. Check the tags, and that each silo runs with silo.AddGossip() "
+                + "or silo.UseGossipClustering().";
         }
 
         if (result.Targets.Any(MayLack))
         {
-            var lacking = new SendResult([.. result.Targets.Where(MayLack)]);
-            var advice = lacking.Targets.Select(static target => AdviceFor(target.Outcome)).Distinct(StringComparer.Ordinal);
-            return $"{lacking.Targets.Length} of {result.Targets.Length} targets may lack the message: {lacking}. {string.Join(' ', advice)}";
+            var lacking = result.Targets.Where(MayLack).ToList();
+            var names = string.Join(", ", lacking.Select(target => Describe(result, target)));
+            var advice = lacking.Select(static target => AdviceFor(target.Outcome)).Distinct(StringComparer.Ordinal);
+            return $"{lacking.Count} of {result.Targets.Length} targets may lack the message: {names}. {string.Join(' ', advice)}";
         }
 
         return result.Targets.All(HasEnded) ? $"Each target of the message has ended: {result}. Send it to a node that runs, if a repeat does no harm." : null;
+    }
+
+    private static string Describe(SendResult result, TargetResult target)
+    {
+        var outcome = SendResult.Describe(target.Target, target.Outcome, target.Error);
+        var member = Views.TryGetValue(result, out var view) ? view.Find(target.Target.Id) : null;
+        return member is not null && SiloRules.AddressOf(member) is { } address ? $"silo {UntrustedText.Clean(address)} with node {outcome}" : outcome;
     }
 
     private static bool MayLack(TargetResult target) => target.Outcome != SendOutcome.Handled && !HasEnded(target);

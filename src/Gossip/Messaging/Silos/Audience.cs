@@ -41,6 +41,11 @@ internal static class Audience
     /// <summary>Leaves the excused silos out of a result, unless nothing else would remain.</summary>
     public static SendResult Excuse(this SiloRoster silos, SendResult result) => result.Succeeded ? result : ExcuseFailures(silos, result);
 
-    private static SendResult ExcuseFailures(SiloRoster silos, SendResult result) =>
-        result.Targets.RemoveAll(each => silos.Excuses(each.Target, each.Outcome, each.Error)) is [_, ..] counted ? new(counted) : result;
+    private static SendResult ExcuseFailures(SiloRoster silos, SendResult result)
+    {
+        var counted = result.Targets.RemoveAll(each => silos.Excuses(each.Target, each.Outcome, each.Error));
+        var judged = counted.IsEmpty ? result : new(counted);
+        HandledRule.NoteView(judged, silos.View);
+        return judged;
+    }
 }

@@ -64,8 +64,8 @@ internal static class TableOptionsCheck
                 break;
             case TableFounding.Seeds when table is { Votes: true, InitialNodes: 0 } && options is { Client: false, HasSilosAsSeeds: true }:
                 failures.Add(
-                    $"This silo uses the store or locks, which a few of the silos keep: set {InitialNodes} on every silo to the number of silos that always "
-                    + $"run, such as 3. Set {Table}.{nameof(table.DataDirectory)} too, if the data must outlast a stop of all silos.");
+                    $"This silo uses the store or locks, which a few of the silos keep: set {InitialNodes} on every silo to the number of silos that first "
+                    + $"start together, such as 3. Set {Table}.{nameof(table.DataDirectory)} too, if the data must outlast a stop of all silos.");
                 break;
             case TableFounding.Seeds when table.Votes && !options.Client && table.InitialNodes == 0:
                 CheckSeeds(options.Seeds, isLoopback && !options.HasSeedProviders, failures);

@@ -6,8 +6,8 @@ namespace Gossip.Tests.Messaging;
 public sealed class HandledRuleTests
 {
     private static readonly TargetResult Handled = new(Node("handled"), SendOutcome.Handled, null);
-    private static readonly TargetResult Dead = Answer.MemberLeft.ToResult(Node("dead"));
-    private static readonly TargetResult Restarted = Answer.Refused(Refusal.WrongGeneration).ToResult(Node("restarted"));
+    private static readonly TargetResult Dead = Answer.MemberLeft.ToResult(Node("dead")).Targets[0];
+    private static readonly TargetResult Restarted = Answer.Refused(Refusal.WrongGeneration).ToResult(Node("restarted")).Targets[0];
 
     [Fact]
     public void Ended_targets_pass_only_beside_one_that_has_handled()
@@ -34,7 +34,7 @@ public sealed class HandledRuleTests
 
     [Fact]
     public void Target_that_forgot_the_sender_counts_as_living() =>
-        Assert.Contains($"{Node("living")}", FailureOf(new(Handled, Answer.SenderForgotten.ToResult(Node("living")))), StringComparison.Ordinal);
+        Assert.Contains($"{Node("living")}", FailureOf(new(Handled, Answer.SenderForgotten.ToResult(Node("living")).Targets[0])), StringComparison.Ordinal);
 
     [Fact]
     public void Empty_result_fails_with_its_reason()
