@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using System.Text.Json;
 using Gossip;
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Bench.Comparison;
+using Orleans.Bench.Messages;
 using Orleans.Bench.Silos;
-using Orleans.Runtime.Services;
 
 namespace Orleans.Bench.Calls;
 
@@ -50,7 +50,7 @@ internal static class WaitingCalls
     {
         var own = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
         var other = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Keys.Single(silo => !silo.Equals(own));
-        var service = new Services(services).Of(other);
+        var service = new PriceServices(services).Of(other);
         return PileUpAsync(count, message => service.HandleAsync(message).AsTask());
     }
 
@@ -81,7 +81,8 @@ internal static class WaitingCalls
         {
             await paused.WhenAsync(static report => report.Active == 2, cancellationToken);
             await sender.WhenAsync(static report => report.Active == 2, cancellationToken);
-            await sender.AskAsync<double>(verb == Verb.PileUpMessages ? Verb.SendToTag : Verb.CallServices, cancellationToken, "1"); // a warm-up
+            var warmUp = new Round(verb == Verb.PileUpMessages ? Side.Gossip : Side.GrainService, Shape.Single, TimeSpan.FromSeconds(3));
+            await sender.AskAsync<long>(Verb.Send, cancellationToken, JsonSerializer.Serialize(warmUp));
             await paused.SignalAsync("STOP");
             return await sender.AskAsync<WaitingCost>(verb, cancellationToken, count.ToString(CultureInfo.InvariantCulture));
         }
@@ -97,10 +98,5 @@ internal static class WaitingCalls
         var call = theirs.Select(read).Order().ElementAt(theirs.Count / 2);
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture, $"{count} wait for a paused silo, {unit} for each: message {message:0.0}, grain service {call:0.0}, ratio {message / call:0.00}"));
-    }
-
-    private sealed class Services(IServiceProvider services) : GrainServiceClient<IPriceService>(services)
-    {
-        public IPriceService Of(SiloAddress silo) => GetGrainService(silo);
     }
 }

@@ -1,16 +1,16 @@
 using System.Diagnostics;
 using System.Globalization;
-using Gossip.Bench.Machine;
+using Orleans.Bench.Messages;
 using Orleans.Bench.Silos;
 
 namespace Orleans.Bench.Comparison;
 
-/// <summary>Measures silos beside Microsoft's Redis clustering, and messages beside calls of a grain service. The two sides take turns.</summary>
+/// <summary>Measures silos beside Microsoft's Redis clustering. The two sides take turns.</summary>
 internal sealed class Rows(int runs, CancellationToken cancellationToken)
 {
     private const int FailingSilos = 4;
     private const int StartingSilos = 10;
-    private const int TaggedSilos = 5;
+    private const int RoundsOfEachRun = 8;
     private const string Grains = "100";
 
     /// <summary>The time before a failure. It lets the cluster settle, and Orleans adapt the timeout of its probes.</summary>
@@ -25,14 +25,14 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
         {
             await (name switch
             {
-                "kill" => CompareAsync("silo killed, until all grains answer, s", isRate: false, (isPeer, run) => FailAsync(isPeer, run, losesHost: false)),
-                "host" => CompareAsync("host lost, until all grains answer, s", isRate: false, (isPeer, run) => FailAsync(isPeer, run, losesHost: true)),
-                "tuned" => CompareAsync("host lost, both without EnableConnectionLivenessCheck, s", isRate: false, (isPeer, run) => FailAsync(isPeer, run, losesHost: true, isTuned: true)),
-                "beside-kill" => CompareAsync("silo killed, Redis with and without AddGossip, s", isRate: false, (isPeer, run) => FailAsync(usesRedis: true, run, losesHost: false, addsGossip: !isPeer)),
-                "beside-host" => CompareAsync("host lost, Redis with and without AddGossip, s", isRate: false, (isPeer, run) => FailAsync(usesRedis: true, run, losesHost: true, addsGossip: !isPeer)),
-                "beside-tuned" => CompareAsync("host lost, Redis with and without AddGossip, both without EnableConnectionLivenessCheck, s", isRate: false, (isPeer, run) => FailAsync(usesRedis: true, run, losesHost: true, isTuned: true, addsGossip: !isPeer)),
-                "start" => CompareAsync("ten silos start, until each sees all as active, s", isRate: false, (isPeer, _) => StartAsync(isPeer)),
-                _ => CompareMessagesAsync(),
+                "kill" => CompareAsync("silo killed, until all grains answer, s", (isPeer, run) => FailAsync(isPeer, run, losesHost: false)),
+                "host" => CompareAsync("host lost, until all grains answer, s", (isPeer, run) => FailAsync(isPeer, run, losesHost: true)),
+                "tuned" => CompareAsync("host lost, both without EnableConnectionLivenessCheck, s", (isPeer, run) => FailAsync(isPeer, run, losesHost: true, isTuned: true)),
+                "beside-kill" => CompareAsync("silo killed, Redis with and without AddGossip, s", (isPeer, run) => FailAsync(usesRedis: true, run, losesHost: false, addsGossip: !isPeer)),
+                "beside-host" => CompareAsync("host lost, Redis with and without AddGossip, s", (isPeer, run) => FailAsync(usesRedis: true, run, losesHost: true, addsGossip: !isPeer)),
+                "beside-tuned" => CompareAsync("host lost, Redis with and without AddGossip, both without EnableConnectionLivenessCheck, s", (isPeer, run) => FailAsync(usesRedis: true, run, losesHost: true, isTuned: true, addsGossip: !isPeer)),
+                "start" => CompareAsync("ten silos start, until each sees all as active, s", (isPeer, _) => StartAsync(isPeer)),
+                _ => MessageRows.MeasureAsync(runs * RoundsOfEachRun, cancellationToken),
             });
         }
 
@@ -65,25 +65,7 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
         return (await site.StartAsync(StartingSilos, usesRedis, remote: -1, cancellationToken)).TotalSeconds;
     }
 
-    private async Task CompareMessagesAsync()
-    {
-        await using var site = await Site.CreateAsync();
-        await site.StartAsync(TaggedSilos, usesRedis: false, remote: -1, cancellationToken);
-        await Compiler.WarmUpAsync("a message to five silos", CompiledAsync, async () =>
-        {
-            await SendAsync(isPeer: false, "64");
-            await SendAsync(isPeer: true, "64");
-        });
-
-        await CompareAsync("a message to five silos, 64 at a time, 1/s", isRate: true, (isPeer, _) => SendAsync(isPeer, "64"));
-        await CompareAsync("a message to five silos, one at a time, 1/s", isRate: true, (isPeer, _) => SendAsync(isPeer, "1"));
-
-        async Task<double> CompiledAsync() => (await Task.WhenAll(site.Silos.Select(silo => silo.AskAsync<double>(Verb.Compiled, cancellationToken)))).Sum();
-
-        Task<double> SendAsync(bool isPeer, string atATime) => site.Silos[0].AskAsync<double>(isPeer ? Verb.CallServices : Verb.SendToTag, cancellationToken, atATime);
-    }
-
-    private async Task CompareAsync(string what, bool isRate, Func<bool, int, Task<double>> measure)
+    private async Task CompareAsync(string what, Func<bool, int, Task<double>> measure)
     {
         List<double> ours = [], theirs = [];
         for (var run = 0; run < runs; run++)
@@ -97,8 +79,8 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
         var ratio = Deaths.Median([.. ours.Zip(theirs, static (one, other) => one / other)]);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"| {what} | {Describe(ours)} | {Describe(theirs)} | {ratio:0.00} |"));
 
-        string Describe(List<double> samples) => $"{Format(Deaths.Median(samples))} ({Format(isRate ? samples.Min() : samples.Max())})";
+        static string Describe(List<double> samples) => $"{Format(Deaths.Median(samples))} ({Format(samples.Max())})";
 
-        string Format(double value) => value.ToString(isRate ? "0" : "0.0", CultureInfo.InvariantCulture);
+        static string Format(double value) => value.ToString("0.0", CultureInfo.InvariantCulture);
     }
 }

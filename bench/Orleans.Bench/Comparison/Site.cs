@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Security.Cryptography;
 using Gossip.Bench.Machine;
 using Orleans.Bench.Silos;
@@ -22,6 +23,9 @@ internal sealed class Site(SeverableNetwork network) : IAsyncDisposable
     /// <inheritdoc cref="SiloSettings.AddsGossip"/>
     public bool AddsGossip { get; set; }
 
+    /// <inheritdoc cref="SiloSettings.Certificate"/>
+    public byte[]? Certificate { get; set; }
+
     public static async Task<Site> CreateAsync() =>
         new(await SeverableNetwork.TryCreateAsync() ?? throw new InvalidOperationException("Network namespaces are needed: Linux, root and the package iproute2."));
 
@@ -39,6 +43,7 @@ internal sealed class Site(SeverableNetwork network) : IAsyncDisposable
             Key = key,
             IgnoresConnections = IgnoresConnections,
             AddsGossip = AddsGossip,
+            Certificate = Certificate,
             Redis = usesRedis ? network.Left.Address : null,
         })));
         foreach (var silo in Silos)
@@ -54,6 +59,14 @@ internal sealed class Site(SeverableNetwork network) : IAsyncDisposable
         SeverableNetwork.Site HostOf(int index) => index == remote ? network.Right : network.Left;
 
         string Move(string address, int index) => address.Replace("127.0.0.1", HostOf(index).Address, StringComparison.Ordinal);
+    }
+
+    /// <summary>Counts the packets between the silos on the first silo's host, including TCP's own acknowledgements.</summary>
+    public long CountPackets()
+    {
+        const int PacketsColumn = 2;
+        var devices = File.ReadLines($"/proc/{Silos[0].ProcessId}/net/dev").Select(static line => line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries));
+        return long.Parse(devices.First(static columns => columns[0] == "lo")[PacketsColumn], CultureInfo.InvariantCulture);
     }
 
     public async Task CutAsync() => _ = await network.CutAsync() ? true : throw new InvalidOperationException("The network could not be cut.");

@@ -34,6 +34,9 @@ internal sealed record SiloSettings(
 
     /// <summary>Whether a silo on Redis also calls <c>AddGossip</c>, with its key and no other option.</summary>
     public bool AddsGossip { get; init; }
+
+    /// <summary>The certificate and key for Orleans' TLS, or null.</summary>
+    public byte[]? Certificate { get; init; }
 }
 
 /// <summary>A command to a silo.</summary>
@@ -66,11 +69,14 @@ internal static class Verb
     /// <summary>Calls a number of grains until each has answered, and returns the number of their silos.</summary>
     public const string CallAll = "call-all";
 
-    /// <summary>Sends messages to all silos, a number at a time, and returns the rate.</summary>
-    public const string SendToTag = "send-to-tag";
+    /// <summary>Plays a round of messages to all silos, and returns their number.</summary>
+    public const string Send = "send";
 
-    /// <summary>Does the same with calls of a grain service.</summary>
-    public const string CallServices = "call-services";
+    /// <summary>Returns the milliseconds that calls take beside a handler that blocks.</summary>
+    public const string SendAroundBlock = "send-around-block";
+
+    /// <summary>Returns the microseconds of processor time that the process has used.</summary>
+    public const string ProcessorTime = "processor-time";
 
     /// <summary>Begins a number of messages to the other silo, which is paused, and returns what each costs.</summary>
     public const string PileUpMessages = "pile-up-messages";

@@ -5,7 +5,7 @@ using Gossip;
 using Gossip.Bench.Machine;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Bench.Calls;
-using Orleans.Bench.Comparison;
+using Orleans.Bench.Messages;
 using Orleans.Placement;
 
 namespace Orleans.Bench.Silos;
@@ -38,8 +38,9 @@ internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo
         Verb.Call => await grains.GetGrain<IPlaceGrain>(long.Parse(command.Word, CultureInfo.InvariantCulture)).WhereAsync(),
         Verb.Count => membership.CurrentSnapshot.Members.Values.Count(static member => member.Status == SiloStatus.Active),
         Verb.CallAll => (await Task.WhenAll(Enumerable.Range(0, NumberOf(command)).Select(CallUntilAnsweredAsync))).Distinct(StringComparer.Ordinal).Count(),
-        Verb.SendToTag => await PriceSender.MeasureAsync(grains, NumberOf(command), static (sender, time) => sender.SendToTagAsync(time)),
-        Verb.CallServices => await PriceSender.MeasureAsync(grains, NumberOf(command), static (sender, time) => sender.CallServicesAsync(time)),
+        Verb.Send => await PriceSender.PlayAsync(grains, silo.Name, JsonSerializer.Deserialize<Round>(command.Word)!),
+        Verb.SendAroundBlock => await grains.GetGrain<IPriceSender>(0, silo.Name, grainClassNamePrefix: null).SendAroundBlockAsync(Enum.Parse<Side>(command.Word)),
+        Verb.ProcessorTime => Environment.CpuUsage.TotalTime.TotalMicroseconds,
         Verb.PileUpMessages => await WaitingCalls.PileUpMessagesAsync(services, NumberOf(command)),
         Verb.PileUpCalls => await WaitingCalls.PileUpCallsAsync(services, NumberOf(command)),
         Verb.Compiled => Compiler.Seconds,

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
-using Orleans.Bench.Comparison;
+using Orleans.Bench.Messages;
 using Orleans.Configuration;
 using StackExchange.Redis;
 
@@ -26,7 +26,7 @@ internal static class SiloHost
         using var host = Build(settings, logs: true);
         using var ended = new CancellationTokenSource();
         var desk = new TaskCompletionSource<SiloDesk>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var serving = Task.Run(() => ServeAsync(desk.Task, ended));
+        var serving = Task.Factory.StartNew(() => Serve(desk.Task, ended), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         await host.StartAsync(ended.Token);
         desk.SetResult(ActivatorUtilities.CreateInstance<SiloDesk>(host.Services));
         await serving;
@@ -49,6 +49,11 @@ internal static class SiloHost
             {
                 silo.AddGossip(options => options.EncryptionKeys.Add(settings.Key!));
             }
+
+            if (settings.Certificate is { } certificate)
+            {
+                SiloTls.Use(silo, certificate);
+            }
         });
 
         // Added after Orleans, so that it starts when the silo is running.
@@ -66,7 +71,7 @@ internal static class SiloHost
     private static ISiloBuilder UseRedis(ISiloBuilder silo, string address) =>
         silo.UseRedisClustering(options => options.ConfigurationOptions = ConfigurationOptions.Parse(address));
 
-    private static ISiloBuilder UseGossip(ISiloBuilder silo, SiloSettings settings) => silo.AddGossipHandler<PriceChanged, PriceHandler>().UseGossipClustering(options =>
+    private static ISiloBuilder UseGossip(ISiloBuilder silo, SiloSettings settings) => silo.AddGossipHandler<PriceHandler>().AddGossipHandler<NoteHandler>().UseGossipClustering(options =>
     {
         options.BindAddress = settings.Address;
         options.Table!.DataDirectory = settings.DataDirectory;
@@ -104,17 +109,18 @@ internal static class SiloHost
     }
 
     /// <summary>Reads standard input from the beginning, so that a silo also notices the end of its parent while it is starting.</summary>
-    private static async Task ServeAsync(Task<SiloDesk> desk, CancellationTokenSource ended)
+    /// <remarks>Even an asynchronous read of the console blocks a thread, which must not be one of the pool.</remarks>
+    private static void Serve(Task<SiloDesk> desk, CancellationTokenSource ended)
     {
         const int Stuck = 1;
         using var input = new StreamReader(Console.OpenStandardInput());
-        while (await input.ReadLineAsync() is { } line)
+        while (input.ReadLine() is { } line)
         {
-            _ = AnswerAsync(desk, JsonSerializer.Deserialize<Command>(line)!);
+            _ = Task.Run(() => AnswerAsync(desk, JsonSerializer.Deserialize<Command>(line)!));
         }
 
         _ = Task.Delay(StopPatience).ContinueWith(static _ => Environment.Exit(Stuck), TaskScheduler.Default);
-        await ended.CancelAsync();
+        ended.Cancel();
     }
 
     private static async Task AnswerAsync(Task<SiloDesk> desk, Command command)

@@ -1,0 +1,115 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json;
+using Gossip.Bench.Machine;
+using Orleans.Bench.Comparison;
+using Orleans.Bench.Silos;
+
+namespace Orleans.Bench.Messages;
+
+/// <summary>
+/// Measures a message to five silos beside calls of a grain service. Two rounds of the same side can differ by half, so rounds are many and short, in a
+/// random order. A ratio is the median over pairs of neighbouring rounds.
+/// </summary>
+internal sealed class MessageRows(Site site, int rounds, CancellationToken cancellationToken)
+{
+    private static readonly TimeSpan RoundTime = TimeSpan.FromMilliseconds(250);
+    private static readonly Side[] Sides = Enum.GetValues<Side>();
+
+    public static async Task<int> MeasureAsync(int rounds, CancellationToken cancellationToken)
+    {
+        Console.WriteLine("| A message to five silos | here, 1/s | peer, 1/s | ratio (middle half) | packets a call | µs of processor time a call |");
+        Console.WriteLine("|---|---:|---:|---:|---:|---:|");
+        await using (var secured = await Site.CreateAsync())
+        {
+            secured.Certificate = SiloTls.CreateCertificate();
+            await new MessageRows(secured, rounds, cancellationToken).CompareAsync(Shape.BesideTls);
+        }
+
+        await using var plain = await Site.CreateAsync();
+        var rows = new MessageRows(plain, rounds, cancellationToken);
+        await rows.CompareAsync(Shape.Plain);
+        await rows.CompareBlockingAsync();
+        return 0;
+    }
+
+    private static void Print(Shape shape, IEnumerable<Sample> samples)
+    {
+        var ours = samples.Where(static sample => sample.Side == Side.Gossip).ToList();
+        var theirs = samples.Where(static sample => sample.Side == Side.GrainService).ToList();
+        var ratios = ours.Zip(theirs, static (one, other) => one.Rate / other.Rate).Order().ToList();
+        Console.WriteLine(string.Create(
+            CultureInfo.InvariantCulture,
+            $"| {shape.Name} | {Median(ours, static s => s.Rate):0} | {Median(theirs, static s => s.Rate):0} "
+            + $"| {Deaths.Median(ratios):0.00} ({ratios[ratios.Count / 4]:0.00} to {ratios[ratios.Count * 3 / 4]:0.00}) "
+            + $"| {Median(ours, static s => s.Packets):0.00} and {Median(theirs, static s => s.Packets):0.00} "
+            + $"| {Median(ours, static s => s.Microseconds):0} and {Median(theirs, static s => s.Microseconds):0} |"));
+
+        static double Median(List<Sample> side, Converter<Sample, double> read) => Deaths.Median(side.ConvertAll(read));
+    }
+
+    private async Task CompareAsync(Shape[] shapes)
+    {
+        await site.StartAsync(Shape.Silos, usesRedis: false, remote: -1, cancellationToken);
+        await Compiler.WarmUpAsync("a message to five silos", () => SumAsync(Verb.Compiled), () => PlayEachAsync(shapes));
+        List<Sample> samples = [];
+        for (var round = 0; round < rounds; round++)
+        {
+            samples.AddRange(await PlayEachAsync(shapes));
+        }
+
+        foreach (var shape in shapes)
+        {
+            Print(shape, samples.Where(sample => sample.Shape == shape));
+        }
+    }
+
+    private async Task CompareBlockingAsync()
+    {
+        foreach (var side in Sides)
+        {
+            List<double> delays = [];
+            for (var round = 0; round < rounds; round++)
+            {
+                await PlayAsync(side, Shape.Many); // the worst case: after quick handlers, one thread runs them all
+                delays.Add(await site.Silos[0].AskAsync<double>(Verb.SendAroundBlock, cancellationToken, side.ToString()));
+            }
+
+            Console.WriteLine(string.Create(
+                CultureInfo.InvariantCulture, $"{side}: beside a handler that blocks, calls take {Deaths.Median(delays):0.0} ms, and at most {delays.Max():0.0} ms."));
+        }
+    }
+
+    private async Task<List<Sample>> PlayEachAsync(Shape[] shapes)
+    {
+        List<Sample> samples = [];
+        foreach (var shape in shapes.Shuffle())
+        {
+            foreach (var side in Sides.Shuffle())
+            {
+                samples.Add(await PlayAsync(side, shape));
+            }
+        }
+
+        return samples;
+    }
+
+    private async Task<Sample> PlayAsync(Side side, Shape shape)
+    {
+        var round = JsonSerializer.Serialize(new Round(side, shape, RoundTime));
+        var microsecondsBefore = await SumAsync(Verb.ProcessorTime);
+        var packetsBefore = site.CountPackets();
+        var clock = Stopwatch.StartNew();
+        var counts = await Task.WhenAll(site.Silos.Take(shape.SendingSilos).Select(silo => silo.AskAsync<double>(Verb.Send, cancellationToken, round)));
+        var seconds = clock.Elapsed.TotalSeconds;
+        var packets = site.CountPackets() - packetsBefore;
+        var microseconds = await SumAsync(Verb.ProcessorTime) - microsecondsBefore;
+        var calls = counts.Sum();
+        return new Sample(side, shape, calls / seconds, packets / calls, microseconds / calls);
+    }
+
+    private async Task<double> SumAsync(string verb) => (await Task.WhenAll(site.Silos.Select(silo => silo.AskAsync<double>(verb, cancellationToken)))).Sum();
+
+    /// <summary>One round: its calls a second, and what all silos together spend on each call.</summary>
+    private sealed record Sample(Side Side, Shape Shape, double Rate, double Packets, double Microseconds);
+}
