@@ -111,7 +111,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
 
     private async Task ContinueAsync(ValueTask running, int index)
     {
-        await AwaitHandlerAsync(running).ConfigureAwait(false);
+        await AwaitHandlerAsync(running, index).ConfigureAwait(false);
         AnswerPath? unflushed = null;
         SendAnswer(index, ref unflushed);
         do
@@ -122,7 +122,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
                 if (!next.IsCompletedSuccessfully)
                 {
                     unflushed?.Send(mayDefer: false);
-                    await AwaitHandlerAsync(next).ConfigureAwait(false);
+                    await AwaitHandlerAsync(next, index).ConfigureAwait(false);
                 }
 
                 SendAnswer(index, ref unflushed);
@@ -171,10 +171,14 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
         }
     }
 
-    private async ValueTask AwaitHandlerAsync(ValueTask running)
+    private async ValueTask AwaitHandlerAsync(ValueTask running, int index)
     {
         dispatcher.Suspend(this);
         await running.AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // only a logging provider can throw here
         dispatcher.Resume(this);
+        if (_messages[index].Handler.Running > 1) // without the lock, the count is a hint
+        {
+            _messages[index].Answers?.Outlet?.SendSoon();
+        }
     }
 }

@@ -14,6 +14,7 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, Overload
     private static readonly TimeSpan Delay = TimeSpan.FromMicroseconds(250);
 
     private readonly NumberRanges _handled = new(AnswerFields.MaxCount); // messages that were handled, and whose answers are not in a frame yet
+    private long _endsAt; // valid while WakeAt is set
     private int _unsent; // the number of answers added since the last packet was sent
     private bool _isDue;
 
@@ -62,10 +63,12 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, Overload
     {
         if (mayDefer && WakeAt == long.MaxValue)
         {
-            outbox.WakeBy(WakeAt = now + Delay.Ticks);
+            _endsAt = now + Delay.Ticks;
+            WakeAt = now + BlockedThreads.Patience.Ticks;
+            outbox.WakeBy(WakeAt);
         }
 
-        var isOver = !mayDefer || now >= WakeAt;
+        var isOver = !mayDefer || now >= _endsAt;
         _isDue |= isOver;
         return isOver;
     }

@@ -238,6 +238,13 @@ internal sealed class LaneEngine
         }
     }
 
+    /// <inheritdoc cref="AnswerPath.SendSoon"/>
+    public void SendAnswersSoon(long now)
+    {
+        Answers.End();
+        RequestTransmission(LaneUrgency.Deferred, now);
+    }
+
     /// <summary>Resends the answers that the other node has not acknowledged, because this node is stopping.</summary>
     public void ResendAnswers(long now)
     {

@@ -12,6 +12,12 @@ internal abstract class AnswerPath
     /// <summary>Records the outcome of a message or request.</summary>
     public abstract void Add(MessageMode mode, ulong sequence, in Answer answer);
 
+    /// <summary>Lets the thread pool send the recorded answers, so that those of the handlers that end meanwhile share the packet.</summary>
+    public virtual void SendSoon()
+    {
+        // Only lanes put several answers into a packet.
+    }
+
     /// <summary>Sends the recorded answers.</summary>
     /// <param name="mayDefer">
     /// Whether the calling thread has more messages to handle. If true, sending may be deferred, so that several answers share a packet.

@@ -61,14 +61,17 @@ internal class SendPart : PendingCall
 /// </summary>
 internal abstract class JointSend : SendPart, IChainedWork
 {
-    private readonly WorkChain _callers;
+    private readonly LaneTable _lanes;
+    private readonly bool _isCallerScheduled = ScheduledCallers.IsCallerScheduled;
     private CancellationTokenRegistration _cancellation;
     private Exception? _error;
     private int _open;
 
-    protected JointSend(WorkChain callers, int parts)
+    protected JointSend(LaneTable lanes, int parts)
     {
-        (Whole, _callers, _open) = (this, callers, parts + 1); // one more, until EndSending
+        Whole = this;
+        _lanes = lanes;
+        _open = parts + 1; // one more, until EndSending
         for (var i = 1; i < parts; i++)
         {
             Next = new SendPart { Whole = this, Next = Next };
@@ -87,14 +90,18 @@ internal abstract class JointSend : SendPart, IChainedWork
 
         if (CountDown())
         {
-            _callers.Add(this);
+            _lanes.Callers.Add(this);
         }
     }
 
     public int Run()
     {
-        _cancellation.Unregister();
-        Complete(_error is not null ? null : Next is null ? Result : Combine(), _error);
+        if (_isCallerScheduled)
+        {
+            _lanes.OnResumingScheduledCaller();
+        }
+
+        Finish();
         return 1;
     }
 
@@ -107,8 +114,20 @@ internal abstract class JointSend : SendPart, IChainedWork
         _cancellation = cancellationToken.UnsafeRegister(static (state, token) => ((JointSend)state!).Cancel(token), this);
         if (CountDown())
         {
-            Run();
+            Finish();
         }
+    }
+
+    private void Finish()
+    {
+        _cancellation.Unregister();
+        if (_error is { } error)
+        {
+            Complete(result: null, error);
+            return;
+        }
+
+        Complete(Next is null ? Result : Combine(), error: null);
     }
 
     /// <summary>Returns true when nothing is left to wait for.</summary>
@@ -169,7 +188,7 @@ internal abstract class JointSend : SendPart, IChainedWork
 }
 
 /// <summary>A <see cref="JointSend"/> that converts the result and ends the measurement, because each further await would cost a state machine.</summary>
-internal sealed class JointSend<TResult>(WorkChain callers, int parts, Func<SendResult, TResult> convert) : JointSend(callers, parts)
+internal sealed class JointSend<TResult>(LaneTable lanes, int parts, Func<SendResult, TResult> convert) : JointSend(lanes, parts)
 {
     private AsyncTaskMethodBuilder<TResult> _completion; // unlike a TaskCompletionSource, it is no further object
     private CallMeasurement _measurement;

@@ -113,7 +113,7 @@ internal sealed class MessageSender(
             return sending.IsCompletedSuccessfully ? new(convert(sending.Result)) : ConvertAsync(sending, convert);
         }
 
-        var (call, now) = (new JointSend<TResult>(lanes.Callers, to.Length, convert), lanes.Now);
+        var (call, now) = (new JointSend<TResult>(lanes, to.Length, convert), lanes.Now);
         var part = (SendPart)call;
         for (var i = 0; i < to.Length; i++, part = part.Next!)
         {
@@ -305,7 +305,7 @@ internal sealed class MessageSender(
             return fallback.RequestAsync(recipient.Instance, body, timeout, isLibraryRequest, cancellationToken);
         }
 
-        var request = new LaneRequest(peer)
+        var request = new LaneRequest(lanes, peer)
         {
             Kind = new(type, options.Topic),
             Timeout = timeout,
@@ -407,7 +407,7 @@ internal sealed class MessageSender(
             return failure.ToResult(to.Instance);
         }
 
-        var tail = new JointSend<SendResult>(lanes.Callers, parts: 1, Unchanged) { Kind = new(type) };
+        var tail = new JointSend<SendResult>(lanes, parts: 1, Unchanged) { Kind = new(type) };
         Begin(tail, to, message, options with { Timeout = partsResult.TimeLeft }, lanes.Now, token);
         return await tail.WaitAsync(measurement: default, token).ConfigureAwait(false);
     }

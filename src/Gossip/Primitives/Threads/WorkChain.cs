@@ -25,9 +25,6 @@ internal sealed class WorkChain : IThreadPoolWorkItem
     /// <summary>The average time of a call below which calls count as quick.</summary>
     private static readonly TimeSpan QuickCall = TimeSpan.FromMicroseconds(5);
 
-    /// <summary>The time after which work gets another thread, if a call blocks although calls were quick. Timers on Windows take up to 16 ms.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(1);
-
     private readonly ConcurrentQueue<IChainedWork> _queue = new();
     private readonly Action? _afterBurst;
     private readonly ITimer _watchdog;
@@ -45,6 +42,9 @@ internal sealed class WorkChain : IThreadPoolWorkItem
         using var flow = ExecutionContext.IsFlowSuppressed() ? default : ExecutionContext.SuppressFlow();
         _watchdog = TimeProvider.System.CreateTimer(_ => OnWatchdog(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
+
+    /// <summary>The time after which work gets another thread, if a call blocks although calls were quick. Timers on Windows take up to 16 ms.</summary>
+    public TimeSpan Patience { get; init; } = TimeSpan.FromMilliseconds(1);
 
     public bool HasWaiting => !_queue.IsEmpty;
 

@@ -1,5 +1,3 @@
-using Gossip.Primitives;
-
 namespace Gossip.Messaging;
 
 /// <summary>One generation of another node: takes the calls to it, the answers to its calls, and the news about it. Thread-safe.</summary>
@@ -35,8 +33,6 @@ internal sealed class LanePeer : AnswerPath
     public bool ReadsBundles { get; set; }
 
     public OverloadRule Rule => _table.Context.Rule;
-
-    public WorkChain Callers => _table.Callers;
 
     /// <summary>Sends the best-effort messages to the other node. They do not use the lanes.</summary>
     public DatagramOutbox Datagrams { get; }
@@ -119,6 +115,12 @@ internal sealed class LanePeer : AnswerPath
             using var turn = Lane.BeginTurn();
             _engine.SendAnswers(mayDefer, _table.Now);
         }
+    }
+
+    public override void SendSoon()
+    {
+        using var turn = Lane.BeginTurn();
+        _engine.SendAnswersSoon(Lane.ReadTime().Now);
     }
 
     /// <inheritdoc cref="LaneEngine.ResendAnswers"/>

@@ -4,8 +4,9 @@ using Gossip.Primitives;
 namespace Gossip.Messaging;
 
 /// <summary>A request that waits for its reply, and the source of the task that its sender awaits.</summary>
-internal sealed class LaneRequest(LanePeer peer) : PendingCall, IValueTaskSource<(NodeInstance Target, Answer Answer)>, IChainedWork
+internal sealed class LaneRequest(LaneTable lanes, LanePeer peer) : PendingCall, IValueTaskSource<(NodeInstance Target, Answer Answer)>, IChainedWork
 {
+    private readonly bool _isCallerScheduled = ScheduledCallers.IsCallerScheduled;
     private ManualResetValueTaskSourceCore<bool> _completion;
     private CancellationTokenRegistration _cancellation;
     private Answer _answer;
@@ -22,7 +23,7 @@ internal sealed class LaneRequest(LanePeer peer) : PendingCall, IValueTaskSource
     public override void End(in Answer answer)
     {
         _answer = answer;
-        peer.Callers.Add(this);
+        lanes.Callers.Add(this);
     }
 
     public (NodeInstance Target, Answer Answer) GetResult(short token)
@@ -44,6 +45,11 @@ internal sealed class LaneRequest(LanePeer peer) : PendingCall, IValueTaskSource
 
     int IChainedWork.Run()
     {
+        if (_isCallerScheduled)
+        {
+            lanes.OnResumingScheduledCaller();
+        }
+
         _completion.SetResult(true);
         return 1;
     }

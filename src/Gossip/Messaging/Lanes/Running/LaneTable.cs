@@ -39,7 +39,10 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
     public BackgroundWorkTracker BackgroundWork => backgroundWork;
 
     /// <summary>Resumes the callers whose calls have ended.</summary>
-    public WorkChain Callers { get; } = new();
+    public WorkChain Callers { get; } = new() { Patience = BlockedThreads.Patience };
+
+    /// <summary>The subject is threads, so it uses real time, also in a node with a virtual clock.</summary>
+    public ScheduledCallers Scheduled { get; } = new(TimeProvider.System, static marker => ThreadPool.UnsafeQueueUserWorkItem(marker, preferLocal: true));
 
     public long Now => host.TimeProvider.GetTicks();
 
@@ -49,6 +52,9 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
     public int KnownPeers => _peers.Count;
 
     public IEnumerable<NodeId> Peers => _peers.Keys.Order();
+
+    /// <inheritdoc cref="ScheduledCallers.OnResuming"/>
+    public void OnResumingScheduledCaller() => Scheduled.OnResuming(hasCompany: Callers.HasWaiting);
 
     /// <summary>
     /// Gets the peer for a recipient. Returns null when the recipient has not announced lanes, or must stay with the <see cref="Fallback"/>.

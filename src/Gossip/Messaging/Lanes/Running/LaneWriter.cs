@@ -5,7 +5,7 @@ namespace Gossip.Messaging;
 /// <summary>
 /// Takes the packets of a lane, has them sealed into the buffer of its connection, and writes that buffer. The engine asks for one transmission at a time.
 /// </summary>
-internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDriver lane) : IThreadPoolWorkItem, IChainedWork
+internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDriver lane) : IThreadPoolWorkItem, IChainedWork, IHeldWrite
 {
     /// <summary>The largest number of frames that share a system call.</summary>
     private const int MaxFramesPerWrite = 16;
@@ -16,10 +16,14 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
     private bool _isDeferred; // the transmission is waiting for a pool thread
     private long _deferredAt;
 
+    private bool FollowsScheduledCallers => table.Scheduled.AreQueued && ScheduledCallers.IsCallerScheduled;
+
+    private bool ExpectsMoreCalls => table.Callers is { IsInBurst: true, HasWaiting: true } || FollowsScheduledCallers;
+
     /// <summary>Called after each input to the engine.</summary>
     public void Request(LaneUrgency urgency)
     {
-        if (urgency == LaneUrgency.Inline && table.Callers is { IsInBurst: true, HasWaiting: true })
+        if (urgency == LaneUrgency.Inline && ExpectsMoreCalls)
         {
             Transmit(LaneUrgency.Deferred); // otherwise the first message of each burst would travel alone
         }
@@ -53,6 +57,8 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
 
     void IThreadPoolWorkItem.Execute() => TakeOver(LaneUrgency.Complete);
 
+    void IHeldWrite.Release() => TakeOver(LaneUrgency.Inline); // a loop would chase a running caller, with a frame for every few messages
+
     int IChainedWork.Run()
     {
         TakeOver(LaneUrgency.Complete);
@@ -74,6 +80,11 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
 
         _deferredAt = lane.Now;
         Volatile.Write(ref _isDeferred, true);
+        if (FollowsScheduledCallers && table.Scheduled.TryHold(this))
+        {
+            return;
+        }
+
         if (table.Callers.IsInBurst)
         {
             table.Callers.Add(this); // behind the other callers of the burst, whose next messages then share the frame
