@@ -68,16 +68,19 @@ internal sealed class MessageRows(Site site, int rounds, CancellationToken cance
     {
         foreach (var side in Sides)
         {
+            await AskAsync(side); // compiles the code of the blocking message
             List<double> delays = [];
             for (var round = 0; round < rounds; round++)
             {
                 await PlayAsync(side, Shape.Many); // the worst case: after quick handlers, one thread runs them all
-                delays.Add(await site.Silos[0].AskAsync<double>(Verb.SendAroundBlock, cancellationToken, side.ToString()));
+                delays.Add(await AskAsync(side));
             }
 
             Console.WriteLine(string.Create(
                 CultureInfo.InvariantCulture, $"{side}: beside a handler that blocks, calls take {Deaths.Median(delays):0.0} ms, and at most {delays.Max():0.0} ms."));
         }
+
+        Task<double> AskAsync(Side side) => site.Silos[0].AskAsync<double>(Verb.SendAroundBlock, cancellationToken, side.ToString());
     }
 
     private async Task<List<Sample>> PlayEachAsync(Shape[] shapes)

@@ -27,7 +27,7 @@ internal sealed class HandlerDispatcher(OverloadRule rule, Func<InboundMessage, 
     private TaskCompletionSource? _idle;
 
     /// <summary>Gives threads to the slots that have got a message.</summary>
-    private readonly WorkChain _chain = new(HandlerSlot.FlushAnswers) { Patience = BlockedThreads.Patience };
+    private readonly WorkChain _chain = new(HandlerSlot.FlushAnswers) { Patience = BlockingCheck.DelayAt };
 
     /// <summary>Names this node in a refusal.</summary>
     public Func<string> DescribeNode { get; init; } = static () => "the target";

@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Messaging;
@@ -64,7 +65,7 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, Overload
         if (mayDefer && WakeAt == long.MaxValue)
         {
             _endsAt = now + Delay.Ticks;
-            WakeAt = now + BlockedThreads.Patience.Ticks;
+            WakeAt = now + BlockingCheck.DelayAt(now).Ticks;
             outbox.WakeBy(WakeAt);
         }
 

@@ -43,8 +43,8 @@ internal sealed class WorkChain : IThreadPoolWorkItem
         _watchdog = TimeProvider.System.CreateTimer(_ => OnWatchdog(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>The time after which work gets another thread, if a call blocks although calls were quick. Timers on Windows take up to 16 ms.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromMilliseconds(1);
+    /// <summary>Gets, from the current time, the wait until work gets another thread if a quick thread blocks. Timers on Windows take 16 ms.</summary>
+    public Func<long, TimeSpan> Patience { get; init; } = static _ => TimeSpan.FromMilliseconds(1);
 
     public bool HasWaiting => !_queue.IsEmpty;
 
@@ -87,7 +87,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
         else if (!Volatile.Read(ref _isWatched) && HasWaiting && !Interlocked.Exchange(ref _isWatched, true))
         {
             _hasMoved = false;
-            _watchdog.Change(Patience, Timeout.InfiniteTimeSpan);
+            _watchdog.Change(Patience(TimeProvider.System.GetTicks()), Timeout.InfiniteTimeSpan);
         }
     }
 

@@ -39,10 +39,11 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
     public BackgroundWorkTracker BackgroundWork => backgroundWork;
 
     /// <summary>Resumes the callers whose calls have ended.</summary>
-    public WorkChain Callers { get; } = new() { Patience = BlockedThreads.Patience };
+    public WorkChain Callers { get; } = new() { Patience = BlockingCheck.DelayAt };
 
     /// <summary>The subject is threads, so it uses real time, also in a node with a virtual clock.</summary>
-    public ScheduledCallers Scheduled { get; } = new(TimeProvider.System, static marker => ThreadPool.UnsafeQueueUserWorkItem(marker, preferLocal: true));
+    public ScheduledCallers Scheduled { get; } =
+        new(TimeProvider.System, static marker => ThreadPool.UnsafeQueueUserWorkItem(marker, preferLocal: true), host.Defer);
 
     public long Now => host.TimeProvider.GetTicks();
 

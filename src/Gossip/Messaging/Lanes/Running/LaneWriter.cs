@@ -5,7 +5,7 @@ namespace Gossip.Messaging;
 /// <summary>
 /// Takes the packets of a lane, has them sealed into the buffer of its connection, and writes that buffer. The engine asks for one transmission at a time.
 /// </summary>
-internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDriver lane) : IThreadPoolWorkItem, IChainedWork, IHeldWrite
+internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDriver lane) : IThreadPoolWorkItem, IChainedWork
 {
     /// <summary>The largest number of frames that share a system call.</summary>
     private const int MaxFramesPerWrite = 16;
@@ -16,7 +16,8 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
     private bool _isDeferred; // the transmission is waiting for a pool thread
     private long _deferredAt;
 
-    private bool FollowsScheduledCallers => table.Scheduled.AreQueued && ScheduledCallers.IsCallerScheduled;
+    /// <summary>The library's own threads never wait for such callers, because they work when the pool does not.</summary>
+    private bool FollowsScheduledCallers => table.Scheduled.AreBusy && Thread.CurrentThread.IsThreadPoolThread;
 
     private bool ExpectsMoreCalls => table.Callers is { IsInBurst: true, HasWaiting: true } || FollowsScheduledCallers;
 
@@ -56,8 +57,6 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
     }
 
     void IThreadPoolWorkItem.Execute() => TakeOver(LaneUrgency.Complete);
-
-    void IHeldWrite.Release() => TakeOver(LaneUrgency.Inline); // a loop would chase a running caller, with a frame for every few messages
 
     int IChainedWork.Run()
     {

@@ -10,21 +10,28 @@ namespace Gossip.Messaging;
 /// A write cannot just queue behind those callers: a pool thread runs its own queue from one end, and idle threads steal from the other. So a marker goes
 /// into that queue beside each caller, and the last marker to run releases the writes. No thread waits, and no timer is needed.
 /// </remarks>
-internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWorkItem> queueBesideCaller) : IThreadPoolWorkItem
+internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWorkItem> queueBesideCaller, Action<IThreadPoolWorkItem> defer) : IThreadPoolWorkItem
 {
     /// <summary>The time after which the next marker releases the writes, although slow callers are left or new ones keep coming.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMicroseconds(500);
+    public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(2);
+
+    /// <summary>The time after a burst in which the next one is likely: about a round trip between busy silos.</summary>
+    public static readonly TimeSpan BurstGap = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock _gate = new();
-    private List<IHeldWrite>? _held;
+    private List<IThreadPoolWorkItem>? _held;
     private long _releaseAt;
+    private long _busyUntil = long.MinValue;
     private int _markers;
 
     /// <summary>Whether the calling code would resume on a scheduler of its own.</summary>
     public static bool IsCallerScheduled => TaskScheduler.Current != TaskScheduler.Default;
 
+    /// <summary>Whether such callers send in bursts. A write that goes through the pool then mostly finds company: answers share a frame with calls.</summary>
+    public bool AreBusy => AreQueued || (Volatile.Read(ref _busyUntil) is > long.MinValue and var until && time.GetTicks() < until);
+
     /// <summary>Whether resumed callers have yet to run.</summary>
-    public bool AreQueued => Volatile.Read(ref _markers) > 0;
+    private bool AreQueued => Volatile.Read(ref _markers) > 0;
 
     /// <summary>Called just before such a caller is resumed, on the same thread.</summary>
     /// <param name="hasCompany">Whether further callers are about to be resumed. The next message of a single caller is never held.</param>
@@ -37,8 +44,8 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
         }
     }
 
-    /// <summary>Returns false if no caller is left to wait for.</summary>
-    public bool TryHold(IHeldWrite write)
+    /// <summary>Holds a write, and later defers it. Returns false if no caller is left to wait for.</summary>
+    public bool TryHold(IThreadPoolWorkItem write)
     {
         if (!AreQueued)
         {
@@ -63,14 +70,16 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
         }
     }
 
-    void IThreadPoolWorkItem.Execute() => PassMarker()?.ForEach(static write => write.Release());
+    void IThreadPoolWorkItem.Execute() => PassMarker()?.ForEach(defer);
 
-    private List<IHeldWrite>? PassMarker()
+    private List<IThreadPoolWorkItem>? PassMarker()
     {
         lock (_gate)
         {
             var isLast = Interlocked.Decrement(ref _markers) == 0;
-            if (!isLast && time.GetTicks() < _releaseAt)
+            var now = time.GetTicks();
+            Volatile.Write(ref _busyUntil, now + BurstGap.Ticks);
+            if (!isLast && now < _releaseAt)
             {
                 return null;
             }
@@ -80,11 +89,4 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
             return due;
         }
     }
-}
-
-/// <summary>A write that waits for <see cref="ScheduledCallers"/>.</summary>
-internal interface IHeldWrite
-{
-    /// <summary>Writes, without throwing.</summary>
-    void Release();
 }

@@ -1,0 +1,16 @@
+namespace Gossip.Primitives;
+
+/// <summary>
+/// Chooses when a timer frees the work behind a thread that may block. Nearly each burst sets such timers, and each firing wakes two threads, although
+/// almost nothing blocks. So they all fire at the same few moments.
+/// </summary>
+internal static class BlockingCheck
+{
+    /// <summary>With <see cref="LeastWait"/> and a timer that is 4 ms late, the delay stays below 16 ms.</summary>
+    private const long Period = 10 * TimeSpan.TicksPerMillisecond;
+
+    /// <summary>A quick burst has moved on by then.</summary>
+    private const long LeastWait = TimeSpan.TicksPerMillisecond;
+
+    public static TimeSpan DelayAt(long now) => TimeSpan.FromTicks(LeastWait + Period - ((now + LeastWait) % Period));
+}
