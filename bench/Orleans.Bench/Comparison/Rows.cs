@@ -10,7 +10,7 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
 {
     private const int FailingSilos = 4;
     private const int StartingSilos = 10;
-    private const int RoundsOfEachRun = 8;
+    private const int RoundsOfEachRun = 4;
     private const string Grains = "100";
 
     /// <summary>The time before a failure. It lets the cluster settle, and Orleans adapt the timeout of its probes.</summary>

@@ -13,7 +13,10 @@ namespace Orleans.Bench.Messages;
 /// </summary>
 internal sealed class MessageRows(Site site, int rounds, CancellationToken cancellationToken)
 {
-    private static readonly TimeSpan RoundTime = TimeSpan.FromMilliseconds(250);
+    /// <summary>The metrics record the first calls of each second in full, so a shorter round would overstate their cost.</summary>
+    private static readonly TimeSpan RoundTime = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan WarmUpTime = TimeSpan.FromMilliseconds(250);
     private static readonly Side[] Sides = Enum.GetValues<Side>();
 
     public static async Task<int> MeasureAsync(int rounds, CancellationToken cancellationToken)
@@ -51,11 +54,11 @@ internal sealed class MessageRows(Site site, int rounds, CancellationToken cance
     private async Task CompareAsync(Shape[] shapes)
     {
         await site.StartAsync(Shape.Silos, usesRedis: false, remote: -1, cancellationToken);
-        await Compiler.WarmUpAsync("a message to five silos", () => SumAsync(Verb.Compiled), () => PlayEachAsync(shapes));
+        await Compiler.WarmUpAsync("a message to five silos", () => SumAsync(Verb.Compiled), () => PlayEachAsync(shapes, WarmUpTime));
         List<Sample> samples = [];
         for (var round = 0; round < rounds; round++)
         {
-            samples.AddRange(await PlayEachAsync(shapes));
+            samples.AddRange(await PlayEachAsync(shapes, RoundTime));
         }
 
         foreach (var shape in shapes)
@@ -72,7 +75,7 @@ internal sealed class MessageRows(Site site, int rounds, CancellationToken cance
             List<double> delays = [];
             for (var round = 0; round < rounds; round++)
             {
-                await PlayAsync(side, Shape.Many); // the worst case: after quick handlers, one thread runs them all
+                await PlayAsync(side, Shape.Many, WarmUpTime); // the worst case: after quick handlers, one thread runs them all
                 delays.Add(await AskAsync(side));
             }
 
@@ -83,23 +86,23 @@ internal sealed class MessageRows(Site site, int rounds, CancellationToken cance
         Task<double> AskAsync(Side side) => site.Silos[0].AskAsync<double>(Verb.SendAroundBlock, cancellationToken, side.ToString());
     }
 
-    private async Task<List<Sample>> PlayEachAsync(Shape[] shapes)
+    private async Task<List<Sample>> PlayEachAsync(Shape[] shapes, TimeSpan time)
     {
         List<Sample> samples = [];
         foreach (var shape in shapes.Shuffle())
         {
             foreach (var side in Sides.Shuffle())
             {
-                samples.Add(await PlayAsync(side, shape));
+                samples.Add(await PlayAsync(side, shape, time));
             }
         }
 
         return samples;
     }
 
-    private async Task<Sample> PlayAsync(Side side, Shape shape)
+    private async Task<Sample> PlayAsync(Side side, Shape shape, TimeSpan time)
     {
-        var round = JsonSerializer.Serialize(new Round(side, shape, RoundTime));
+        var round = JsonSerializer.Serialize(new Round(side, shape, time));
         var microsecondsBefore = await SumAsync(Verb.ProcessorTime);
         var packetsBefore = site.CountPackets();
         var clock = Stopwatch.StartNew();

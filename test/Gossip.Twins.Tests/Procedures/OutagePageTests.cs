@@ -34,7 +34,7 @@ public sealed class OutagePageTests
         }
 
         // Step 3
-        Assert.Contains(last.Address, await last.RunToolAsync("table", "recover"), StringComparison.Ordinal);
+        Assert.Contains(last.HostName, await last.RunToolAsync("table", "recover"), StringComparison.Ordinal);
         await last.RunToolAsync("table", "recover", "--yes");
         Assert.Contains(last.Address, await last.RunToolAsync("table", "status"), StringComparison.Ordinal);
 

@@ -14,6 +14,8 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
 
     public string Address => machine.Address;
 
+    public string HostName => $"host-{Address.Replace('.', '-')}";
+
     /// <summary>Gets the latest process.</summary>
     public TestProcess Process { get; private set; } = null!;
 

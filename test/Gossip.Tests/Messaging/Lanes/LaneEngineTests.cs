@@ -216,6 +216,11 @@ public sealed class LaneEngineTests
                     Lane.AddAnswer(mode, sequence, new Answer(SendOutcome.Handled, Reply: MessagePayload.FromText("yes")));
                 }
 
+                if (sequence % 5 == 0)
+                {
+                    Lane.SendAnswersSoon(Now);
+                }
+
                 Lane.SendAnswers(mayDefer: _world.Random.Next(2) == 0, Now);
             }));
         }

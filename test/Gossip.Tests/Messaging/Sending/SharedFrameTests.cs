@@ -32,6 +32,31 @@ public class SharedFrameTests
         Assert.Equal(Messages, receipts.Sum());
     }
 
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(20, 0)]
+    public async Task Handlers_that_await_share_a_receipt_and_a_single_one_answers_at_once(int count, int receiptsAtOnce)
+    {
+        var (cluster, a, b) = Pair();
+        var receipts = CountReceipts(cluster, b);
+        var ends = new ConcurrentQueue<TaskCompletionSource>();
+        using var handler = b.Messages.Handle(Type, (_, _) =>
+        {
+            var end = new TaskCompletionSource();
+            ends.Enqueue(end);
+            return new ValueTask(end.Task);
+        });
+        var sends = Task.WhenAll(Enumerable.Range(0, count).Select(number => SendAsync(a, b, number, Token)));
+        await cluster.RunUntil(() => ends.Count == count && !b.Messages.Service.IsBusy);
+
+        await Task.Run(() => Array.ForEach([.. ends], static end => end.SetResult()), Token);
+        await Awaiting.UntilAsync(() => b.Messages.Service.RunningHandlers == 0);
+
+        Assert.Equal(receiptsAtOnce, receipts.Count);
+        await cluster.Run(sends);
+        Assert.Equal([count], receipts);
+    }
+
     [Fact]
     public async Task Sender_without_shared_receipts_gets_one_receipt_per_message()
     {

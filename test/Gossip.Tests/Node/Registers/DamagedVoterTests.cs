@@ -118,13 +118,17 @@ public sealed class DamagedVoterTests : IAsyncLifetime
     [Fact]
     public async Task No_succession_starts_by_itself_beside_the_only_copy_if_that_is_damaged()
     {
-        await KillAsync("a", "b", "c");
+        // A slow disk may not have written c's log yet, and a bit in an empty log is no damage. These writes need c.
+        await KillAsync("b");
+        await CountToAsync(20);
+        await KillAsync("a", "c");
         Array.ForEach(["a", "b"], name => Directory.Delete(PathOf(name), recursive: true));
         Change(PathOf("c", Store, "log-0"), static (bytes, end) => bytes[end / 2] ^= 1);
 
         await StartAsync("c", "a", "b");
         await _cluster.PassAsync(40);
 
+        AssertLogged("is damaged");
         await _cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "was damaged");
     }
 

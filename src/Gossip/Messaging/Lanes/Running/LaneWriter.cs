@@ -56,7 +56,15 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
         }
     }
 
-    void IThreadPoolWorkItem.Execute() => TakeOver(LaneUrgency.Complete);
+    void IThreadPoolWorkItem.Execute()
+    {
+        // A burst may have begun while this waited in the pool.
+        var mayWait = Volatile.Read(ref _isDeferred) && FollowsScheduledCallers && table.Now - _deferredAt < ScheduledCallers.Patience.Ticks;
+        if (!mayWait || !table.Scheduled.TryHold(this))
+        {
+            TakeOver(LaneUrgency.Complete);
+        }
+    }
 
     int IChainedWork.Run()
     {

@@ -10,7 +10,8 @@ namespace Gossip.Messaging;
 /// A write cannot just queue behind those callers: a pool thread runs its own queue from one end, and idle threads steal from the other. So a marker goes
 /// into that queue beside each caller, and the last marker to run releases the writes. No thread waits, and no timer is needed.
 /// </remarks>
-internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWorkItem> queueBesideCaller, Action<IThreadPoolWorkItem> defer) : IThreadPoolWorkItem
+internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWorkItem> queueBesideCaller, Action<IThreadPoolWorkItem> defer)
+    : IThreadPoolWorkItem
 {
     /// <summary>The time after which the next marker releases the writes, although slow callers are left or new ones keep coming.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(2);
@@ -28,7 +29,10 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
     public static bool IsCallerScheduled => TaskScheduler.Current != TaskScheduler.Default;
 
     /// <summary>Whether such callers send in bursts. A write that goes through the pool then mostly finds company: answers share a frame with calls.</summary>
-    public bool AreBusy => AreQueued || (Volatile.Read(ref _busyUntil) is > long.MinValue and var until && time.GetTicks() < until);
+    public bool AreBusy => AreQueued || (WereEverQueued && time.GetTicks() < Volatile.Read(ref _busyUntil));
+
+    /// <summary>Saves a node without such callers from reading the clock.</summary>
+    private bool WereEverQueued => Volatile.Read(ref _busyUntil) != long.MinValue;
 
     /// <summary>Whether resumed callers have yet to run.</summary>
     private bool AreQueued => Volatile.Read(ref _markers) > 0;
