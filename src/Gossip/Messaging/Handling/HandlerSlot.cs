@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Gossip.Primitives;
 
 namespace Gossip.Messaging;
@@ -111,7 +112,8 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
 
     private async Task ContinueAsync(ValueTask running, int index)
     {
-        await AwaitHandlerAsync(running, index).ConfigureAwait(false);
+        await Suspend(running);
+        Resume(index);
         AnswerPath? unflushed = null;
         SendAnswer(index, ref unflushed);
         do
@@ -122,7 +124,8 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
                 if (!next.IsCompletedSuccessfully)
                 {
                     unflushed?.Send(mayDefer: false);
-                    await AwaitHandlerAsync(next, index).ConfigureAwait(false);
+                    await Suspend(next);
+                    Resume(index);
                 }
 
                 SendAnswer(index, ref unflushed);
@@ -171,10 +174,14 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
         }
     }
 
-    private async ValueTask AwaitHandlerAsync(ValueTask running, int index)
+    private ConfiguredTaskAwaitable Suspend(ValueTask running)
     {
         dispatcher.Suspend(this);
-        await running.AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // only a logging provider can throw here
+        return running.AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // only a logging provider can throw here
+    }
+
+    private void Resume(int index)
+    {
         dispatcher.Resume(this);
         if (_messages[index].Handler.Running > 1) // without the lock, the count is a hint
         {

@@ -61,16 +61,15 @@ internal class SendPart : PendingCall
 /// </summary>
 internal abstract class JointSend : SendPart, IChainedWork
 {
-    private readonly LaneTable _lanes;
-    private readonly bool _isCallerScheduled = ScheduledCallers.IsCallerScheduled;
+    private readonly WorkChain _callers;
     private CancellationTokenRegistration _cancellation;
     private Exception? _error;
     private int _open;
 
-    protected JointSend(LaneTable lanes, int parts)
+    protected JointSend(WorkChain callers, int parts)
     {
         Whole = this;
-        _lanes = lanes;
+        _callers = callers;
         _open = parts + 1; // one more, until EndSending
         for (var i = 1; i < parts; i++)
         {
@@ -81,6 +80,9 @@ internal abstract class JointSend : SendPart, IChainedWork
     /// <summary>Null unless a handler of this node must answer.</summary>
     public OwnPart? Own { get; set; }
 
+    /// <inheritdoc cref="ScheduledCallers.OfCaller"/>
+    public ScheduledCallers? Scheduled { get; init; }
+
     public void OnPartEnded(Exception? error)
     {
         if (error is not null)
@@ -90,17 +92,13 @@ internal abstract class JointSend : SendPart, IChainedWork
 
         if (CountDown())
         {
-            _lanes.Callers.Add(this);
+            _callers.Add(this);
         }
     }
 
     public int Run()
     {
-        if (_isCallerScheduled)
-        {
-            _lanes.OnResumingScheduledCaller();
-        }
-
+        Scheduled?.OnResuming(hasCompany: _callers.HasWaiting);
         Finish();
         return 1;
     }
@@ -188,7 +186,7 @@ internal abstract class JointSend : SendPart, IChainedWork
 }
 
 /// <summary>A <see cref="JointSend"/> that converts the result and ends the measurement, because each further await would cost a state machine.</summary>
-internal sealed class JointSend<TResult>(LaneTable lanes, int parts, Func<SendResult, TResult> convert) : JointSend(lanes, parts)
+internal sealed class JointSend<TResult>(WorkChain callers, int parts, Func<SendResult, TResult> convert) : JointSend(callers, parts)
 {
     private AsyncTaskMethodBuilder<TResult> _completion; // unlike a TaskCompletionSource, it is no further object
     private CallMeasurement _measurement;

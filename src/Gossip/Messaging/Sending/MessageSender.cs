@@ -113,7 +113,8 @@ internal sealed class MessageSender(
             return sending.IsCompletedSuccessfully ? new(convert(sending.Result)) : ConvertAsync(sending, convert);
         }
 
-        var (call, now) = (new JointSend<TResult>(lanes, to.Length, convert), lanes.Now);
+        var call = new JointSend<TResult>(lanes.Callers, to.Length, convert) { Scheduled = lanes.Scheduled.OfCaller };
+        var now = lanes.Now;
         var part = (SendPart)call;
         for (var i = 0; i < to.Length; i++, part = part.Next!)
         {
@@ -305,13 +306,14 @@ internal sealed class MessageSender(
             return fallback.RequestAsync(recipient.Instance, body, timeout, isLibraryRequest, cancellationToken);
         }
 
-        var request = new LaneRequest(lanes, peer)
+        var request = new LaneRequest(peer)
         {
             Kind = new(type, options.Topic),
             Timeout = timeout,
             FailsFast = options.FailsFast,
             MovesOn = options.MovesOn,
             IsLibraryRequest = isLibraryRequest,
+            Scheduled = lanes.Scheduled.OfCaller,
         };
         peer.Begin(request, message, peer.Rule.RequestsWhenFull, lanes.Now);
         return request.WaitAsync(cancellationToken);
@@ -407,7 +409,7 @@ internal sealed class MessageSender(
             return failure.ToResult(to.Instance);
         }
 
-        var tail = new JointSend<SendResult>(lanes, parts: 1, Unchanged) { Kind = new(type) };
+        var tail = new JointSend<SendResult>(lanes.Callers, parts: 1, Unchanged) { Kind = new(type) };
         Begin(tail, to, message, options with { Timeout = partsResult.TimeLeft }, lanes.Now, token);
         return await tail.WaitAsync(measurement: default, token).ConfigureAwait(false);
     }

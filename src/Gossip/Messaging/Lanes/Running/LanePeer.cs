@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>One generation of another node: takes the calls to it, the answers to its calls, and the news about it. Thread-safe.</summary>
@@ -33,6 +35,8 @@ internal sealed class LanePeer : AnswerPath
     public bool ReadsBundles { get; set; }
 
     public OverloadRule Rule => _table.Context.Rule;
+
+    public WorkChain Callers => _table.Callers;
 
     /// <summary>Sends the best-effort messages to the other node. They do not use the lanes.</summary>
     public DatagramOutbox Datagrams { get; }

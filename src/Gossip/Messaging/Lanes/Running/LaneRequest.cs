@@ -4,14 +4,16 @@ using Gossip.Primitives;
 namespace Gossip.Messaging;
 
 /// <summary>A request that waits for its reply, and the source of the task that its sender awaits.</summary>
-internal sealed class LaneRequest(LaneTable lanes, LanePeer peer) : PendingCall, IValueTaskSource<(NodeInstance Target, Answer Answer)>, IChainedWork
+internal sealed class LaneRequest(LanePeer peer) : PendingCall, IValueTaskSource<(NodeInstance Target, Answer Answer)>, IChainedWork
 {
-    private readonly bool _isCallerScheduled = ScheduledCallers.IsCallerScheduled;
     private ManualResetValueTaskSourceCore<bool> _completion;
     private CancellationTokenRegistration _cancellation;
     private Answer _answer;
 
     public override MessageMode Mode => MessageMode.Request;
+
+    /// <inheritdoc cref="ScheduledCallers.OfCaller"/>
+    public ScheduledCallers? Scheduled { get; init; }
 
     /// <summary>Creates the task that the caller awaits. Call it once, after the request was sent.</summary>
     public ValueTask<(NodeInstance Target, Answer Answer)> WaitAsync(CancellationToken cancellationToken)
@@ -23,7 +25,7 @@ internal sealed class LaneRequest(LaneTable lanes, LanePeer peer) : PendingCall,
     public override void End(in Answer answer)
     {
         _answer = answer;
-        lanes.Callers.Add(this);
+        peer.Callers.Add(this);
     }
 
     public (NodeInstance Target, Answer Answer) GetResult(short token)
@@ -45,11 +47,7 @@ internal sealed class LaneRequest(LaneTable lanes, LanePeer peer) : PendingCall,
 
     int IChainedWork.Run()
     {
-        if (_isCallerScheduled)
-        {
-            lanes.OnResumingScheduledCaller();
-        }
-
+        Scheduled?.OnResuming(hasCompany: peer.Callers.HasWaiting);
         _completion.SetResult(true);
         return 1;
     }

@@ -54,9 +54,6 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
 
     public IEnumerable<NodeId> Peers => _peers.Keys.Order();
 
-    /// <inheritdoc cref="ScheduledCallers.OnResuming"/>
-    public void OnResumingScheduledCaller() => Scheduled.OnResuming(hasCompany: Callers.HasWaiting);
-
     /// <summary>
     /// Gets the peer for a recipient. Returns null when the recipient has not announced lanes, or must stay with the <see cref="Fallback"/>.
     /// </summary>

@@ -25,8 +25,8 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
     private long _busyUntil = long.MinValue;
     private int _markers;
 
-    /// <summary>Whether the calling code would resume on a scheduler of its own.</summary>
-    public static bool IsCallerScheduled => TaskScheduler.Current != TaskScheduler.Default;
+    /// <summary>Null unless the caller resumes on a scheduler of its own.</summary>
+    public ScheduledCallers? OfCaller => TaskScheduler.Current == TaskScheduler.Default ? null : this;
 
     /// <summary>Whether such callers send in bursts. A write that goes through the pool then mostly finds company: answers share a frame with calls.</summary>
     public bool AreBusy => AreQueued || (WereEverQueued && time.GetTicks() < Volatile.Read(ref _busyUntil));
