@@ -85,7 +85,7 @@ internal sealed class TestCluster
     public TimeSpan StopTimeout { get; init; }
 
     /// <summary>Whether the clock stands still, so that no timer adds packets however slow the machine is.</summary>
-    public bool HoldsTime { get; init; }
+    public bool HoldsTime { get; set; }
 
     /// <summary>Carries packets, and moves the clock when nothing else can happen, until a task ends.</summary>
     public async Task<T> Run<T>(Task<T> task)

@@ -56,7 +56,7 @@ public sealed class HostNodeTests
     [InlineData("BindAddress", "127.0.0.1:7000", false)]
     [InlineData("ClusterName", "shop", false)]
     [InlineData("ServiceId", "shop", false)]
-    [InlineData("ClusterName", "dev", true)]
+    [InlineData("ClusterName", "orders", true)]
     [InlineData("Client", "true", false)]
     public void Settings_decide_even_if_they_come_last(string key, string value, bool isGiven) =>
         Assert.Equal(isGiven, IsGivenToSilo(builder => builder.Configuration[$"Gossip:{key}"] = value));
@@ -88,7 +88,7 @@ public sealed class HostNodeTests
     private static bool IsGivenToSilo(Action<WebApplicationBuilder> configure)
     {
         var builder = WebApplication.CreateSlimBuilder().AddGossip();
-        builder.UseOrleans(static silo => silo.UseLocalhostClustering());
+        builder.UseOrleans(static silo => silo.UseLocalhostClustering(clusterId: "orders"));
         configure(builder);
         using var host = builder.Build();
         return host.Get<IServiceProviderIsService>().IsService(typeof(GossipSilos));

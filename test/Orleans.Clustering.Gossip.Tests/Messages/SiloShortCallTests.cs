@@ -58,7 +58,7 @@ public sealed class SiloShortCallTests
         var second = cluster.Test.Silos[1].SiloAddress;
 
         var failure = await Assert.ThrowsAsync<GossipSendException>(() => cluster.Client.GetGrain<INoteGrain>(0).SendAsync(new Note(FailsAt: $"{second}")));
-        Assert.StartsWith($"1 of 2 targets may lack the message: {nodes[1].View.Local.Instance}: Failed", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"1 of 2 targets may lack the message: silo {second.ToParsableString()} with node {nodes[1].View.Local.Instance}: Failed", failure.Message, StringComparison.Ordinal);
 
         var predecessor = SiloAddress.New(second.Endpoint, second.Generation - 1);
         foreach (var messages in nodes.Select(static node => node.Messages))
@@ -93,17 +93,6 @@ public sealed class SiloShortCallTests
             Assert.Single(await ReceiversAsync(sender.Messages, Target.Silos("web")));
             Assert.Single(await ReceiversAsync(sender.Messages, Target.Silos()));
         }
-    }
-
-    [Fact]
-    public async Task Failure_names_the_address_of_the_silo()
-    {
-        await using var cluster = await SiloCluster.StartAloneAsync(AddDesk);
-
-        var result = await NodesOf(cluster)[0].Messages.SendAsync(Target.Silos(), new Twice(1), Token);
-
-        var error = Assert.Throws<GossipSendException>(result.EnsureHandled);
-        Assert.Contains($"silo {cluster.Test.Silos[0].SiloAddress.ToParsableString()}", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

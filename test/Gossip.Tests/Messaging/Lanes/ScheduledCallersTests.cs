@@ -45,7 +45,7 @@ public sealed class ScheduledCallersTests
     {
         Resume(2);
         Assert.True(_callers.TryHold(_write));
-        _time.AdvanceToNext(ScheduledCallers.Patience);
+        _time.Advance(ScheduledCallers.Patience);
         Resume(2);
 
         _markers.Dequeue().Execute();
@@ -61,7 +61,7 @@ public sealed class ScheduledCallersTests
         _markers.Dequeue().Execute();
         Assert.True(_callers.AreBusy);
 
-        _time.AdvanceToNext(ScheduledCallers.BurstGap);
+        _time.Advance(ScheduledCallers.BurstGap);
 
         Assert.False(_callers.AreBusy);
     }

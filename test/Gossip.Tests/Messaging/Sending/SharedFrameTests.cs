@@ -58,6 +58,29 @@ public class SharedFrameTests
     }
 
     [Fact]
+    public async Task Callers_with_schedulers_of_their_own_need_no_timer_to_get_their_messages_out()
+    {
+        var (cluster, a, b) = Pair();
+        var handled = RecordHandled(b);
+        cluster.HoldsTime = true;
+
+        // Each caller ends after another number of messages, so each burst has one that does not send again.
+        await cluster.Run(Task.WhenAll(Enumerable.Range(1, 20).Select(count => Task.Factory
+            .StartNew(() => SendEachAsync(count), Token, TaskCreationOptions.None, new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler).Unwrap())));
+
+        Assert.Equal(210, handled.Count);
+
+        async Task SendEachAsync(int count)
+        {
+            for (var number = 0; number < count; number++)
+            {
+                Assert.NotSame(TaskScheduler.Default, TaskScheduler.Current);
+                (await SendAsync(a, b, number, Token)).EnsureHandled();
+            }
+        }
+    }
+
+    [Fact]
     public async Task Sender_without_shared_receipts_gets_one_receipt_per_message()
     {
         var (cluster, a, b) = Pair(hasLanes: false);
