@@ -1,4 +1,5 @@
 using Gossip.Primitives;
+using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Gossip.Tests.Primitives;
@@ -25,6 +26,39 @@ public class WorkChainTests
         var results = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => RunAsync(() => barrier.SignalAndWait(Timeout.Infinite, Token))));
 
         Assert.Equal([true, true, true], results);
+    }
+
+    [Fact]
+    public async Task Only_the_first_of_several_blocking_calls_costs_the_long_patience()
+    {
+        var blocked = 0;
+        var chain = new WorkChain { Patience = _ => Volatile.Read(ref blocked) < 2 ? TimeSpan.FromMilliseconds(10) : Timeout.InfiniteTimeSpan };
+        var isTrusted = false;
+        while (!isTrusted)
+        {
+            var seen = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+            chain.Add(new Work(() => seen.SetResult(chain.IsInBurst), Calls: 1_000_000));
+            isTrusted = await seen.Task;
+        }
+
+        var end = new TaskCompletionSource();
+        using (new PostponedWork(runsHere: false))
+        {
+            for (var i = 0; i < 4; i++)
+            {
+                chain.Add(new Work(Block, Calls: 1));
+            }
+        }
+
+        var failure = await Record.ExceptionAsync(() => Awaiting.UntilAsync(() => Volatile.Read(ref blocked) == 4));
+        end.SetResult();
+        Assert.Null(failure);
+
+        void Block()
+        {
+            Interlocked.Increment(ref blocked);
+            ((IAsyncResult)end.Task).AsyncWaitHandle.WaitOne();
+        }
     }
 
     [Fact]

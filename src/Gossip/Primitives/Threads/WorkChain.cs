@@ -25,6 +25,8 @@ internal sealed class WorkChain : IThreadPoolWorkItem
     /// <summary>The average time of a call below which calls count as quick.</summary>
     private static readonly TimeSpan QuickCall = TimeSpan.FromMicroseconds(5);
 
+    private static readonly TimeSpan ShortPatience = TimeSpan.FromMilliseconds(1);
+
     private readonly ConcurrentQueue<IChainedWork> _queue = new();
     private readonly Action? _afterBurst;
     private readonly ITimer _watchdog;
@@ -44,7 +46,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
     }
 
     /// <summary>Gets, from the current time, the wait until work gets another thread if a quick thread blocks. Timers on Windows take 16 ms.</summary>
-    public Func<long, TimeSpan> Patience { get; init; } = static _ => TimeSpan.FromMilliseconds(1);
+    public Func<long, TimeSpan> Patience { get; init; } = static _ => ShortPatience;
 
     public bool HasWaiting => !_queue.IsEmpty;
 
@@ -54,6 +56,9 @@ internal sealed class WorkChain : IThreadPoolWorkItem
     public bool IsInBurst => _trust > 0 && _runner == Environment.CurrentManagedThreadId;
 
     private bool HasQuickRunner => _trust > 0 && Volatile.Read(ref _runner) != 0;
+
+    /// <summary>Whether an earlier thread still runs. Among quick calls, it has probably blocked, and the next call may block too.</summary>
+    private bool HasSeveralThreads => Volatile.Read(ref _threads) > 1;
 
     public void Add(IChainedWork work)
     {
@@ -87,7 +92,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
         else if (!Volatile.Read(ref _isWatched) && HasWaiting && !Interlocked.Exchange(ref _isWatched, true))
         {
             _hasMoved = false;
-            _watchdog.Change(Patience(TimeProvider.System.GetTicks()), Timeout.InfiniteTimeSpan);
+            _watchdog.Change(HasSeveralThreads ? ShortPatience : Patience(TimeProvider.System.GetTicks()), Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -133,7 +138,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
 
     private void OnWatchdog()
     {
-        var isStuck = !_hasMoved && HasWaiting;
+        var isStuck = HasWaiting && (!_hasMoved || HasSeveralThreads);
         Interlocked.Exchange(ref _isWatched, false);
         if (isStuck)
         {

@@ -54,6 +54,23 @@ public sealed class ScheduledCallersTests
     }
 
     [Fact]
+    public void Marker_that_never_runs_holds_each_write_for_at_most_12_ms()
+    {
+        Resume(2);
+        for (var phase = 1; phase <= 20; phase++)
+        {
+            Assert.True(_callers.TryHold(_write));
+            for (var waited = 0; waited < 12; waited++)
+            {
+                _time.Advance(TimeSpan.FromMilliseconds(1));
+            }
+
+            Assert.Equal(phase, _released.Count);
+            _time.Advance(TimeSpan.FromMilliseconds(1));
+        }
+    }
+
+    [Fact]
     public void Callers_count_as_busy_only_shortly_after_a_burst()
     {
         Resume(2);

@@ -117,7 +117,7 @@ internal sealed class LanePeer : AnswerPath
         if (_engine.Answers.MayEnd(mayDefer))
         {
             using var turn = Lane.BeginTurn();
-            _engine.SendAnswers(mayDefer, _table.Now);
+            _engine.SendAnswers(mayDefer, Lane.ReadTime().Now);
         }
     }
 
@@ -130,8 +130,12 @@ internal sealed class LanePeer : AnswerPath
     /// <inheritdoc cref="LaneEngine.ResendAnswers"/>
     public void ResendAnswers()
     {
-        using var turn = Lane.BeginTurn();
-        _engine.ResendAnswers(_table.Now);
+        using (Lane.BeginTurn())
+        {
+            _engine.ResendAnswers(_table.Now);
+        }
+
+        Lane.Writer.TakeOver(LaneUrgency.Complete); // a stopping node cannot wait for the pool
     }
 
     /// <summary>Handles a packet that did not reach the network. <paramref name="stamp"/> is the number of its transmission.</summary>

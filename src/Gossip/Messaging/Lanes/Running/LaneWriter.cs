@@ -14,6 +14,7 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
     private static readonly TimeSpan PoolPatience = TimeSpan.FromMilliseconds(20);
 
     private bool _isDeferred; // the transmission is waiting for a pool thread
+    private bool _wasHeld; // for scheduled callers, which happens at most once to a transmission
     private long _deferredAt;
 
     /// <summary>The library's own threads never wait for such callers, because they work when the pool does not.</summary>
@@ -32,7 +33,7 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
         {
             Transmit(urgency);
         }
-        else if (lane.Now - _deferredAt > PoolPatience.Ticks)
+        else if (lane.Now - _deferredAt > PoolPatience.Ticks || (_wasHeld && !Thread.CurrentThread.IsThreadPoolThread))
         {
             TakeOver(LaneUrgency.Inline);
         }
@@ -59,8 +60,8 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
     void IThreadPoolWorkItem.Execute()
     {
         // A burst may have begun while this waited in the pool.
-        var mayWait = Volatile.Read(ref _isDeferred) && FollowsScheduledCallers && table.Now - _deferredAt < ScheduledCallers.Patience.Ticks;
-        if (!mayWait || !table.Scheduled.TryHold(this))
+        var mayWait = Volatile.Read(ref _isDeferred) && !_wasHeld;
+        if (!mayWait || !TryHold())
         {
             TakeOver(LaneUrgency.Complete);
         }
@@ -86,8 +87,9 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
         }
 
         _deferredAt = lane.Now;
+        _wasHeld = false;
         Volatile.Write(ref _isDeferred, true);
-        if (FollowsScheduledCallers && table.Scheduled.TryHold(this))
+        if (TryHold())
         {
             return;
         }
@@ -100,6 +102,17 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
         {
             table.Host.Defer(this);
         }
+    }
+
+    private bool TryHold()
+    {
+        if (!FollowsScheduledCallers || !table.Scheduled.TryHold(this))
+        {
+            return false;
+        }
+
+        _wasHeld = true; // a hint: if another thread is quicker, one write waits once more or once less
+        return true;
     }
 
     /// <summary>Makes one write. Returns true when there is more to send.</summary>

@@ -8,7 +8,8 @@ namespace Gossip.Messaging;
 /// </summary>
 /// <remarks>
 /// A write cannot just queue behind those callers: a pool thread runs its own queue from one end, and idle threads steal from the other. So a marker goes
-/// into that queue beside each caller, and the last marker to run releases the writes. No thread waits, and no timer is needed.
+/// into that queue beside each caller, and the last marker to run releases the writes. No thread waits. A timer releases them if a marker
+/// is stuck behind a caller that blocks.
 /// </remarks>
 internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWorkItem> queueBesideCaller, Action<IThreadPoolWorkItem> defer)
     : IThreadPoolWorkItem
@@ -21,6 +22,8 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
 
     private readonly Lock _gate = new();
     private List<IThreadPoolWorkItem>? _held;
+    private ITimer? _alarm;
+    private bool _isAlarmSet;
     private long _releaseAt;
     private long _busyUntil = long.MinValue;
     private int _markers;
@@ -66,7 +69,9 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
             if (_held is null)
             {
                 _held = [];
-                _releaseAt = time.GetTicks() + Patience.Ticks;
+                var now = time.GetTicks();
+                _releaseAt = now + Patience.Ticks;
+                SetAlarm(now);
             }
 
             _held.Add(write);
@@ -83,14 +88,48 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
             var isLast = Interlocked.Decrement(ref _markers) == 0;
             var now = time.GetTicks();
             Volatile.Write(ref _busyUntil, now + BurstGap.Ticks);
-            if (!isLast && now < _releaseAt)
+            return isLast || now >= _releaseAt ? TakeHeld() : null;
+        }
+    }
+
+    private List<IThreadPoolWorkItem>? TakeOverdue()
+    {
+        lock (_gate)
+        {
+            _isAlarmSet = false;
+            var now = time.GetTicks();
+            if (_held is null || now >= _releaseAt)
             {
-                return null;
+                return TakeHeld();
             }
 
-            var due = _held;
-            _held = null;
-            return due;
+            SetAlarm(now); // it was set for an earlier burst
+            return null;
         }
+    }
+
+    // The members below are called with the lock held.
+
+    private List<IThreadPoolWorkItem>? TakeHeld()
+    {
+        var due = _held;
+        _held = null;
+        return due;
+    }
+
+    private void SetAlarm(long now)
+    {
+        if (!_isAlarmSet)
+        {
+            _isAlarmSet = true;
+            _alarm ??= CreateAlarm();
+            _alarm.Change(BlockingCheck.DelayAt(now), Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    private ITimer CreateAlarm()
+    {
+        using var flow = ExecutionContext.IsFlowSuppressed() ? default : ExecutionContext.SuppressFlow();
+        return time.CreateTimer(_ => TakeOverdue()?.ForEach(defer), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 }
