@@ -1,4 +1,3 @@
-using Shop.Contracts;
 using Shop.Silo;
 using ConfigurationOptions = StackExchange.Redis.ConfigurationOptions;
 
