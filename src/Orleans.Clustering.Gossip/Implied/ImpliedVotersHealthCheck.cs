@@ -22,7 +22,7 @@ internal sealed class ImpliedVotersHealthCheck(IHealthCheck nodeCheck, GossipNod
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var result = await nodeCheck.CheckHealthAsync(context, cancellationToken).ConfigureAwait(false);
-        if (result.Status != HealthStatus.Unhealthy || result.Exception is not null || node.State != GossipNodeState.Running)
+        if (result.Status == HealthStatus.Healthy || result.Exception is not null || node.State != GossipNodeState.Running)
         {
             return result;
         }
