@@ -280,7 +280,7 @@ public sealed class GossipTestCluster : IAsyncDisposable
         _configure?.Invoke(options);
         configure?.Invoke(options);
         var node = GossipNode.Create(options, _loggerFactory, Time);
-        node.Messages.HostLink.LetMembersStandForSilos();
+        node.Messages.Service.Silos.MembersStandForSilos = true;
         if (!_nodes.TryAdd(name, node))
         {
             throw DuplicateNodeError(name);

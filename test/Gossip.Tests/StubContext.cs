@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Silos;
 using Gossip.Transport;
 using Gossip.Wire;
 using Microsoft.Extensions.Logging;

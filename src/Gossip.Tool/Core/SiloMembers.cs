@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Silos;
 
 namespace Gossip.Tool;
 
@@ -8,14 +9,9 @@ internal static class SiloMembers
     /// <summary>The generation in a silo's address counts the seconds from this time to the silo's start.</summary>
     private static readonly DateTimeOffset GenerationEpoch = new(2022, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    /// <summary>Gets the address of a member's silo, with its generation. Null if the member has no silo.</summary>
-    public static string? AddressOf(ClusterMember member) => TextOf(member, "orleans.silo");
-
     /// <summary>Gets the addresses of the silos that are present, and neither start nor stop.</summary>
     public static IEnumerable<string> Serving(ClusterView view) =>
-        view.Present.Where(static member => !member.Metadata.ContainsKey(IMessageHost.PausedKey)).Select(AddressOf).OfType<string>();
-
-    public static bool IsStopping(ClusterMember member) => member.State == MemberState.Leaving || TextOf(member, IMessageHost.PausedKey) == "stopping";
+        view.Present.Where(static member => !SiloMetadata.IsPaused(member)).Select(SiloMetadata.AddressOf).OfType<string>();
 
     /// <summary>Whether the rows are Orleans' membership. A cluster that has moved to another provider may still have its old rows.</summary>
     public static bool IsMembership(IReadOnlyCollection<SiloEntry> rows, ClusterView view)
@@ -29,9 +25,9 @@ internal static class SiloMembers
     {
         var members = node.View.Members;
         var living = node.Messages.HostLink.Silos;
-        foreach (var member in living.Concat(members).DistinctBy(AddressOf, StringComparer.Ordinal))
+        foreach (var member in living.Concat(members).DistinctBy(SiloMetadata.AddressOf, StringComparer.Ordinal))
         {
-            if (AddressOf(member) is { } address)
+            if (SiloMetadata.AddressOf(member) is { } address)
             {
                 var status = living.Any(silo => silo.Instance == member.Instance) ? StatusOfLiving(member) : "Dead";
                 yield return new SiloEntry(member.Id.DisplayName, status, address, null, null, StartOf(address)) { Node = member.Id.DisplayName };
@@ -50,10 +46,8 @@ internal static class SiloMembers
     private static string StatusOfLiving(ClusterMember member) => member switch
     {
         { State: MemberState.Suspect } => "Suspect",
-        _ when IsStopping(member) => "ShuttingDown",
-        _ when member.Metadata.ContainsKey(IMessageHost.PausedKey) => "Joining",
+        _ when SiloMetadata.IsStopping(member) => "ShuttingDown",
+        _ when SiloMetadata.IsPaused(member) => "Joining",
         _ => "Active",
     };
-
-    private static string? TextOf(ClusterMember member, string key) => member.Metadata.TryGet(key, out string? text) ? text : null;
 }

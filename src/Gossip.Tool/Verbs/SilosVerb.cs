@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Gossip.Silos;
 
 namespace Gossip.Tool;
 
@@ -35,7 +36,7 @@ internal static class SilosVerb
         try
         {
             var table = await node.Table.ReadAllAsync(call.Token);
-            var members = node.View.Members.ToLookup(SiloMembers.AddressOf, StringComparer.Ordinal);
+            var members = node.View.Members.ToLookup(SiloMetadata.AddressOf, StringComparer.Ordinal);
             return [.. SiloEntry.ReadAll(table).Select(silo => silo with { Node = members[silo.Address].FirstOrDefault()?.Id.DisplayName })];
         }
         catch (TableUnavailableException) when (call.Nodes.IsBesideOtherProvider)

@@ -185,11 +185,14 @@ public static class GossipServiceCollectionExtensions
 
     private static GossipNode CreateNode(IServiceCollection services, IServiceProvider provider)
     {
+        var options = provider.GetRequiredService<IOptions<GossipOptions>>().Value;
+        var earlySubscribers = options.UseVersion04Rules ? null : provider.GetService<SubscriberService>();
         var node = new GossipNode(
-            provider.GetRequiredService<IOptions<GossipOptions>>().Value,
+            options,
             provider.GetService<ILoggerFactory>(),
             TimeProvider.System, // not the registered TimeProvider, which the application's tests may have frozen
-            provider.GetService<IMeterFactory>())
+            provider.GetService<IMeterFactory>(),
+            earlySubscribers is null ? null : earlySubscribers.BeforeServingAsync)
         {
             // A caller's token cancels only its wait, because the host needs the node afterwards.
             StartOnDemand = cancellationToken => provider.GetService<ExternalLifecycle>()?.StartAsync(provider, cancellationToken)
@@ -203,11 +206,6 @@ public static class GossipServiceCollectionExtensions
 
         provider.GetRequiredService<SiloHost>().Warn(node);
         node.Messages.Service.Hosted.Host = provider.GetService<IMessageHost>();
-        if (!node.Options.UseVersion04Rules && provider.GetService<SubscriberService>() is { } subscribers)
-        {
-            node.Messages.HostLink.BeforeServing = subscribers.BeforeServingAsync;
-        }
-
         foreach (var handler in provider.GetServices<ScopedHandler>().DistinctBy(static handler => handler.Identity))
         {
             handler.AddTo(node.Messages, provider.GetRequiredService<IServiceScopeFactory>());

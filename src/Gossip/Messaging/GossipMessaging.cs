@@ -17,16 +17,17 @@ public sealed partial class GossipMessaging : IGossipMessaging
     private readonly MessageTypeRegistry _types;
     private readonly OutboundCalls _calls;
 
-    internal GossipMessaging(INodeContext host, MessageTypeRegistry types, MessagingOptions options, TimeSpan stopTimeout)
+    internal GossipMessaging(INodeContext host, MessagingService service, MessageHostLink hostLink)
     {
-        _types = types;
-        Service = new MessagingService(host, types, options, stopTimeout);
+        _types = service.Types;
+        Service = service;
+        HostLink = hostLink;
         _calls = new OutboundCalls(Service, host);
     }
 
     /// <summary>The connection to the node's <see cref="IMessageHost"/>. Not for applications.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public MessageHostLink HostLink => Service.HostLink;
+    public MessageHostLink HostLink { get; }
 
     internal MessagingService Service { get; }
 

@@ -1,5 +1,6 @@
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Silos;
 using Gossip.Transport;
 using Gossip.Wire;
 
@@ -9,7 +10,7 @@ namespace Gossip.Messaging;
 internal sealed class MessagingService : INodeService
 {
     /// <summary>The concurrency limit for the library's own requests. Only those that forward to clients wait for long, of which 16 change keys.</summary>
-    private const int LibraryRequestConcurrency = 4 + 16 + ClientForwarder.Concurrency + SiloNotices.Concurrency;
+    private const int LibraryRequestConcurrency = 4 + 16 + ClientForwarder.Concurrency + NoticeRequests.Concurrency;
 
     /// <summary>The longest time that a stopping node waits for its last acknowledgements and replies to be sent.</summary>
     private static readonly TimeSpan FinalAnswersTimeout = TimeSpan.FromSeconds(1);
@@ -32,10 +33,11 @@ internal sealed class MessagingService : INodeService
     private volatile bool _stopping;
     private volatile bool _stopped;
 
-    public MessagingService(INodeContext host, MessageTypeRegistry types, MessagingOptions options, TimeSpan stopTimeout)
+    public MessagingService(INodeContext host, SiloRoster silos, MessageTypeRegistry types, MessagingOptions options, TimeSpan stopTimeout)
     {
         options.Validate();
         _host = host;
+        Silos = silos;
         Types = types;
         Overload = new OverloadRule(options, hasOrleans: types.Orleans is not null);
         Hosted = new HostedMessages(host);
@@ -46,28 +48,25 @@ internal sealed class MessagingService : INodeService
         _announcer = new CompressionAnnouncer(host, compression);
         _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, OnRelayed, ReportLost);
         _legacySender = new LegacySender(host, transmitter, Counters, options);
-        _lanes = new LaneTable(host, _relay, Counters, _backgroundWork, Overload) { Fallback = _legacySender };
+        _lanes = new LaneTable(host, silos, _relay, Counters, _backgroundWork, Overload) { Fallback = _legacySender };
         _numbers = new BestEffortNumbers(host);
         var maxMessageSize = options.MessageSizeLimit;
         var stopped = new CancellationTokenSource(); // has no timer, so it needs no disposal
         var spaceWaiter = new QueueSpaceWaiter(host.TimeProvider, options.SendQueue, stopped.Token);
         var bestEffort = new BestEffortSender(host, _lanes, _numbers, transmitter, compression, Counters, spaceWaiter);
         Own = new OwnDelivery(host, this);
-        Sender = new MessageSender(host, _lanes, _legacySender, new(host, _lanes, options), compression, bestEffort, Own, maxMessageSize);
+        Sender = new MessageSender(host, silos, _lanes, _legacySender, new(host, _lanes, options), compression, bestEffort, Own, maxMessageSize);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
         _invocation = new HandlerInvocation(host, Pipeline, Hosted, Sender.Readers, compression, Sender.Parts, maxMessageSize, stopped, Counters, Instruments);
         var libraryLimits = new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency, HandlerBytes = MessageLimits.DefaultHandlerBytes };
-        _dispatcher = new HandlerDispatcher(Overload, _invocation.RunAsync) { DescribeNode = () => host.Describe(host.Self) };
+        _dispatcher = new HandlerDispatcher(Overload, _invocation.RunAsync) { DescribeNode = () => silos.Audience.Describe(host.Self) };
         _libraryDispatcher = new HandlerDispatcher(new OverloadRule(libraryLimits, Overload.LetsMessagesWait), _invocation.RunAsync);
         var sweeper = Overload.LetsMessagesWait ? new QueueSweeper(_dispatcher, _invocation, host.TimeProvider) : null;
         Queue = new HandlerQueue(host, _dispatcher, _invocation, Counters, stopTimeout) { Sweeper = sweeper };
         Handlers = new HandlerTable(Queue, types);
         Handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)));
         new ClientForwarder(host, Sender).Serve(Handlers);
-        Notices = new SiloNotices(host, Sender);
-        Notices.Serve(Handlers);
-        HostLink = new MessageHostLink(host, Notices);
-        host.Silos.Changed += () => _lanes.OnViewChanged(host.Silos.View);
+        silos.Changed += (_, _) => _lanes.OnViewChanged(silos.Audience.View);
         _lanes.Context.AsksForBundles = !host.SpreadsFacts && types.Orleans is not null;
         _intake = new MessageIntake(host, types, Handlers, Queue, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
         _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters);
@@ -86,9 +85,7 @@ internal sealed class MessagingService : INodeService
 
     public HostedMessages Hosted { get; }
 
-    public SiloNotices Notices { get; }
-
-    public MessageHostLink HostLink { get; }
+    public SiloRoster Silos { get; }
 
     /// <summary>Cancelled when messaging has stopped.</summary>
     public CancellationToken Stopped => _invocation.Stopped;
@@ -125,7 +122,7 @@ internal sealed class MessagingService : INodeService
 
     /// <summary>Describes each silo that has a <see cref="DeliveryAlarm"/>.</summary>
     public IReadOnlyList<string> DeliveryProblems =>
-        [.. _host.Silos.View.Members.Select(member => _lanes.FindPaths(member.Instance)?.Alarm.Problem).OfType<string>()];
+        [.. Silos.Audience.View.Members.Select(member => _lanes.FindPaths(member.Instance)?.Alarm.Problem).OfType<string>()];
 
     /// <summary>The bytes held for large messages of which only some parts have arrived.</summary>
     public long PartBytes => _parts.Bytes;
@@ -227,9 +224,9 @@ internal sealed class MessagingService : INodeService
     /// <summary>Handles a changed view. If a member has left or died, the messages that await its answer fail.</summary>
     public void OnViewChanged(ClusterView view)
     {
-        _lanes.OnViewChanged(_host.Silos.View);
+        _lanes.OnViewChanged(Silos.Audience.View);
         _legacySender.OnViewChanged(view);
-        _numbers.OnViewChanged(_host.Silos.View);
+        _numbers.OnViewChanged(Silos.Audience.View);
         _announcer.OnViewChanged(view);
     }
 
@@ -251,7 +248,7 @@ internal sealed class MessagingService : INodeService
         }
 
         _legacySender.OnViewChanged(_host.View);
-        _numbers.OnViewChanged(_host.Silos.View);
+        _numbers.OnViewChanged(Silos.Audience.View);
     }
 
     /// <summary>Lets a feature send its last requests when the node stops, while answers are still accepted. Called before the node starts.</summary>

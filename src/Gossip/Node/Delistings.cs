@@ -1,5 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Node;
 
@@ -29,7 +30,7 @@ internal sealed class Delistings
             {
                 offSince[member.Instance] = since ?? now;
             }
-            else if (SiloRules.AddressOf(member) is not null)
+            else if (SiloMetadata.AddressOf(member) is not null)
             {
                 offSince[member.Instance] = now + NodeList.MaxLag; // it may be too new for the list, and any other member may be a mere client
             }

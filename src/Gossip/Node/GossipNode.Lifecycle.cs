@@ -5,6 +5,7 @@ using Gossip.Discovery;
 using Gossip.Node;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Silos;
 using Gossip.Tables;
 using Gossip.Transport;
 using Microsoft.Extensions.Logging;
@@ -272,7 +273,7 @@ public sealed partial class GossipNode
         var plan = await AddressPlan.OpenAsync(_options, seedResolver, Gate, tlsLinks, Time, cancellationToken).ConfigureAwait(false);
         var random = new SeededRandom(RandomSeed);
         var runtime = NodeSetup.CreateRuntime(_options, directory?.Own, plan, Keys, random, _context, StopInBackground);
-        runtime.Add(Messages.Service, Topics, Streams.Service, new LifelineService(_context));
+        runtime.Add(Messages.Service, Topics, Streams.Service, new LifelineService(_context, Messages.Service.Silos, Messages.HostLink.OnDeathNotice));
         _context.Attach(runtime);
         TablePresence? presence = null;
         if (_options.Table is { } table)

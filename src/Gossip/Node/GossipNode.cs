@@ -2,11 +2,13 @@ using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
 using Gossip.Coordination;
+using Gossip.Messaging;
 using Gossip.Node;
 using Gossip.Operations;
 using Gossip.Registers;
 using Gossip.Runtime;
 using Gossip.Security;
+using Gossip.Silos;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -41,7 +43,11 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
     private readonly CancellationTokenSource _stopping = new();
 
     internal GossipNode(
-        GossipOptions options, ILoggerFactory? loggerFactory = null, TimeProvider? timeProvider = null, IMeterFactory? meterFactory = null)
+        GossipOptions options,
+        ILoggerFactory? loggerFactory = null,
+        TimeProvider? timeProvider = null,
+        IMeterFactory? meterFactory = null,
+        Func<CancellationToken, Task>? beforeServing = null)
     {
         GossipOptionsValidator.ThrowIfInvalid(options);
         (_options, RandomSeed) = (options, options.Machine?.RandomSeed ?? CreateRandomSeed());
@@ -54,14 +60,15 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         Gate = new NetworkGate(options.AllowedNetworks, Time, Logger);
         _context.Meter.Counter(
             "gossip.network.refused", "{item}", "Datagrams and connections refused because their source is outside AllowedNetworks.", () => Gate.Refused);
-        _context.Silos.IgnoresSilosWithoutNodes = options.UseVersion04Rules;
         options.MessageTypes.UsesVersion04Rules = options.UseVersion04Rules;
         options.MessageTypes.Warnings.Logger = Logger;
-        Messages = new GossipMessaging(_context, options.MessageTypes, options.Messaging, options.StopTimeout);
-        Topics = new GossipTopics(_context, Messages.Service, options.Messaging);
+        var silos = new SiloRoster(_context) { IgnoresSilosWithoutNodes = options.UseVersion04Rules };
+        var messaging = new MessagingService(_context, silos, options.MessageTypes, options.Messaging, options.StopTimeout);
+        Topics = new GossipTopics(_context, messaging, options.Messaging);
+        Messages = new GossipMessaging(_context, messaging, new MessageHostLink(_context, messaging, Topics.Exchange, beforeServing));
         Streams = new GossipStreams(_context, options.Streaming, Messages.Service);
         Locks = new GossipLocks(_context, GetCoordinationAsync, Messages.Service, options.AllowUpdates);
-        Store = new GossipStore(_context, GetCoordinationAsync, options.MessageTypes) { ReadUsage = () => CoordinationOrNull?.Monitor.Usage };
+        Store = new GossipStore(_context, silos, GetCoordinationAsync, options.MessageTypes) { ReadUsage = () => CoordinationOrNull?.Monitor.Usage };
         _context.Meter.Counter("gossip.locks.renewals", "{renewal}",
             "Renewals of this node's lease. If the lease expires, the node loses all its locks.", () => CoordinationOrNull?.Host?.Locks.Renewals ?? 0);
         UsageMonitor.AddMetrics(_context.Meter, () => CoordinationOrNull?.Monitor.Usage);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Node;
 
@@ -36,8 +37,7 @@ internal static class StopOrder
         IEnumerable<ClusterMember> Find(bool isHigher) => node.View.Present.Where(
             member => !member.IsLocal && Split(member.Name) is var (set, number) && set == own?.Set && isHigher == (number > own.Value.Number));
 
-        bool MayStop(ClusterMember member) => node.TimeProvider.GetTicks() < listensUntil || member.State == MemberState.Leaving
-            || (member.Metadata.TryGetValue(IMessageHost.PausedKey, out MetadataValue reason) && reason == "stopping");
+        bool MayStop(ClusterMember member) => node.TimeProvider.GetTicks() < listensUntil || SiloMetadata.IsStopping(member);
     }
 
     private static (string Set, int Number)? Split(string name) =>

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Gossip.Agreement;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Silos;
 using Gossip.Transport;
 
 namespace Gossip.Node;
@@ -49,8 +50,8 @@ internal sealed class Vacancies(PortCheck check)
     /// <summary>Gets the silo port of a present member, if all known silos have the default port. Their addresses read <c>ip:port@generation</c>.</summary>
     private static IPEndPoint? FindControl(ClusterView view)
     {
-        var silos = view.Members.Prepend(view.Local).Where(static member => SiloRules.AddressOf(member) is not null).ToList();
-        return silos.TrueForAll(static silo => SiloRules.AddressOf(silo)!.Contains($":{SiloPort}@", StringComparison.Ordinal))
+        var silos = view.Members.Prepend(view.Local).Where(static member => SiloMetadata.AddressOf(member) is not null).ToList();
+        return silos.TrueForAll(static silo => SiloMetadata.AddressOf(silo)!.Contains($":{SiloPort}@", StringComparison.Ordinal))
             && silos.Find(static silo => silo.IsPresent && silo.Endpoint.HasSocket) is { } control
             ? new IPEndPoint(control.Address.Address, SiloPort)
             : null;

@@ -24,9 +24,6 @@ internal interface INodeContext
     /// <summary>The views of the cluster, from <see cref="ClusterView.Empty"/> before the start until the node stops.</summary>
     Feed<ClusterView> Views { get; }
 
-    /// <summary>The view for the application's messages.</summary>
-    SiloRoster Silos { get; }
-
     /// <summary>Whether members receive what this node announces by gossip. False for a client.</summary>
     bool SpreadsFacts { get; }
 

@@ -21,7 +21,7 @@ internal sealed class NodeContext : INodeContext
         var safeLogger = new SafeLogger(logger);
         Hooks = new HookFeed(Views, safeLogger);
         (Logger, TimeProvider) = (new HookLogger(safeLogger, Hooks), time);
-        (ClientDirectory, Silos) = (new(this), new(this));
+        ClientDirectory = new(this);
         Meter = new NodeMeter(meterFactory?.Create(new MeterOptions(NodeMeter.Name)) ?? new Meter(NodeMeter.Name));
         Meter.Counter("gossip.hooks.dropped", "{event}", "Events that were dropped because a hook was too slow.", () => Hooks.Dropped);
     }
@@ -39,8 +39,6 @@ internal sealed class NodeContext : INodeContext
     public ClusterView View => Views.Current;
 
     public Feed<ClusterView> Views { get; } = new(ClusterView.Empty);
-
-    public SiloRoster Silos { get; }
 
     public required bool SpreadsFacts { get; init; }
 

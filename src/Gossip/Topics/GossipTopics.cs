@@ -35,18 +35,18 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     internal GossipTopics(INodeContext host, MessagingService messages, MessagingOptions options)
     {
         (_host, _messages, _types, _options, _stopped) = (host, messages, messages.Types, options, messages.Stopped);
-        _tracker = new InterestTracker(_host, messages.Sender, _stopped);
+        _tracker = new InterestTracker(_host, messages.Silos, messages.Sender, _stopped);
         _announcer = new InterestAnnouncer(_host, messages.Sender, _local, _stopped);
         _delivery = new TopicDelivery(_host, messages, _local, sender => _clientSubscriptions!.IsProxy(sender));
         _clientSubscriptions = new ClientSubscriptions(_host, messages.Sender, _local, _delivery.Forwarded, _stopped);
         _viewFollower = new ViewFollower(_host, Refresh, _stopped);
-        (messages.Notices.OwnSubscriptions, messages.Notices.LearnSubscriptionsAsync) = (() => _local.Version, _tracker.LearnAsync);
-        host.Silos.Changed += _viewFollower.OnViewChanged;
+        Exchange = new SubscriptionExchange(_local, _tracker);
+        messages.Silos.Changed += (_, _) => _viewFollower.OnViewChanged();
         var stopping = new CancellationTokenSource(); // has no timer, so it needs no disposal
         _stopping = stopping.Token;
         messages.BeforeStop(_ => stopping.CancelAsync());
         var proxies = new ClientProxies(_host, messages.Sender, _local, _announcer, _stopped);
-        _publisher = new TopicPublisher(_host, messages.Sender, _local, _delivery, _tracker, Counters);
+        _publisher = new TopicPublisher(_host, messages.Silos, messages.Sender, _local, _delivery, _tracker, Counters);
         Handover = new ProxyHandover(_host, messages, proxies, _tracker, _publisher.Readers);
         _publications = new PublicationPath(_host, messages, _publisher, _tracker);
         _requestDelivery = new TopicRequestDelivery(_host, messages, _local);
@@ -71,6 +71,8 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         Counters.Register(host.Meter, this, messages);
     }
 
+    internal SubscriptionExchange Exchange { get; }
+
     internal ProxyHandover Handover { get; }
 
     internal TopicCounters Counters { get; } = new();
@@ -91,7 +93,9 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     internal async Task<bool> HasOtherMemberAsync(Interest interest, CancellationToken cancellationToken)
     {
         await _tracker.CatchUpAsync(MessageLimits.DefaultTimeout, cancellationToken).ConfigureAwait(false);
-        return _host.Silos.View.Present.Where(QueueGroupRoute.IsReady).Any(member => _tracker.List(member.Instance, MaxSubscriptions).Contains(interest));
+        var audience = _messages.Silos.Audience;
+        var ready = audience.View.Present.Where(member => QueueGroupRoute.IsReady(member, audience));
+        return ready.Any(member => _tracker.List(member.Instance, MaxSubscriptions).Contains(interest));
     }
 
     /// <inheritdoc/>

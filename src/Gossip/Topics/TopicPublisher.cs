@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Topics;
 
@@ -12,10 +13,10 @@ namespace Gossip.Topics;
 /// </summary>
 [SuppressMessage("Usage", "MA0100", Justification = "A send has copied the borrowed buffer when it returns its task.")]
 internal sealed class TopicPublisher(
-    INodeContext host, MessageSender sender, LocalSubscriptions local, TopicDelivery delivery, InterestTracker tracker, TopicCounters counters)
+    INodeContext host, SiloRoster silos, MessageSender sender, LocalSubscriptions local, TopicDelivery delivery, InterestTracker tracker, TopicCounters counters)
 {
     private readonly ResolutionCache<string, TopicRoute> _routes = new(StringComparer.Ordinal);
-    private readonly ResolutionCache<string, TopicRoute> _libraryRoutes = new(StringComparer.Ordinal); // they have another view
+    private readonly ResolutionCache<string, TopicRoute> _libraryRoutes = new(StringComparer.Ordinal); // they have another audience
     private ulong _lastNumber;
 
     public RouteReaders Readers { get; } = new();
@@ -24,8 +25,9 @@ internal sealed class TopicPublisher(
     /// <exception cref="TopicException">The text is not a valid topic.</exception>
     public TopicRoute RouteOf(string topic, int type)
     {
-        var (view, isLibrary) = (host.ViewFor(type), type < MessageTypeNumber.Unregistered);
-        var known = (isLibrary ? _libraryRoutes : _routes).For(view, local.Changes + tracker.Changes);
+        var audience = sender.AudienceFor(type);
+        var isLibrary = type < MessageTypeNumber.Unregistered;
+        var known = (isLibrary ? _libraryRoutes : _routes).For(audience, local.Changes + tracker.Changes);
         if (known.TryGet(topic, out var route))
         {
             return route;
@@ -33,9 +35,9 @@ internal sealed class TopicPublisher(
 
         TopicSyntax.ThrowIfInvalidTopic(topic);
         List<Subscriber> found = [];
-        local.Match(topic, view.Local.Instance, found);
+        local.Match(topic, audience.View.Local.Instance, found);
         tracker.Match(topic, found);
-        return known.Add(topic, new TopicRoute(found, view, isLibrary ? null : host.Silos), found.Count);
+        return known.Add(topic, new TopicRoute(found, audience, isLibrary ? null : silos), found.Count);
     }
 
     /// <summary>Gets and advances the turn of a queue group. The node's id offsets it, so that publishers do not all start with the same subscriber.</summary>
@@ -76,7 +78,7 @@ internal sealed class TopicPublisher(
 
         if (!route.Bystanders.IsEmpty)
         {
-            _ = SendAsync(route.Bystanders, publication, Audience.ForBystanders(call.Options), CancellationToken.None).AsTask();
+            _ = SendAsync(route.Bystanders, publication, GroupSend.ForBystanders(call.Options), CancellationToken.None).AsTask();
         }
 
         if (route.IsLocal || !route.Groups.IsEmpty || sender.Readers.Differ(route.Others.AsSpan(), call.Payload))
@@ -170,10 +172,10 @@ internal sealed class TopicPublisher(
         {
             var node = group.Candidate(turn, attempt);
             var message = publication.For(group.Name, node.Id);
-            var recipient = Target.Recipient.Of(host.ViewFor(publication.Type), node.Id);
+            var recipient = Target.Recipient.Of(sender.AudienceFor(publication.Type), node.Id);
             options = options with
             {
-                FailsFast = attempt + 1 < group.Count || recipient.Member?.Role != Engine.SiloRole.Serving,
+                FailsFast = attempt + 1 < group.Count || !recipient.Standing.Serves,
                 MovesOn = group.HasReadyAfter(attempt),
             };
             var result = node == host.Self

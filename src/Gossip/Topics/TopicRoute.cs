@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Engine;
 using Gossip.Messaging;
-using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Topics;
 
@@ -14,27 +13,31 @@ internal sealed class TopicRoute
     private Publication.Head? _head;
 
     /// <param name="found">The subscribers of the topic, in any order and with duplicates.</param>
-    /// <param name="view">The view.</param>
+    /// <param name="audience">The members.</param>
     /// <param name="silos">The silos, unless the publications are a library's.</param>
-    public TopicRoute(IReadOnlyCollection<Subscriber> found, ClusterView view, SiloRoster? silos = null)
+    public TopicRoute(IReadOnlyCollection<Subscriber> found, Audience audience, SiloRoster? silos = null)
     {
         _silos = silos;
         var ungrouped = Present(found.Where(static subscriber => subscriber.Group is null));
         IsLocal = ungrouped.Any(static member => member.IsLocal);
-        var others = ungrouped.Where(static member => !member.IsLocal).Concat(view.Members.Where(static member => member.Role == SiloRole.Unknown))
-            .OrderBy(static member => member.Id).ToLookup(Audience.IsBystander, static member => new Target.Recipient(member));
-        (Others, Bystanders) = ([.. others[false]], [.. others[true]]);
+        var others = ungrouped.Where(static member => !member.IsLocal)
+            .Select(member => Target.Recipient.Of(audience, member))
+            .Concat(audience.Unfound.Select(static silo => new Target.Recipient(silo)))
+            .OrderBy(static recipient => recipient.Instance.Id)
+            .ToImmutableArray();
+        Others = others.RemoveAll(static recipient => recipient.Standing.IsBystander);
+        Bystanders = others.RemoveAll(static recipient => !recipient.Standing.IsBystander);
         Groups =
         [
             .. found.Where(static subscriber => subscriber.Group is not null).GroupBy(static subscriber => subscriber.Group!, StringComparer.Ordinal)
-                .Select(group => new QueueGroupRoute(group.Key, Present(group)))
+                .Select(group => new QueueGroupRoute(group.Key, Present(group), audience))
                 .Where(static group => group.Count > 0)
                 .OrderBy(static group => group.Name, StringComparer.Ordinal),
         ];
 
         ClusterMember[] Present(IEnumerable<Subscriber> subscribers) =>
         [
-            .. subscribers.Select(subscriber => view.Find(subscriber.Node.Id) is { } member && member.Instance == subscriber.Node ? member : null)
+            .. subscribers.Select(subscriber => audience.View.Find(subscriber.Node.Id) is { } member && member.Instance == subscriber.Node ? member : null)
                 .OfType<ClusterMember>()
                 .Where(static member => member is { State: MemberState.Alive or MemberState.Suspect } or { IsLocal: true, State: MemberState.Joining })
                 .DistinctBy(static member => member.Id)
@@ -60,24 +63,35 @@ internal sealed class TopicRoute
     public Func<SendResult, PublishResult> ToResult => field ??= ResultOf;
 
     /// <summary>Gets the result of a publication that went only to <see cref="Others"/>. Successful publications share theirs.</summary>
-    public PublishResult ResultOf(SendResult sent) => sent.IsEmpty ? PublishResult.Empty
-        : !sent.Succeeded ? Convert(sent)
-        : sent.Targets[0].Outcome == SendOutcome.Handled ? _handled ??= Convert(sent)
-        : _sent ??= Convert(sent);
+    public PublishResult ResultOf(SendResult sent) => sent switch
+    {
+        { IsEmpty: true } => PublishResult.Empty,
+        { Succeeded: false } => Convert(sent),
+        { Targets: [{ Outcome: SendOutcome.Handled }, ..] } => _handled ??= Convert(sent),
+        _ => _sent ??= Convert(sent),
+    };
 
     /// <summary>Whether a silo has begun to stop since the publication was sent. The first thing that its host ends is its subscriptions.</summary>
-    public bool Excuses(TargetResult result) => _silos is not null && (_silos.Excuses(result.Target, result.Outcome, result.Error)
-        || (result.Outcome == SendOutcome.NoHandler && _silos.RoleOf(result.Target) != SiloRole.None));
+    public bool Excuses(TargetResult result)
+    {
+        if (_silos is null || result.Outcome == SendOutcome.Handled)
+        {
+            return false;
+        }
+
+        var standing = _silos.Audience.StandingOf(result.Target);
+        return result.Outcome == SendOutcome.NoHandler ? standing.IsSilo : GroupSend.IsExcused(standing, result.Outcome, result.Error);
+    }
 
     private PublishResult Convert(SendResult sent) =>
         new([.. sent.Targets.RemoveAll(Excuses).Select(static result => new PublishedTarget(result.Target, QueueGroup: null, result.Outcome, result.Error))]);
 }
 
 /// <summary>The nodes of a queue group. They take turns, and suspected ones are tried last, as are silos that start or stop.</summary>
-internal sealed class QueueGroupRoute(string name, ClusterMember[] members)
+internal sealed class QueueGroupRoute(string name, ClusterMember[] members, Audience audience)
 {
-    private readonly NodeInstance[] _alive = [.. members.Where(IsReady).Select(static member => member.Instance)];
-    private readonly NodeInstance[] _suspected = [.. members.Where(static member => !IsReady(member)).Select(static member => member.Instance)];
+    private readonly NodeInstance[] _alive = [.. members.Where(member => IsReady(member, audience)).Select(static member => member.Instance)];
+    private readonly NodeInstance[] _suspected = [.. members.Where(member => !IsReady(member, audience)).Select(static member => member.Instance)];
 
     public string Name => name;
 
@@ -94,5 +108,5 @@ internal sealed class QueueGroupRoute(string name, ClusterMember[] members)
         ? _alive[((uint)turn + attempt) % _alive.Length]
         : _suspected[((uint)turn + attempt - _alive.Length) % _suspected.Length];
 
-    public static bool IsReady(ClusterMember member) => member.State != MemberState.Suspect && !Audience.IsBystander(member);
+    public static bool IsReady(ClusterMember member, Audience audience) => member.State != MemberState.Suspect && !audience.StandingOf(member).IsBystander;
 }

@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Silos;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -33,12 +34,12 @@ internal sealed partial class HandlerLifecycle(
     private Task OpenAsync(CancellationToken cancellationToken)
     {
         handlers.Open(node);
-        return AnnounceAsync(() => node.UpdateAsync(static update => update.Delete(IMessageHost.PausedKey), cancellationToken));
+        return AnnounceAsync(() => node.UpdateAsync(static update => update.Delete(SiloMetadata.PausedKey), cancellationToken));
     }
 
     private async Task CloseAsync(CancellationToken cancellationToken)
     {
-        await AnnounceAsync(() => node.UpdateAsync(static update => update.Set(IMessageHost.PausedKey, "stopping"), cancellationToken)).ConfigureAwait(false);
+        await AnnounceAsync(() => node.SetMetadataAsync(SiloMetadata.PausedKey, SiloMetadata.Stopping, cancellationToken)).ConfigureAwait(false);
         await AnnounceAsync(() => node.Messages.HostLink.EndServingAsync(cancellationToken)).ConfigureAwait(false);
 
         // Half the time, because a handler may wait for its token, and the node waits again before it cancels that.

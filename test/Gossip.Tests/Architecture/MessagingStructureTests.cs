@@ -47,6 +47,16 @@ public sealed class MessagingStructureTests
             select type.Identifier.Text);
     }
 
+    [Fact]
+    public void Only_the_room_of_silos_names_their_states()
+    {
+        Assert.Empty(
+            from file in Files().Except(Files("Silos"))
+            let text = File.ReadAllText(file)
+            where text.Contains("SiloState", StringComparison.Ordinal) || text.Contains("SiloRule", StringComparison.Ordinal)
+            select Path.GetFileName(file));
+    }
+
     private static string[] Files(params string[] folders) =>
     [
         .. Directory.EnumerateFiles(Path.Combine([Source, .. folders]), "*.cs", SearchOption.AllDirectories)

@@ -31,8 +31,9 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
             Types.AddCodec(new StandInForOrleans());
         }
 
-        Messages = new GossipMessaging(this, Types, options ??= new MessagingOptions(), cluster.StopTimeout);
-        Topics = new GossipTopics(this, Messages.Service, options);
+        var messaging = new MessagingService(this, Silos, Types, options ??= new MessagingOptions(), cluster.StopTimeout);
+        Topics = new GossipTopics(this, messaging, options);
+        Messages = new GossipMessaging(this, messaging, new MessageHostLink(this, messaging, Topics.Exchange, beforeServing: null));
         Types.Register(200, TestJson.Default.Order);
         Types.Register(201, TestJson.Default.Receipt);
         network.Join(this);

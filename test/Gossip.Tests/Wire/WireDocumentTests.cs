@@ -6,6 +6,7 @@ using Gossip.Operations;
 using Gossip.Registers;
 using Gossip.Runtime;
 using Gossip.Security;
+using Gossip.Silos;
 using Gossip.Tests.Engine.Membership;
 using Gossip.Topics;
 using Gossip.Wire;

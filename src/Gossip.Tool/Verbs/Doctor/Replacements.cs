@@ -1,3 +1,5 @@
+using Gossip.Silos;
+
 namespace Gossip.Tool;
 
 /// <summary>Finds the silo that has taken the place of each dead silo. A new silo has a new node, so gossip keeps listing the old one. Pure.</summary>
@@ -42,7 +44,7 @@ internal static class Replacements
     /// <summary>Gets the time of the first sign of a crash. Returns null if any younger silo may be the successor.</summary>
     private static DateTimeOffset? FindFirstSign(Explanation? death)
     {
-        if (death is null || SiloMembers.IsStopping(death.Member))
+        if (death is null || SiloMetadata.IsStopping(death.Member))
         {
             return null; // a rollout starts the new silo before it stops the old one
         }
@@ -55,7 +57,7 @@ internal static class Replacements
 
     private sealed record Silo(ClusterMember Member, string Endpoint, DateTimeOffset Started)
     {
-        public static Silo? Of(ClusterMember member) => SiloMembers.AddressOf(member) is { } address && SiloMembers.StartOf(address) is { } started
+        public static Silo? Of(ClusterMember member) => SiloMetadata.AddressOf(member) is { } address && SiloMembers.StartOf(address) is { } started
             ? new Silo(member, SiloMembers.EndpointOf(address), started)
             : null;
     }

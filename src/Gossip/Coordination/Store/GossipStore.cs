@@ -3,6 +3,7 @@ using Gossip.Coordination;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip;
 
@@ -27,6 +28,7 @@ public sealed class GossipStore : IGossipStore
     private static readonly TimeSpan FactsLifetime = TimeSpan.FromMilliseconds(100);
 
     private readonly INodeContext _node;
+    private readonly SiloRoster _silos;
     private readonly StoredForms _forms;
     private readonly CoordinationSource _source;
     private readonly MessageTypeRegistry _types;
@@ -35,8 +37,9 @@ public sealed class GossipStore : IGossipStore
     private Counter _evictions;
     private bool _hasWarnedOfOneForm;
 
-    internal GossipStore(INodeContext node, CoordinationSource source, MessageTypeRegistry types)
+    internal GossipStore(INodeContext node, SiloRoster silos, CoordinationSource source, MessageTypeRegistry types)
     {
+        _silos = silos;
         (_node, _source, _types, _eviction) = (node, source, types, new SmallStoreEviction(source));
         _forms = new StoredForms(types, ReadFacts);
         node.Meter.Counter("gossip.store.evictions", "{entry}", "Entries of the cache that this node's writes evicted to make room.", () => _evictions.Value);
@@ -154,7 +157,7 @@ public sealed class GossipStore : IGossipStore
         var known = _facts;
         if (known is null || known.View != _node.View || now >= known.ValidUntil)
         {
-            _facts = known = new(_node.View, StoreFacts.Of(_node, ReadUsage()), now + FactsLifetime.Ticks);
+            _facts = known = new(_node.View, StoreFacts.Of(_node, _silos.Audience, ReadUsage()), now + FactsLifetime.Ticks);
         }
 
         return known.Facts;

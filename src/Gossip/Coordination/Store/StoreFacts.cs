@@ -1,6 +1,7 @@
 using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Coordination;
 
@@ -10,9 +11,9 @@ namespace Gossip.Coordination;
 /// <param name="HasOlderReader">Whether another node before 0.6 runs, which finds the MessagePack only if that comes first.</param>
 internal readonly record struct StoreFacts(bool IsHalfFull = false, bool HasSiloOf04 = false, bool HasOlderReader = false)
 {
-    public static StoreFacts Of(INodeContext node, StoreUsage? usage)
+    public static StoreFacts Of(INodeContext node, Audience audience, StoreUsage? usage)
     {
-        var members = node.Silos.View.Present;
+        var members = audience.View.Present;
         return new(
             IsHalfFull: usage?.Shares.Any(static share => share is { Name: "application" or "entries", Percent: >= 50 }) == true,
             HasSiloOf04: members.Any(PayloadReaders.IsSiloWithoutBundles),

@@ -102,9 +102,6 @@ public sealed record ClusterMember
     /// <summary><see cref="Features"/>, as far as this version knows them, for checks on the way of each message.</summary>
     internal NodeFeatures FeatureFlags { get => (NodeFeatures)_featureFlags; init => _featureFlags = (ushort)(value & NodeFeatures.All); }
 
-    /// <summary>What the member's silo is to the application's messages. Set only in the view for those messages.</summary>
-    internal SiloRole Role { get; init; }
-
     internal bool Refuses { get; init; }
 
     internal bool IsUnlisted { get; init; }

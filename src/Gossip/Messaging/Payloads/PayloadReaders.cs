@@ -1,5 +1,6 @@
 using Gossip.Engine;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
@@ -24,7 +25,7 @@ internal sealed class PayloadReaders(INodeContext host, LaneTable lanes, Messagi
 
     /// <summary>Gets the payload that goes to a node on the wire.</summary>
     public MessagePayload For(NodeId node, in MessagePayload payload) =>
-        payload.Bundle is null ? payload : For(Target.Recipient.Of(host.Silos.View, node).ResolveClient(host.Clients), payload);
+        payload.Bundle is null ? payload : For(Target.Recipient.Of(lanes.Audience.View, node).ResolveClient(host.Clients), payload);
 
     /// <inheritdoc cref="For(NodeId, in MessagePayload)"/>
     public MessagePayload For(in Target.Recipient recipient, in MessagePayload payload) => payload.Bundle is not { } bundle ? payload
@@ -75,7 +76,7 @@ internal sealed class PayloadReaders(INodeContext host, LaneTable lanes, Messagi
 
     // Version 0.4 is the one that added the bypass.
     private static Form FormOf(ClusterMember member) => member.FeatureFlags.HasFlag(NodeFeatures.SiloMessages) ? Form.Bundle
-        : member.FeatureFlags.HasFlag(NodeFeatures.ProbeBypass) && SiloRules.AddressOf(member) is not null ? Form.Single
+        : member.FeatureFlags.HasFlag(NodeFeatures.ProbeBypass) && SiloMetadata.AddressOf(member) is not null ? Form.Single
         : Form.Common;
 
     // A client of 0.4 does not show whether it has Orleans, so it gets what its own version sends.

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gossip.Primitives;
-using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
@@ -42,7 +42,7 @@ internal static class HandledRule
     {
         var outcome = SendResult.Describe(target.Target, target.Outcome, target.Error);
         var member = Views.TryGetValue(result, out var view) ? view.Find(target.Target.Id) : null;
-        return member is not null && SiloRules.AddressOf(member) is { } address ? $"silo {UntrustedText.Clean(address)} with node {outcome}" : outcome;
+        return member is not null && SiloMetadata.AddressOf(member) is { } address ? $"silo {UntrustedText.Clean(address)} with node {outcome}" : outcome;
     }
 
     private static bool MayLack(TargetResult target) => target.Outcome != SendOutcome.Handled && !HasEnded(target);

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
@@ -9,6 +10,7 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class MessageSender(
     INodeContext host,
+    SiloRoster silos,
     LaneTable lanes,
     IFallbackSender fallback,
     PayloadReaders readers,
@@ -20,8 +22,8 @@ internal sealed class MessageSender(
     private static readonly Func<SendResult, SendResult> Unchanged = static result => result;
 
     private readonly RecipientCache _targets = new();
-    private readonly RecipientCache _libraryTargets = new(); // they have another view
-    private readonly Func<SendResult, SendResult> _excuse = host.Silos.Excuse;
+    private readonly RecipientCache _libraryTargets = new(); // they have another audience
+    private readonly Func<SendResult, SendResult> _withoutExcused = result => result.Succeeded ? result : GroupSend.WithoutExcused(result, silos.Audience);
 
     public PayloadReaders Readers => readers;
 
@@ -29,9 +31,27 @@ internal sealed class MessageSender(
     public PartSender Parts => LazyInitializer.EnsureInitialized(
         ref field, () => new PartSender((to, type, part, options, token) => RequestAsync(to, type, part, options, token).AsTask(), host.TimeProvider));
 
+    /// <summary>Gets the audience for a type of message. Libraries, such as the cache, keep the quicker verdict of gossip.</summary>
+    public Audience AudienceFor(int type) =>
+        type is >= MessageTypeNumber.Unregistered or MessageTypeNumber.Publication ? silos.Audience : silos.Audience.ByGossip;
+
+    /// <summary>Prevents an empty result while Orleans' membership cannot be read. Such a result would say that no silo matches the target.</summary>
+    public void ThrowIfSilosAreUnknown(Target target, int type)
+    {
+        if (silos.MembershipFailure is not { } cause || silos.Audience.HasSilos)
+        {
+            return;
+        }
+
+        if (type >= MessageTypeNumber.Unregistered && !target.IsSingleNode)
+        {
+            throw new MemberUnreachableException(cause);
+        }
+    }
+
     /// <summary>Gets the recipients of a target. A tag or filter is evaluated once for each view.</summary>
     public ImmutableArray<Target.Recipient> Resolve(Target target, int type) =>
-        target.Resolve(host, host.ViewFor(type), type < MessageTypeNumber.Unregistered ? _libraryTargets : _targets);
+        target.Resolve(host, AudienceFor(type), type < MessageTypeNumber.Unregistered ? _libraryTargets : _targets);
 
     /// <summary>Whether a target without recipients matches this node.</summary>
     public bool SkipsSender(Target target, int type) => Resolve(target.IncludingSelf(), type).Any(static recipient => recipient.IsLocal);
@@ -58,10 +78,14 @@ internal sealed class MessageSender(
         cancellationToken.ThrowIfCancellationRequested();
         if (target.SingleNodeId is { IsNone: false } id)
         {
-            var view = host.ViewFor(type);
-            return id == view.Local.Id
-                ? new(SendResult.WithoutSender)
-                : SendAsync([Target.Recipient.Of(view, id).ResolveClient(host.Clients)], type, payload, options, Unchanged, ref measurement, cancellationToken);
+            var audience = AudienceFor(type);
+            if (id == audience.View.Local.Id)
+            {
+                return new(SendResult.WithoutSender);
+            }
+
+            var recipient = Target.Recipient.Of(audience, id).ResolveClient(host.Clients);
+            return SendAsync([recipient], type, payload, options, Unchanged, ref measurement, cancellationToken);
         }
 
         if (ReferenceEquals(target, Target.Clients))
@@ -73,19 +97,28 @@ internal sealed class MessageSender(
         var recipients = Resolve(target, type);
         if (target.IsGroup && options.Delivery == Delivery.Reliable)
         {
-            recipients = Audience.Awaited(recipients, out var bystanders);
+            recipients = GroupSend.Awaited(recipients, out var bystanders);
             foreach (var bystander in bystanders)
             {
-                _ = SendAsync(bystander.ToTarget(), type, payload.Copy(), Audience.ForBystanders(options), CancellationToken.None).AsTask();
+                _ = SendAsync(bystander.ToTarget(), type, payload.Copy(), GroupSend.ForBystanders(options), CancellationToken.None).AsTask();
             }
         }
 
-        return recipients.IsEmpty ? new(SkipsSender(target, type) ? SendResult.WithoutSender : SendResult.Empty)
-            : target.IsAll && recipients is not [{ IsLocal: true }] ? BroadcastAsync(recipients, type, payload, options, cancellationToken)
-            : SendAsync(recipients.AsSpan(), type, payload, options, JudgeOf(target, type), ref measurement, cancellationToken);
+        if (recipients.IsEmpty)
+        {
+            return new(SkipsSender(target, type) ? SendResult.WithoutSender : SendResult.Empty);
+        }
+
+        if (target.IsAll && recipients is not [{ IsLocal: true }])
+        {
+            return BroadcastAsync(recipients, type, payload, options, cancellationToken);
+        }
+
+        return SendAsync(recipients.AsSpan(), type, payload, options, ResultFilterFor(target, type), ref measurement, cancellationToken);
     }
 
-    private Func<SendResult, SendResult> JudgeOf(Target target, int type) => target.IsGroup && type >= MessageTypeNumber.Unregistered ? _excuse : Unchanged;
+    private Func<SendResult, SendResult> ResultFilterFor(Target target, int type) =>
+        target.IsGroup && type >= MessageTypeNumber.Unregistered ? _withoutExcused : Unchanged;
 
     /// <summary>
     /// Sends a checked message to at least one recipient, and compresses it once for all. Unless the payload is too large for one frame, the message is
@@ -206,9 +239,9 @@ internal sealed class MessageSender(
     /// <param name="isObserved">Whether middleware, a span or a histogram must see the message, so that it must take the normal path.</param>
     public bool? TryPost(NodeId to, int type, in MessagePayload payload, TimeSpan timeout, bool isObserved)
     {
-        var view = host.ViewFor(type);
-        var recipient = Target.Recipient.Of(view, to).ResolveClient(host.Clients);
-        if (to == view.Local.Id || !recipient.IsPresent || lanes.Find(recipient) is not { } peer)
+        var audience = AudienceFor(type);
+        var recipient = Target.Recipient.Of(audience, to).ResolveClient(host.Clients);
+        if (to == audience.View.Local.Id || !recipient.IsPresent || lanes.Find(recipient) is not { } peer)
         {
             return null;
         }
@@ -252,13 +285,13 @@ internal sealed class MessageSender(
     {
         MessageLimits.Check(payload, options.Headers, options.Timeout, maxMessage);
         cancellationToken.ThrowIfCancellationRequested();
-        var view = host.ViewFor(type);
-        if (to == view.Local.Id)
+        var audience = AudienceFor(type);
+        if (to == audience.View.Local.Id)
         {
-            return new((view.Local.Instance, new Answer(SendOutcome.Unreachable, "a node does not send to itself")));
+            return new((audience.View.Local.Instance, new Answer(SendOutcome.Unreachable, "a node does not send to itself")));
         }
 
-        var recipient = Target.Recipient.Of(view, to).ResolveClient(host.Clients);
+        var recipient = Target.Recipient.Of(audience, to).ResolveClient(host.Clients);
         if (!recipient.IsPresent && recipient.Refusal is { } refusal)
         {
             return new((recipient.Instance, refusal));
@@ -345,14 +378,15 @@ internal sealed class MessageSender(
         var sending = options.Delivery == Delivery.Reliable
             ? SendAsync(to.AsSpan(), type, payload, options, token)
             : SpreadAsync(to, type, payload, options, token);
-        var (result, judge) = (await sending.ConfigureAwait(false), JudgeOf(Target.All, type));
+        var result = await sending.ConfigureAwait(false);
+        var filter = ResultFilterFor(Target.All, type);
         if (host.Hooks.Wants(typeof(BroadcastSent)))
         {
             var others = result.Targets.RemoveAll(each => each.Target.Id == host.Self.Id);
-            host.Hooks.Publish(new BroadcastSent(type, payload.Size, judge(others == result.Targets ? result : new(others))));
+            host.Hooks.Publish(new BroadcastSent(type, payload.Size, filter(others == result.Targets ? result : new(others))));
         }
 
-        return judge(result);
+        return filter(result);
     }
 
     /// <summary>Sends a best-effort message to all members: by gossip if it can, and otherwise to each.</summary>

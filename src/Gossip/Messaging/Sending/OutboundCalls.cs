@@ -86,11 +86,15 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
     public Target.Recipient ChooseOne(Target target, int type)
     {
         messaging.ThrowIfStopping();
-        messaging.HostLink.ThrowIfSilosAreUnknown(target, type);
-        return _sender.Resolve(Target.Random(target), type) is [{ Instance.Id.IsNone: false } chosen] ? chosen
-            : throw new MemberUnreachableException(_sender.SkipsSender(target, type)
-                ? $"No other member matches the target of the request: {SendResult.OnlySender}."
-                : "No other member matches the target of the request. Check the members' tags and states.");
+        _sender.ThrowIfSilosAreUnknown(target, type);
+        if (_sender.Resolve(Target.Random(target), type) is [{ Instance.Id.IsNone: false } chosen])
+        {
+            return chosen;
+        }
+
+        throw new MemberUnreachableException(_sender.SkipsSender(target, type)
+            ? $"No other member matches the target of the request: {SendResult.OnlySender}."
+            : "No other member matches the target of the request. Check the members' tags and states.");
     }
 
     public async IAsyncEnumerable<GatheredReply<TReply>> GatherAsync<TReply>(
@@ -102,15 +106,13 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         messaging.ThrowIfStopping();
-        messaging.HostLink.ThrowIfSilosAreUnknown(target, type);
+        _sender.ThrowIfSilosAreUnknown(target, type);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var recipients = target.IsGroup ? Audience.Awaited(_sender.Resolve(target, type), out _) : _sender.Resolve(target, type);
+        var recipients = target.IsGroup ? GroupSend.Awaited(_sender.Resolve(target, type), out _) : _sender.Resolve(target, type);
         var requests = recipients.Select(recipient => AskAsync(recipient, linkedSource.Token)).ToArray();
-        if (requests.Length == 0 && type >= MessageTypeNumber.FirstUser && !_hasLoggedSkip && _sender.SkipsSender(target, type))
+        if (requests.Length == 0)
         {
-            // An empty sequence has no place for the reason.
-            (_hasLoggedSkip, var name) = (true, MessageTypeNames.Describe(type));
-            host.Logger.SenderSkipped(name);
+            WarnIfSenderIsSkipped(target, type);
         }
 
         try
@@ -119,7 +121,13 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
             await foreach (var completed in Task.WhenEach(requests).WithCancellation(cancellationToken).ConfigureAwait(false))
             {
                 var reply = await completed.ConfigureAwait(false);
-                if (!(target.IsGroup && IsForSilos(type) && IsExcused(reply.Target, reply.Error) && ++excused < requests.Length))
+                var isExcused = target.IsGroup && IsForSilos(type) && IsExcused(reply.Target, reply.Error);
+                if (isExcused)
+                {
+                    excused++;
+                }
+
+                if (!isExcused || excused == requests.Length) // an empty sequence would say that no silo matches
                 {
                     yield return reply;
                 }
@@ -132,7 +140,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
 
         async Task<GatheredReply<TReply>> AskAsync(Target.Recipient recipient, CancellationToken token)
         {
-            if (recipient is { Member.Role: Engine.SiloRole.Unknown, Refusal: { } refusal })
+            if (recipient is { Unfound: not null, Refusal: { } refusal })
             {
                 return new GatheredReply<TReply>(recipient.Instance, refusal.ToException(recipient.Instance, type, timeout: default));
             }
@@ -149,17 +157,28 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         }
     }
 
+    /// <summary>Logs the reason once, because an empty sequence of replies has no place for it.</summary>
+    private void WarnIfSenderIsSkipped(Target target, int type)
+    {
+        if (type >= MessageTypeNumber.FirstUser && !_hasLoggedSkip && _sender.SkipsSender(target, type))
+        {
+            _hasLoggedSkip = true;
+            var name = MessageTypeNames.Describe(type);
+            host.Logger.SenderSkipped(name);
+        }
+    }
+
     private Target NodeOf(SingleSilo silo, int type)
     {
         messaging.ThrowIfStopping();
-        messaging.HostLink.ThrowIfSilosAreUnknown(silo, type);
+        _sender.ThrowIfSilosAreUnknown(silo, type);
         var recipient = _sender.Resolve(silo, type)[0];
         return recipient.IsPresent ? recipient.ToTarget() : throw new MemberUnreachableException(recipient.Instance, recipient.Refusal?.Error);
     }
 
-    private bool IsForSilos(int type) => type >= MessageTypeNumber.Unregistered && host.Silos.HasSilos;
+    private bool IsForSilos(int type) => type >= MessageTypeNumber.Unregistered && messaging.Silos.Audience.HasSilos;
 
     private bool IsExcused(NodeInstance target, GossipException? error) =>
         error is RequestRefusedException or MemberUnreachableException or RequestTimeoutException
-        && host.Silos.Excuses(target, SendOutcome.Refused, (error as RequestRefusedException)?.Reason);
+        && GroupSend.IsExcused(messaging.Silos.Audience.StandingOf(target), SendOutcome.Refused, (error as RequestRefusedException)?.Reason);
 }

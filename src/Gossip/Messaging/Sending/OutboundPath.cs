@@ -16,7 +16,7 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     private readonly OutboundPipeline _middleware = messaging.Outbound;
     private readonly TimeProvider _time = messaging.Time;
     private readonly HostedMessages _hosted = messaging.Hosted;
-    private readonly MessageHostLink _hostLink = messaging.HostLink;
+    private readonly MessageSender _sender = messaging.Sender;
     private readonly PayloadReaders _readers = messaging.Sender.Readers;
 
     /// <summary>Starts a call. All errors are reported through the returned task.</summary>
@@ -102,7 +102,7 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
 
         try
         {
-            _hostLink.ThrowIfSilosAreUnknown(call.Target, call.Type);
+            _sender.ThrowIfSilosAreUnknown(call.Target, call.Type);
             return _hosted.CaptureContext(call.Type) is { } context
                 ? StartTracedAsync(AddContext(call, context), ref measurement, cancellationToken)
                 : StartTracedAsync(call, ref measurement, cancellationToken);

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
@@ -19,36 +19,25 @@ internal sealed class OneOf(Target among, Func<ulong, int, int> choose) : Target
     /// <summary>Chooses a random recipient. It hashes the call counter, because a shared random number generator would need a lock.</summary>
     public static OneOf CreateRandom(Target among, ulong seed) => new(among, (call, count) => (int)(SeededRandom.Mix(seed + call) % (ulong)count));
 
-    public static bool IsFirstChoice(ClusterMember? member) => RankOf(member) == 0;
-
     public Target Among => among;
 
     internal override bool MayIncludeSender => among.MayIncludeSender;
 
-    internal override ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache) =>
-        Choose(among.Resolve(host, view, cache));
+    internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache) =>
+        Choose(among.Resolve(host, audience, cache));
 
-    internal override IEnumerable<Recipient> Select(ClusterView view) => Choose([.. among.Select(view)]);
+    internal override IEnumerable<Recipient> Select(Audience audience) => Choose([.. among.Select(audience)]);
 
     internal override Target Without(NodeId id) => new OneOf(among.Without(id), choose) { _calls = _calls };
 
     private protected override Target AddSender() => new OneOf(among.IncludingSelf(), choose);
 
-    /// <summary>Lower is better, and null is never chosen.</summary>
-    private static int? RankOf(ClusterMember? member) => member switch
-    {
-        not { IsPresent: true } => null,
-        { Role: SiloRole.Stopping or SiloRole.Dead } => 3,
-        { State: MemberState.Alive } => member.Metadata.ContainsKey(IMessageHost.PausedKey) ? 1 : 0,
-        _ => 2,
-    };
-
     private ImmutableArray<Recipient> Choose(ImmutableArray<Recipient> all)
     {
-        var candidates = all.RemoveAll(static recipient => !IsFirstChoice(recipient.Member)); // usually the same array
-        if (candidates.IsEmpty && all.Min(static recipient => RankOf(recipient.Member)) is { } best)
+        var candidates = all.RemoveAll(static recipient => recipient.Preference != Preference.Ready); // usually the same array
+        if (candidates.IsEmpty && all.Min(static recipient => recipient.Preference) is { } best)
         {
-            candidates = all.RemoveAll(recipient => RankOf(recipient.Member) != best);
+            candidates = all.RemoveAll(recipient => recipient.Preference != best);
         }
 
         return candidates.IsEmpty ? [] : [candidates[choose((ulong)Interlocked.Increment(ref _calls), candidates.Length)]];

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
@@ -8,8 +9,8 @@ internal sealed class Remainder(Target all, NodeId tried) : Target
 {
     internal override bool MayIncludeSender => all.MayIncludeSender;
 
-    internal override ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache) =>
-        all.Resolve(host, view, cache).RemoveAll(recipient => recipient.Instance.Id == tried);
+    internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache) =>
+        all.Resolve(host, audience, cache).RemoveAll(recipient => recipient.Instance.Id == tried);
 
-    internal override IEnumerable<Recipient> Select(ClusterView view) => all.Select(view).Where(recipient => recipient.Instance.Id != tried);
+    internal override IEnumerable<Recipient> Select(Audience audience) => all.Select(audience).Where(recipient => recipient.Instance.Id != tried);
 }

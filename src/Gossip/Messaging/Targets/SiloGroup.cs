@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
@@ -12,22 +13,22 @@ internal sealed class SiloGroup(string? tag) : Target.Members
 
     internal override bool MayIncludeSender => true;
 
-    // The role cannot decide this, because an Orleans client that is a member has one too.
-    public override bool Includes(ClusterMember member) => SiloRules.AddressOf(member) is not null && (_tag is null || member.HasTag(_tag));
+    // The standing cannot decide this, because an Orleans client that is a member has one too.
+    public override bool Includes(ClusterMember member) => SiloMetadata.AddressOf(member) is not null && (_tag is null || member.HasTag(_tag));
 
     // Programs create this target anew for each message, and equal targets share their cached recipients.
     public override bool Equals(object? obj) => obj is SiloGroup other && other._tag == _tag;
 
     public override int GetHashCode() => HashCode.Combine(_tag);
 
-    internal override ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache)
+    internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache)
     {
-        if (!host.Silos.MembersStandForSilos)
+        if (!audience.MembersStandForSilos)
         {
-            return base.Resolve(host, view, cache);
+            return base.Resolve(host, audience, cache);
         }
 
         var members = _tag is null ? All : Tag(_tag);
-        return members.IncludingSelf().Resolve(host, view, cache);
+        return members.IncludingSelf().Resolve(host, audience, cache);
     }
 }

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Engine;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
@@ -16,17 +16,20 @@ internal sealed class SingleSilo(string address) : Target
 
     public override int GetHashCode() => StringComparer.Ordinal.GetHashCode(_address);
 
-    internal override ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache)
+    internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache)
     {
-        var known = cache.For(view, changes: 0);
-        return known.TryGet(this, out var recipients) ? recipients : known.Add(this, [.. Select(view)], recipients: 1);
+        var known = cache.For(audience, changes: 0);
+        return known.TryGet(this, out var recipients) ? recipients : known.Add(this, [.. Select(audience)], recipients: 1);
     }
 
-    internal override IEnumerable<Recipient> Select(ClusterView view)
+    internal override IEnumerable<Recipient> Select(Audience audience)
     {
-        var silo = view.Members.FirstOrDefault(HasAddress) ?? SiloRules.StandIn(_address) with { State = MemberState.Left };
-        return [new Recipient(silo)];
-    }
+        if (audience.View.Members.FirstOrDefault(member => SiloMetadata.AddressOf(member) == _address) is { } found)
+        {
+            return [Recipient.Of(audience, found)];
+        }
 
-    private bool HasAddress(ClusterMember member) => member.Role == SiloRole.Unknown ? member.Name == _address : SiloRules.AddressOf(member) == _address;
+        var isActive = audience.Unfound.Any(silo => silo.Address == _address);
+        return [new Recipient(new UnfoundSilo(_address, isActive))];
+    }
 }

@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip;
 
@@ -201,14 +201,14 @@ public abstract class Target
     /// Gets the recipients of a message: members, and any connected clients that the target lists by id. A target that depends only on the view keeps the
     /// result in the cache.
     /// </summary>
-    internal virtual ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache) =>
-        [.. Select(view).Select(recipient => recipient.ResolveClient(host.Clients))];
+    internal virtual ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache) =>
+        [.. Select(audience).Select(recipient => recipient.ResolveClient(host.Clients))];
 
     /// <summary>Gets the same target without a node.</summary>
     internal virtual Target Without(NodeId id) => new Remainder(this, id);
 
     /// <summary>Gets the recipients. Except for the owners of a key, they are ordered by node id.</summary>
-    internal abstract IEnumerable<Recipient> Select(ClusterView view);
+    internal abstract IEnumerable<Recipient> Select(Audience audience);
 
     private protected virtual Target AddSender() => this;
 
@@ -220,6 +220,17 @@ public abstract class Target
         {
         }
 
+        public Recipient(UnfoundSilo silo)
+            : this(silo.Instance, Member: null) => Unfound = silo;
+
+        public Standing Standing { get; private init; }
+
+        /// <summary>The silo that this recipient stands for, if gossip has not found its node.</summary>
+        public UnfoundSilo? Unfound { get; }
+
+        /// <summary>Null if the recipient is never chosen as any one of a group: it is dead, has left or is no member.</summary>
+        public Preference? Preference => Member is { IsPresent: true } ? Standing.PreferenceFor(Member) : null;
+
         /// <summary>The endpoint of the recipient. Valid only if <see cref="Refusal"/> is null.</summary>
         public NodeEndpoint Endpoint => IsClient ? NodeEndpoint.NotListening : Member!.Endpoint;
 
@@ -227,12 +238,7 @@ public abstract class Target
         public Answer? Refusal => Member switch
         {
             null when IsClient => null,
-            null => new Answer(SendOutcome.Unreachable, "the node is not known"),
-            { Role: SiloRole.Unknown, State: MemberState.Left } silo => new Answer(
-                SendOutcome.Unreachable, $"this node knows no silo {silo.Name}: check that it is active, because a restarted silo has a new address"),
-            { Role: SiloRole.Unknown } silo => new Answer(
-                SendOutcome.Unreachable,
-                $"Orleans lists the silo {silo.Name} as active, but gossip has not brought its tags: check its gossip port, and that it runs gossip"),
+            null => new Answer(SendOutcome.Unreachable, Unfound?.Error ?? "the node is not known"),
             { IsPresent: false } member => new Answer(SendOutcome.Left, $"the member's state is {member.State}"),
             _ => null,
         };
@@ -249,6 +255,18 @@ public abstract class Target
         public static Recipient Of(ClusterView view, NodeId id) =>
             view.Find(id) is { } member ? new Recipient(member) : new Recipient(new NodeInstance(id, 0), null);
 
+        public static Recipient Of(Audience audience, ClusterMember member) => new(member) { Standing = audience.StandingOf(member) };
+
+        public static Recipient Of(Audience audience, NodeId id)
+        {
+            if (audience.View.Find(id) is { } member)
+            {
+                return Of(audience, member);
+            }
+
+            return audience.FindUnfound(id) is { } silo ? new Recipient(silo) : new Recipient(new NodeInstance(id, 0), null);
+        }
+
         /// <summary>Looks up an unknown recipient among the connected clients, because the cluster view does not contain clients.</summary>
         public Recipient ResolveClient(IClientLinks clients) =>
             Member is null && clients.Find(Instance.Id) is { } client ? new Recipient(client, null, IsClient: true) : this;
@@ -259,22 +277,23 @@ public abstract class Target
     {
         internal override bool MayIncludeSender => true;
 
-        internal override IEnumerable<Recipient> Select(ClusterView view) => [new Recipient(view.Local)];
+        internal override IEnumerable<Recipient> Select(Audience audience) => [new Recipient(audience.View.Local)];
     }
 
     private sealed class KeyOwner(string key, int count, string? tag) : Target
     {
         internal override bool MayIncludeSender => true;
 
-        internal override IEnumerable<Recipient> Select(ClusterView view) => view.GetOwners(tag).Find(key, count).Select(static owner => new Recipient(owner));
-
         // The owners must be those that the node's own view names.
-        internal override ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache) => [.. Select(host.View)];
+        internal override IEnumerable<Recipient> Select(Audience audience) =>
+            audience.ByGossip.View.GetOwners(tag).Find(key, count).Select(static owner => new Recipient(owner));
+
+        internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache) => [.. Select(audience)];
     }
 
     private sealed class AllClients : Target
     {
-        internal override IEnumerable<Recipient> Select(ClusterView view) => throw new NotSupportedException(
+        internal override IEnumerable<Recipient> Select(Audience audience) => throw new NotSupportedException(
             "Target.Clients works only with SendAsync, and not inside another target. To reach single clients, use the ids in GossipNode.Clients.");
     }
 
@@ -282,7 +301,7 @@ public abstract class Target
     {
         internal override NodeId SingleNodeId => id;
 
-        internal override IEnumerable<Recipient> Select(ClusterView view) => id == view.Local.Id ? [] : [Recipient.Of(view, id)];
+        internal override IEnumerable<Recipient> Select(Audience audience) => id == audience.View.Local.Id ? [] : [Recipient.Of(audience, id)];
 
         private protected override Target AddSender() => new NodeList([id], withSender: true);
     }
@@ -293,32 +312,37 @@ public abstract class Target
         /// <summary>Equal for targets that select the same members.</summary>
         public virtual object Key => this;
 
-        internal override ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache)
+        internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache)
         {
-            var known = cache.For(view, changes: 0);
+            var known = cache.For(audience, changes: 0);
             if (!known.TryGet(Key, out var recipients))
             {
-                recipients = [.. Select(view)];
+                recipients = [.. Select(audience)];
                 known.Add(Key, recipients, recipients.Length);
             }
 
             return recipients;
         }
 
-        internal override IEnumerable<Recipient> Select(ClusterView view)
-        {
-            foreach (var member in view.Members)
-            {
-                if (member.Role == SiloRole.Unknown || (member.IsPresent && (MayIncludeSender || member.Id != view.Local.Id) && Includes(member)))
-                {
-                    yield return new Recipient(member);
-                }
-            }
-        }
+        internal override IEnumerable<Recipient> Select(Audience audience) => audience.Unfound.IsEmpty
+            ? SelectMembers(audience)
+            : SelectMembers(audience).Concat(audience.Unfound.Select(static silo => new Recipient(silo))).OrderBy(static recipient => recipient.Instance.Id);
 
         public abstract bool Includes(ClusterMember member);
 
         private protected override Target AddSender() => new WithSender(this);
+
+        private IEnumerable<Recipient> SelectMembers(Audience audience)
+        {
+            foreach (var member in audience.View.Members)
+            {
+                var isSkippedSender = !MayIncludeSender && member.Id == audience.View.Local.Id;
+                if (member.IsPresent && !isSkippedSender && Includes(member))
+                {
+                    yield return Recipient.Of(audience, member);
+                }
+            }
+        }
     }
 
     private sealed class WithSender(Members others) : Members
@@ -332,8 +356,8 @@ public abstract class Target
         public override bool Includes(ClusterMember member) => others.Includes(member);
 
         // A client is in its own view, and may have the members' tags because it shares their configuration.
-        internal override ImmutableArray<Recipient> Resolve(INodeContext host, ClusterView view, RecipientCache cache) =>
-            host.SpreadsFacts ? base.Resolve(host, view, cache) : others.Resolve(host, view, cache);
+        internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache) =>
+            host.SpreadsFacts ? base.Resolve(host, audience, cache) : others.Resolve(host, audience, cache);
     }
 
     private sealed class Tagged(string tag) : Members
@@ -354,13 +378,13 @@ public abstract class Target
 
         private protected override Target AddSender() => new NodeList(ids, withSender: true);
 
-        internal override IEnumerable<Recipient> Select(ClusterView view)
+        internal override IEnumerable<Recipient> Select(Audience audience)
         {
             foreach (var id in ids)
             {
-                if (withSender || id != view.Local.Id)
+                if (withSender || id != audience.View.Local.Id)
                 {
-                    yield return Recipient.Of(view, id);
+                    yield return Recipient.Of(audience, id);
                 }
             }
         }

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Topics;
 
@@ -11,7 +12,7 @@ namespace Gossip.Topics;
 /// Every member therefore catches up eventually, even if messages are lost.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release. Late calls may still use it.")]
-internal sealed class InterestTracker(INodeContext host, MessageSender sender, CancellationToken stopped)
+internal sealed class InterestTracker(INodeContext host, SiloRoster silos, MessageSender sender, CancellationToken stopped)
 {
     /// <summary>The key of the system metadata entry in which a node announces the version of its subscriptions.</summary>
     public const string FactKey = "topics";
@@ -322,5 +323,5 @@ internal sealed class InterestTracker(INodeContext host, MessageSender sender, C
     private bool IsMember(NodeInstance instance) => IsPresent(instance) && !_replaced.Contains(instance);
 
     private bool IsPresent(NodeInstance instance) =>
-        host.Silos.View.Find(instance.Id) is { IsPresent: true, IsLocal: false } member && member.Instance == instance;
+        silos.Audience.View.Find(instance.Id) is { IsPresent: true, IsLocal: false } member && member.Instance == instance;
 }

@@ -168,7 +168,7 @@ public class TagExpressionTests
     }
 
     private static string Names(Target target, ClusterView view) =>
-        string.Concat(target.Select(view).Select(recipient => (char)(ushort)recipient.Instance.Id.LowBits));
+        string.Concat(target.Select(new(view)).Select(recipient => (char)(ushort)recipient.Instance.Id.LowBits));
 
     private static ClusterView View(params ClusterMember[] members) =>
         new(1, Member('z', []) with { IsLocal = true }, [.. members.Append(Member('z', [])).OrderBy(member => member.Id)]);

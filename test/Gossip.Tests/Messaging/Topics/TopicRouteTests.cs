@@ -26,7 +26,7 @@ public class TopicRouteTests
             Incarnation = 0,
             IsLocal = false,
         }).ToArray();
-        var group = new TopicRoute([.. members.Select(static member => new Subscriber(member.Instance, "g"))], new ClusterView(1, members[0], [.. members])).Groups.Single();
+        var group = new TopicRoute([.. members.Select(static member => new Subscriber(member.Instance, "g"))], new(new ClusterView(1, members[0], [.. members]))).Groups.Single();
 
         Assert.Equal([1, 3, 5, 2], Candidates(0));
         Assert.Equal([3, 5, 1, 2], Candidates(1));

@@ -1,4 +1,4 @@
-using Gossip.Runtime;
+using Gossip.Silos;
 using Gossip.Transport;
 using Xunit;
 

@@ -1,5 +1,4 @@
-using Gossip.Engine;
-using Gossip.Runtime;
+using Gossip.Silos;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Messaging;
@@ -48,10 +47,13 @@ internal sealed partial class DeliveryAlarm(LaneTable table, NodeInstance target
     [LoggerMessage(431, LogLevel.Information, "Messages reach silo {Silo} again.")]
     private static partial void LogEnded(ILogger logger, string silo);
 
-    private static string NameOf(ClusterMember silo) => SiloRules.AddressOf(silo) ?? silo.Name;
+    private static string NameOf(ClusterMember silo) => SiloMetadata.AddressOf(silo) ?? silo.Name;
 
-    private ClusterMember? FindSilo() =>
-        table.Host.Silos.View.Find(target.Id) is { Role: SiloRole.Serving, IsPresent: true } silo && silo.Instance == target ? silo : null;
+    private ClusterMember? FindSilo()
+    {
+        var audience = table.Audience;
+        return audience.StandingOf(target).Serves && audience.View.Find(target.Id) is { IsPresent: true } silo ? silo : null;
+    }
 
     private string? FindProblem()
     {

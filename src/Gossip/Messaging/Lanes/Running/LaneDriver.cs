@@ -16,7 +16,7 @@ internal sealed class LaneDriver
     {
         _table = table;
         Engine = new LaneEngine(table.Context, target);
-        Route = new LaneRoute(table.Host, target);
+        Route = new LaneRoute(table, target);
         Paths = new PathFinder(table, target, this);
         Writer = new LaneWriter(table, target, this);
         _timer = table.CreateTimer(static driver => ((LaneDriver)driver!).OnTimer(), this);

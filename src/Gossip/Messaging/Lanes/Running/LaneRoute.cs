@@ -8,8 +8,9 @@ namespace Gossip.Messaging;
 /// Chooses the connection for the packets of a lane. One thread at a time sends. Other threads report on connections meanwhile: such a race only changes which
 /// connection is tried next.
 /// </summary>
-internal sealed class LaneRoute(INodeContext host, NodeInstance target)
+internal sealed class LaneRoute(LaneTable table, NodeInstance target)
 {
+    private readonly INodeContext _host = table.Host;
     private ITransportConnection? _current; // used for as long as it works, because packets on different connections can be reordered
     private RelayedConnection? _detour; // chosen by a probe; direct packets do not end it, because only their direction may work
     private ITransportConnection? _inbound; // the connection on which the other node's latest packet arrived
@@ -61,19 +62,19 @@ internal sealed class LaneRoute(INodeContext host, NodeInstance target)
         }
 
         ForgetConnections();
-        return TryQueueForMember(packet) ?? host.Clients.TrySend(target, packet);
+        return TryQueueForMember(packet) ?? _host.Clients.TrySend(target, packet);
     }
 
     /// <summary>Queues a packet for the member's endpoint. Returns null when the other node is not in the cluster view.</summary>
     private bool? TryQueueForMember(ReadOnlySpan<byte> packet)
     {
-        if (host.Silos.View.Find(target.Id) is not { } member)
+        if (table.Audience.View.Find(target.Id) is not { } member)
         {
             return null;
         }
 
         _endpointToFlush = member.Endpoint;
-        return member.Instance == target && host.Transport.TryQueueFrame(_endpointToFlush, new(packet) { AwaitsFlush = true });
+        return member.Instance == target && _host.Transport.TryQueueFrame(_endpointToFlush, new(packet) { AwaitsFlush = true });
     }
 
     /// <summary>Writes the queued packets to the network.</summary>
@@ -89,7 +90,7 @@ internal sealed class LaneRoute(INodeContext host, NodeInstance target)
         {
             var endpoint = _endpointToFlush;
             _endpointToFlush = default;
-            host.Transport.Flush(endpoint);
+            _host.Transport.Flush(endpoint);
         }
     }
 

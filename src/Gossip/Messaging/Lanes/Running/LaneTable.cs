@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Silos;
 using Gossip.Transport;
 using Gossip.Wire;
 
@@ -10,7 +11,8 @@ namespace Gossip.Messaging;
 /// <summary>
 /// Keeps a <see cref="LanePeer"/> for each node with which this node exchanges messages, and shares the slots for calls among them. Thread-safe.
 /// </summary>
-internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounters counters, BackgroundWorkTracker backgroundWork, OverloadRule rule)
+internal sealed class LaneTable(
+    INodeContext host, SiloRoster silos, Relay relay, MessagingCounters counters, BackgroundWorkTracker backgroundWork, OverloadRule rule)
 {
     /// <summary>
     /// The largest number of peers that are kept for nodes outside the cluster view: clients, former members, and members not yet seen. At
@@ -29,12 +31,14 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
 
     public INodeContext Host => host;
 
+    public Audience Audience => silos.Audience;
+
     public Relay Relay => relay;
 
     /// <summary>The sender for the recipients that have no lane.</summary>
     public IFallbackSender? Fallback { get; init; }
 
-    public LaneContext Context { get; } = new(rule, counters) { Describe = host.Describe };
+    public LaneContext Context { get; } = new(rule, counters) { Describe = node => silos.Audience.Describe(node) };
 
     public BackgroundWorkTracker BackgroundWork => backgroundWork;
 

@@ -1,8 +1,9 @@
 using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Gossip.Transport;
 
-namespace Gossip.Runtime;
+namespace Gossip.Silos;
 
 /// <summary>Holds a <see cref="Lifeline"/> to each of the next few silos, and passes their evidence to <see cref="Verdicts"/>. Thread-safe.</summary>
 internal sealed class LifelineHolder(NodeContext node)
@@ -68,7 +69,7 @@ internal sealed class LifelineHolder(NodeContext node)
     private static bool CanBeWatched(ClusterMember member) =>
         member is { State: MemberState.Alive, TcpOnly: false, Address.Port: not 0 }
         && member.FeatureFlags.HasFlag(NodeFeatures.Lifelines)
-        && SiloRules.AddressOf(member) is not null;
+        && SiloMetadata.AddressOf(member) is not null;
 
     private Held? Find(ITransportConnection connection) => _held.Find(held => held.Connection.Id == connection.Id);
 

@@ -1,6 +1,6 @@
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
@@ -16,8 +16,14 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
         {
             call = call with { Options = call.Options with { MovesOn = HasChoice(call.Target, call.Type) } };
             var result = await sends.RunAsync(call, cancellationToken).ConfigureAwait(false);
-            if (result.Targets is not [{ Outcome: SendOutcome.Refused } refused] || !Refusal.IsBeforeHandling(refused.Error)
-                || FindOthers(call.Target, refused.Target, call.Type) is not { } others || TimeLeft(deadline) is not { Ticks: > 0 } left)
+            if (result.Targets is not [{ Outcome: SendOutcome.Refused } refused] || !Refusal.IsBeforeHandling(refused.Error))
+            {
+                return result;
+            }
+
+            var others = call.Target.Without(refused.Target.Id);
+            var left = TimeLeft(deadline);
+            if (left <= TimeSpan.Zero || !IsSilo(refused.Target, call.Type) || !HasRecipient(others, call.Type))
             {
                 return result;
             }
@@ -32,23 +38,37 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
         while (true)
         {
             var chosen = calls.ChooseOne(among, type);
-            var mayMoveOn = options.IsIdempotent && FindOthers(among, chosen.Instance, type) is not null; // otherwise it is repeated at the same node
+
+            // An idempotent request that cannot move on is repeated at the same node.
+            var mayMoveOn = options.IsIdempotent && IsSilo(chosen.Instance, type) && HasRecipient(among.Without(chosen.Instance.Id), type);
             var attempt = options with { IsIdempotent = options.IsIdempotent && !mayMoveOn, MovesOn = HasChoice(among, type) };
             try
             {
                 return await calls.RequestCoreAsync(chosen.ToTarget(), type, payload, attempt, cancellationToken).ConfigureAwait(false);
             }
-            catch (RequestException e) when (MayRepeat(e, mayMoveOn) && TimeLeft(deadline) is { Ticks: > 0 } left
-                && FindOthers(among, chosen.Instance, type, isSilo: chosen.Member?.Role > SiloRole.None) is { } others)
+            catch (RequestException e) when (MayRepeat(e, mayMoveOn))
             {
-                (among, options) = (others, options with { Timeout = left });
+                var wasSilo = chosen.Standing.IsSilo || IsSilo(chosen.Instance, type);
+                var others = among.Without(chosen.Instance.Id);
+                var left = TimeLeft(deadline);
+                if (left <= TimeSpan.Zero || !wasSilo || !HasRecipient(others, type))
+                {
+                    throw;
+                }
+
+                among = others;
+                options = options with { Timeout = left };
             }
         }
     }
 
-    private static bool MayRepeat(RequestException error, bool isIdempotent) => error is RequestRefusedException refused
-        ? Refusal.IsBeforeHandling(refused.Reason) || (isIdempotent && error is not UnknownEncodingException)
-        : isIdempotent && error is MemberUnreachableException;
+    private static bool MayRepeat(RequestException error, bool isIdempotent) => error switch
+    {
+        RequestRefusedException refused when Refusal.IsBeforeHandling(refused.Reason) => true,
+        UnknownEncodingException => false,
+        RequestRefusedException or MemberUnreachableException => isIdempotent,
+        _ => false,
+    };
 
     /// <summary>Whether several silos of a target could answer now.</summary>
     private bool HasChoice(Target target, int type)
@@ -56,7 +76,12 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
         var ready = 0;
         foreach (var recipient in sender.Resolve(target is OneOf oneOf ? oneOf.Among : target, type))
         {
-            if (OneOf.IsFirstChoice(recipient.Member) && ++ready > 1)
+            if (recipient.Preference == Preference.Ready)
+            {
+                ready++;
+            }
+
+            if (ready > 1)
             {
                 return true;
             }
@@ -65,9 +90,9 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
         return false;
     }
 
-    private Target? FindOthers(Target among, NodeInstance tried, int type, bool isSilo = false) =>
-        (isSilo || host.Silos.RoleOf(tried) != SiloRole.None) && among.Without(tried.Id) is var others
-            && sender.Resolve(others, type).Any(static other => other.IsPresent) ? others : null;
+    private bool IsSilo(NodeInstance node, int type) => sender.AudienceFor(type).StandingOf(node).IsSilo;
+
+    private bool HasRecipient(Target target, int type) => sender.Resolve(target, type).Any(static recipient => recipient.IsPresent);
 
     private TimeSpan TimeLeft(long deadline) => TimeSpan.FromTicks(deadline - host.TimeProvider.GetTicks());
 }

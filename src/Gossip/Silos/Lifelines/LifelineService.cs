@@ -1,11 +1,12 @@
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
 
-namespace Gossip.Runtime;
+namespace Gossip.Silos;
 
 /// <summary>Gives packets and ticks to the <see cref="LifelineHolder"/> and the <see cref="DeathNotices"/>. A node without a silo only answers.</summary>
-internal sealed class LifelineService(NodeContext node) : INodeService, IAsyncDisposable
+internal sealed class LifelineService(NodeContext node, SiloRoster roster, Action onDeathNotice) : INodeService, IAsyncDisposable
 {
     /// <summary>A dead silo needs one tick to reach the others, and they need one to notify it. That leaves two of the promised three seconds.</summary>
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
@@ -51,7 +52,7 @@ internal sealed class LifelineService(NodeContext node) : INodeService, IAsyncDi
                 _holder.OnAnswer(connection, header.Sender, message);
                 break;
             case { IsDeathNotice: true }:
-                node.Silos.TakeDeathNotice();
+                onDeathNotice();
                 break;
         }
     }
@@ -74,7 +75,7 @@ internal sealed class LifelineService(NodeContext node) : INodeService, IAsyncDi
         return ValueTask.CompletedTask;
     }
 
-    private static bool IsRunningSilo(ClusterView view) => view.Local.State == MemberState.Alive && SiloRules.AddressOf(view.Local) is not null;
+    private static bool IsRunningSilo(ClusterView view) => view.Local.State == MemberState.Alive && SiloMetadata.AddressOf(view.Local) is not null;
 
     private void OnTick()
     {
@@ -82,7 +83,7 @@ internal sealed class LifelineService(NodeContext node) : INodeService, IAsyncDi
         if (IsRunningSilo(view))
         {
             _holder.Update(view);
-            _notices.SendRound();
+            _notices.SendRound(roster.Audience);
         }
     }
 }

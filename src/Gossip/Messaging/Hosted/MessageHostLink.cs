@@ -1,7 +1,7 @@
 using System.ComponentModel;
-using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip;
 
@@ -9,23 +9,27 @@ namespace Gossip;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MessageHostLink
 {
-    private readonly INodeContext _node;
-    private readonly SiloNotices _notices;
-    private volatile Tuple<ClusterView, ClusterMember[]>? _silos;
-    private volatile string? _membershipFailure;
+    private readonly SiloRoster _roster;
+    private readonly SiloSignals _signals;
+    private readonly Func<CancellationToken, Task>? _beforeServing;
+    private TaskCompletionSource _deathNotice = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    internal MessageHostLink(INodeContext node, SiloNotices notices) => (_node, _notices) = (node, notices);
+    /// <summary><paramref name="beforeServing"/> starts the subscriptions that must exist when the silo begins to serve.</summary>
+    internal MessageHostLink(INodeContext node, MessagingService messaging, ISubscriptionExchange subscriptions, Func<CancellationToken, Task>? beforeServing)
+    {
+        _roster = messaging.Silos;
+        _beforeServing = beforeServing;
+        var requests = new NoticeRequests(node, messaging);
+        var notices = new SiloNotices(node, _roster, subscriptions, requests.SendAsync);
+        requests.Serve(notices);
+        _signals = new SiloSignals(node, notices);
+    }
 
     /// <summary>The members whose silos have neither left nor been declared dead by Orleans. It is the same object until they change.</summary>
-    public IReadOnlyList<ClusterMember> Silos => (_node.Silos.View is var view && _silos is { } known && known.Item1 == view
-        ? known
-        : _silos = new(view, [.. view.Present.Where(static member => member.Role is not (SiloRole.None or SiloRole.Dead))])).Item2;
+    public IReadOnlyList<ClusterMember> Silos => _roster.Audience.LivingSilos;
 
-    /// <inheritdoc cref="SiloRoster.Unreached"/>
-    internal IReadOnlyList<string> Unreached => _node.Silos.Unreached;
-
-    /// <summary>Starts the subscriptions that must exist when the silo begins to serve.</summary>
-    internal Func<CancellationToken, Task>? BeforeServing { get; set; }
+    /// <inheritdoc cref="Audience.ListUnreached"/>
+    internal IReadOnlyList<string> Unreached => _roster.Audience.ListUnreached();
 
     /// <summary>Gets all forms of a payload as bytes, so that a grain call can carry them. Null if the payload has only the form that it shows.</summary>
     public static byte[]? Pack(MessagePayload payload) => payload.Bundle is { } bundle ? BundleFormat.Encode(bundle).ToArray() : null;
@@ -46,8 +50,7 @@ public sealed class MessageHostLink
     public void Follow(IReadOnlyDictionary<string, MessageHostState> states)
     {
         ArgumentNullException.ThrowIfNull(states);
-        _node.Silos.Follow(states);
-        _membershipFailure = null;
+        _roster.TakeMembership(states);
     }
 
     /// <summary>Records why Orleans' membership cannot be read, until the next <see cref="Follow"/>.</summary>
@@ -55,31 +58,25 @@ public sealed class MessageHostLink
     public void ReportMembershipFailure(string cause)
     {
         ArgumentException.ThrowIfNullOrEmpty(cause);
-        _membershipFailure = cause;
+        _roster.TakeMembershipFailure(cause);
     }
 
     /// <summary>Waits until another silo says that Orleans has declared this silo dead. It repeats that while this silo runs.</summary>
-    public Task WaitForDeathNoticeAsync(CancellationToken cancellationToken) => _node.Silos.NextDeathNotice.WaitAsync(cancellationToken);
+    public Task WaitForDeathNoticeAsync(CancellationToken cancellationToken) => Volatile.Read(ref _deathNotice).Task.WaitAsync(cancellationToken);
 
     /// <summary>Makes all senders wait for this node from now on. Call it just before the silo becomes active. It waits for a silent node for 2 s.</summary>
     public async Task BeginServingAsync(CancellationToken cancellationToken)
     {
-        await (BeforeServing?.Invoke(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
-        await _node.AnnounceAsync(SiloRules.ServesKey, true, cancellationToken).ConfigureAwait(false);
-        await _notices.GiveAsync(isStopping: false, cancellationToken).ConfigureAwait(false);
+        if (_beforeServing is not null)
+        {
+            await _beforeServing(cancellationToken).ConfigureAwait(false);
+        }
+
+        await _signals.AnnounceServingAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Makes all senders go on without this node. Call it before the handlers close. It waits for a silent node for 2 s.</summary>
-    public Task EndServingAsync(CancellationToken cancellationToken) => _notices.GiveAsync(isStopping: true, cancellationToken);
+    public Task EndServingAsync(CancellationToken cancellationToken) => _signals.AnnounceStoppingAsync(cancellationToken);
 
-    internal void LetMembersStandForSilos() => _node.Silos.MembersStandForSilos = true;
-
-    /// <summary>Prevents an empty result, which would say that no silo matches the target.</summary>
-    internal void ThrowIfSilosAreUnknown(Target target, int type)
-    {
-        if (_membershipFailure is { } cause && type >= MessageTypeNumber.Unregistered && !target.IsSingleNode && !_node.Silos.HasSilos)
-        {
-            throw new MemberUnreachableException(cause);
-        }
-    }
+    internal void OnDeathNotice() => Interlocked.Exchange(ref _deathNotice, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 }

@@ -1,6 +1,6 @@
 using Gossip.Transport;
 
-namespace Gossip.Runtime;
+namespace Gossip.Silos;
 
 internal enum LifelineStep
 {

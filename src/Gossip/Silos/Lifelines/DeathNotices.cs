@@ -1,6 +1,7 @@
 using Gossip.Engine;
+using Gossip.Runtime;
 
-namespace Gossip.Runtime;
+namespace Gossip.Silos;
 
 /// <summary>
 /// Tells a running silo that Orleans has declared it dead. Orleans sends its changes only to living silos, so such a silo would serve on until its next read
@@ -16,33 +17,32 @@ internal sealed class DeathNotices(NodeContext node)
 
     private uint _round;
 
-    public void SendRound()
+    public void SendRound(Audience audience)
     {
         _round++;
-        var view = node.Silos.View;
-        var others = view.Members.Where(static member => !member.IsLocal).ToList();
-        if (IsSender(view))
+        var others = audience.View.Members.Where(static member => !member.IsLocal).ToList();
+        if (IsSender(audience))
         {
-            foreach (var silo in TakeInTurn(others.FindAll(RunsAlthoughDead)))
+            foreach (var silo in TakeInTurn(others.FindAll(member => audience.StandingOf(member).IsGone && TakesNotices(member))))
             {
                 Notify(silo);
             }
         }
 
         // This silo may be the dead one. After a long cut, gossip alone would take up to two minutes to find the others again.
-        foreach (var silo in TakeInTurn(others.FindAll(static member => member is { Role: SiloRole.Serving, State: MemberState.Suspect })))
+        foreach (var silo in TakeInTurn(others.FindAll(member => audience.StandingOf(member).Serves && member.State == MemberState.Suspect)))
         {
             node.Runtime.Pump.Tell((engine, now) => engine.Contact(now, silo.Instance));
         }
     }
 
-    private static bool IsSender(ClusterView view) => view.InState(MemberState.Alive)
-        .Where(static member => member.Role == SiloRole.Serving && member.FeatureFlags.HasFlag(NodeFeatures.Lifelines))
+    private static bool IsSender(Audience audience) => audience.View.Members
+        .Where(member => audience.StandingOf(member).Serves && TakesNotices(member))
         .Take(Senders)
         .Any(static member => member.IsLocal);
 
-    private static bool RunsAlthoughDead(ClusterMember member) =>
-        member is { Role: SiloRole.Dead, State: MemberState.Alive } && member.FeatureFlags.HasFlag(NodeFeatures.Lifelines);
+    /// <summary>Whether a member runs, with a version that sends and receives these notices.</summary>
+    private static bool TakesNotices(ClusterMember member) => member.State == MemberState.Alive && member.FeatureFlags.HasFlag(NodeFeatures.Lifelines);
 
     private IEnumerable<ClusterMember> TakeInTurn(List<ClusterMember> silos)
     {

@@ -12,7 +12,7 @@ public interface IMessageHost
 {
     /// <summary>The metadata key that a host sets while it runs no handlers. Senders then prefer the other members.</summary>
     /// <remarks>The value <c>stopping</c> says that the node is about to stop.</remarks>
-    const string PausedKey = Runtime.SiloRules.PausedKey;
+    const string PausedKey = Silos.SiloMetadata.PausedKey;
 
     /// <summary>The key of the header for the caller's context. Its value can have 128 KiB, beside the limits of the other headers.</summary>
     const string ContextKey = Messaging.ContextHeader.Key;

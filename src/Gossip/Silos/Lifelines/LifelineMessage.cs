@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Runtime;
+namespace Gossip.Silos;
 
 /// <summary>The body of a packet of the kind <see cref="PacketKind.Lifeline"/>. A receiver ignores a message without a field that it knows.</summary>
 /// <param name="To">The process that the message is for. Another process at the same address ignores it.</param>

@@ -1,0 +1,73 @@
+using System.Collections.Immutable;
+using Gossip.Primitives;
+
+namespace Gossip.Silos;
+
+/// <summary>Says which members get a message, and whose answer counts. Messaging and topics ask nothing else about the states of silos. Immutable.</summary>
+internal sealed class Audience
+{
+    private readonly Dictionary<NodeId, Standing>? _silos;
+
+    /// <summary>Creates the audience of a cluster without silos: the members that gossip knows, whose answers all count.</summary>
+    public Audience(ClusterView view)
+    {
+        View = view;
+        ByGossip = this;
+        Unfound = [];
+    }
+
+    public Audience(ClusterView view, ClusterView gossip, Dictionary<NodeId, Standing> silos, ImmutableArray<UnfoundSilo> unfound)
+    {
+        View = view;
+        ByGossip = new Audience(gossip);
+        Unfound = unfound;
+        _silos = silos;
+    }
+
+    /// <summary>The members. Only Orleans declares a serving silo dead, so one that gossip calls dead or has forgotten is merely suspected here.</summary>
+    public ClusterView View { get; }
+
+    /// <summary>The audience as gossip alone sees it.</summary>
+    public Audience ByGossip { get; }
+
+    /// <summary>The active silos without a known node, ordered by id. Each may have any tag, so no send to a group succeeds.</summary>
+    public ImmutableArray<UnfoundSilo> Unfound { get; }
+
+    public bool HasSilos => _silos is not null;
+
+    /// <summary>Whether a target for silos selects plain members, so that a test needs no Orleans.</summary>
+    public bool MembersStandForSilos { get; init; }
+
+    /// <summary>The members whose silos have neither left nor been declared dead.</summary>
+    public IReadOnlyList<ClusterMember> LivingSilos => field ??= [.. View.Present.Where(member => StandingOf(member) is { IsSilo: true, IsGone: false })];
+
+    /// <summary>Gets the standing of a member of <see cref="View"/>.</summary>
+    public Standing StandingOf(ClusterMember member) => _silos is not null && _silos.TryGetValue(member.Id, out var standing) ? standing : default;
+
+    public Standing StandingOf(NodeInstance node) => View.Find(node.Id) is { } member && member.Instance == node ? StandingOf(member) : default;
+
+    public UnfoundSilo? FindUnfound(NodeId id)
+    {
+        foreach (var silo in Unfound)
+        {
+            if (silo.Instance.Id == id)
+            {
+                return silo;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Gets the addresses of the silos that senders wait for, although gossip calls them dead or has not found them.</summary>
+    public IReadOnlyList<string> ListUnreached()
+    {
+        var silent = View.Present.Where(member => StandingOf(member).Serves && ByGossip.View.Find(member.Id) is not { IsPresent: true });
+        return [.. silent.Select(static silo => SiloMetadata.AddressOf(silo) ?? silo.Name), .. Unfound.Select(static silo => silo.Address)];
+    }
+
+    /// <summary>Names a node in an error. A silo gets its address too, because Orleans' log knows it by that.</summary>
+    public string Describe(NodeInstance node) => View.Find(node.Id) is { } member && SiloMetadata.AddressOf(member) is { } address
+        ? $"silo {UntrustedText.Clean(address)} (node {node})"
+        : $"node {node}";
+}

@@ -1,0 +1,28 @@
+namespace Gossip.Silos;
+
+/// <summary>
+/// The metadata by which a silo describes itself. Released nodes depend on these keys and texts. The provider, the tool and the dashboard
+/// compile this file too, so it uses only the public API.
+/// </summary>
+internal static class SiloMetadata
+{
+    /// <summary>Has the address by which Orleans knows the silo: <c>ip:port@generation</c>.</summary>
+    public const string AddressKey = "orleans.silo";
+
+    /// <summary>Exists while the handlers are closed, with the text <see cref="Starting"/> or <see cref="Stopping"/>.</summary>
+    public const string PausedKey = "gossip.paused";
+
+    public const string Starting = "starting";
+    public const string Stopping = "stopping";
+
+    /// <summary>Gets the address of a member's silo, or null if it has none.</summary>
+    public static string? AddressOf(ClusterMember member) => TextOf(member, AddressKey);
+
+    public static bool IsPaused(ClusterMember member) => member.Metadata.ContainsKey(PausedKey);
+
+    public static bool IsStarting(ClusterMember member) => TextOf(member, PausedKey) == Starting;
+
+    public static bool IsStopping(ClusterMember member) => member.State == MemberState.Leaving || TextOf(member, PausedKey) == Stopping;
+
+    private static string? TextOf(ClusterMember member, string key) => member.Metadata.TryGet(key, out string? text) ? text : null;
+}

@@ -1,0 +1,49 @@
+using Gossip.Engine;
+using Gossip.Runtime;
+using Gossip.Wire;
+
+namespace Gossip.Silos;
+
+/// <summary>A silo's word that it begins to serve, or stops. <paramref name="Subscriptions"/> is the version of its subscriptions to topics.</summary>
+[WireMessage]
+internal sealed partial record SiloNotice([Field(1)] NodeInstance Silo, [Field(2)] bool IsStopping, [Field(3)] ulong Subscriptions);
+
+/// <summary>Sends a notice to a node. Completes when the node has taken it, or has failed to.</summary>
+internal delegate Task NoticeSender(NodeInstance to, SiloNotice notice, CancellationToken cancellationToken);
+
+/// <summary>
+/// Tells all members, and through them their clients, before this silo begins to serve or stops. Gossip and Orleans' membership would tell them only
+/// afterwards, and a message in between would miss a serving silo, or wait for a stopped one.
+/// </summary>
+internal sealed class SiloNotices(INodeContext node, SiloRoster roster, ISubscriptionExchange subscriptions, NoticeSender send)
+{
+    public Task GiveAsync(bool isStopping, CancellationToken cancellationToken)
+    {
+        var notice = new SiloNotice(node.Self, isStopping, isStopping ? 0 : subscriptions.OwnVersion);
+        var members = node.View.Present
+            .Where(static member => !member.IsLocal && member.FeatureFlags.HasFlag(NodeFeatures.SiloMessages))
+            .Select(static member => member.Instance);
+        roster.TakeNotice(notice);
+        return Task.WhenAll(SendToClientsAsync(notice, cancellationToken), SendAsync(members, notice, cancellationToken));
+    }
+
+    /// <summary>Takes the notice of another silo. Completes when this node and its clients send by it.</summary>
+    public async Task TakeAsync(SiloNotice notice, CancellationToken cancellationToken)
+    {
+        await node.Views.WaitForAsync(view => notice.IsStopping || HasTagsOf(view, notice.Silo), cancellationToken).ConfigureAwait(false);
+        roster.TakeNotice(notice);
+        await Task.WhenAll(SendToClientsAsync(notice, cancellationToken), subscriptions.LearnAsync(notice.Silo, notice.Subscriptions)).ConfigureAwait(false);
+    }
+
+    private static bool HasTagsOf(ClusterView view, NodeInstance silo) =>
+        view.Find(silo.Id) is { IsPresent: true, AwaitsFacts: false } member && member.Instance == silo;
+
+    private Task SendToClientsAsync(SiloNotice notice, CancellationToken cancellationToken)
+    {
+        var clients = node.ClientDirectory.List(polling: true).Where(client => node.ClientDirectory.Supports(client, NodeFeatures.SiloMessages));
+        return SendAsync(clients, notice, cancellationToken);
+    }
+
+    private async Task SendAsync(IEnumerable<NodeInstance> nodes, SiloNotice notice, CancellationToken cancellationToken) =>
+        await Task.WhenAll(nodes.Select(to => send(to, notice, cancellationToken))).ConfigureAwait(false);
+}

@@ -1,0 +1,136 @@
+using System.Collections.Immutable;
+using Gossip.Runtime;
+
+namespace Gossip.Silos;
+
+/// <summary>Collects gossip's view, the notices of silos and Orleans' membership, and keeps the <see cref="Audience"/> that follows. Thread-safe.</summary>
+internal sealed class SiloRoster(INodeContext node)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<NodeInstance, SiloNotice> _notices = [];
+    private readonly SiloMemory _memory = new();
+    private IReadOnlyDictionary<string, MessageHostState> _membership = ImmutableDictionary<string, MessageHostState>.Empty;
+    private volatile Audience _audience = new(ClusterView.Empty);
+    private volatile string? _membershipFailure;
+
+    /// <summary>Occurs when <see cref="Audience"/> has changed although gossip's view has not.</summary>
+    public event EventHandler? Changed;
+
+    /// <summary>Whether an active silo that gossip has never found is no target.</summary>
+    public bool IgnoresSilosWithoutNodes { get; init; }
+
+    /// <summary>See <see cref="Audience.MembersStandForSilos"/>. Set before the node starts.</summary>
+    public bool MembersStandForSilos { get; set; }
+
+    /// <summary>Why Orleans' membership cannot be read, or null.</summary>
+    public string? MembershipFailure => _membershipFailure;
+
+    /// <summary>The audience of the application's messages. It is the same object until something changes.</summary>
+    public Audience Audience
+    {
+        get
+        {
+            var audience = _audience;
+            return audience.ByGossip.View == node.View ? audience : CatchUpWithGossip();
+        }
+    }
+
+    public void TakeMembership(IReadOnlyDictionary<string, MessageHostState> membership)
+    {
+        lock (_gate)
+        {
+            _membership = membership;
+            _audience = CreateAudience(node.View);
+        }
+
+        Changed?.Invoke(this, EventArgs.Empty);
+        _membershipFailure = null;
+    }
+
+    public void TakeMembershipFailure(string cause) => _membershipFailure = cause;
+
+    public void TakeNotice(SiloNotice notice)
+    {
+        lock (_gate)
+        {
+            // A stop is final, even if the notice of the start arrives after it.
+            if (_notices.GetValueOrDefault(notice.Silo) is not { IsStopping: true })
+            {
+                _notices[notice.Silo] = notice;
+            }
+
+            _audience = CreateAudience(node.View);
+        }
+
+        Changed?.Invoke(this, EventArgs.Empty);
+    }
+
+    private Audience CatchUpWithGossip()
+    {
+        lock (_gate)
+        {
+            var view = node.View;
+            if (_audience.ByGossip.View != view)
+            {
+                _audience = CreateAudience(view);
+            }
+
+            return _audience;
+        }
+    }
+
+    private Audience CreateAudience(ClusterView gossip)
+    {
+        var members = _memory.Complete(gossip, _membership);
+        ForgetNoticesExceptOf(members);
+
+        Dictionary<NodeId, Standing> silos = [];
+        foreach (var member in members)
+        {
+            if (SiloSignals.Read(member, _notices.GetValueOrDefault(member.Instance)) is { } announced)
+            {
+                silos[member.Id] = new Standing(SiloRule.Decide(announced, FindInOrleans(member)));
+            }
+        }
+
+        var unfound = ListUnfound();
+        if (silos.Count == 0 && unfound.IsEmpty)
+        {
+            return new Audience(gossip) { MembersStandForSilos = MembersStandForSilos };
+        }
+
+        var kept = members.Select(member => KeepWhileListed(member, silos.GetValueOrDefault(member.Id)));
+        return new Audience(new ClusterView(gossip.Version, gossip.Local, [.. kept]), gossip, silos, unfound) { MembersStandForSilos = MembersStandForSilos };
+    }
+
+    /// <summary>Orleans decides which silos are alive. So gossip's verdict on a serving silo in Orleans' membership is only a suspicion.</summary>
+    private ClusterMember KeepWhileListed(ClusterMember member, Standing standing) =>
+        member.State == MemberState.Dead && standing.Serves && FindInOrleans(member) is not null ? member with { State = MemberState.Suspect } : member;
+
+    private MessageHostState? FindInOrleans(ClusterMember member) =>
+        SiloMetadata.AddressOf(member) is { } address && _membership.TryGetValue(address, out var state) ? state : null;
+
+    private ImmutableArray<UnfoundSilo> ListUnfound()
+    {
+        if (IgnoresSilosWithoutNodes)
+        {
+            return [];
+        }
+
+        var rows = _membership.Where(row => row.Value == MessageHostState.Active && !_memory.Knows(row.Key));
+        return [.. rows.Select(static row => new UnfoundSilo(row.Key, IsActive: true)).OrderBy(static silo => silo.Instance.Id)];
+    }
+
+    private void ForgetNoticesExceptOf(List<ClusterMember> members)
+    {
+        if (_notices.Count == 0)
+        {
+            return;
+        }
+
+        foreach (var silo in _notices.Keys.Except(members.Select(static member => member.Instance)).ToArray())
+        {
+            _notices.Remove(silo);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+namespace Gossip.Silos;
+
+/// <summary>The order in which members are chosen for a message to any one of them.</summary>
+internal enum Preference
+{
+    Ready,
+
+    /// <summary>Its handlers are closed, so the message would wait.</summary>
+    Paused,
+
+    /// <summary>It is suspected, or leaving.</summary>
+    Doubtful,
+
+    /// <summary>Its silo is stopping or gone.</summary>
+    Ending,
+}
+
+/// <summary>What the state of a member's silo means to a sender. The default value is that of a member without a silo.</summary>
+internal readonly struct Standing(SiloState? state)
+{
+    public bool IsSilo => state is not null;
+
+    /// <summary>Whether senders wait for the member until Orleans declares it dead, whatever gossip says.</summary>
+    public bool Serves => state == SiloState.Serving;
+
+    /// <summary>Whether the member gets a copy of a message to its group, for which the sender does not wait.</summary>
+    public bool IsBystander => state is SiloState.Starting or SiloState.Stopping or SiloState.Gone;
+
+    /// <summary>Whether a message to a group succeeds although it has not reached the member's handler.</summary>
+    public bool IsExcused => state == SiloState.Stopping;
+
+    public bool IsGone => state == SiloState.Gone;
+
+    /// <summary>Gets the preference for a present member with this standing.</summary>
+    public Preference PreferenceFor(ClusterMember member)
+    {
+        if (state is SiloState.Stopping or SiloState.Gone)
+        {
+            return Preference.Ending;
+        }
+
+        if (member.State != MemberState.Alive)
+        {
+            return Preference.Doubtful;
+        }
+
+        return SiloMetadata.IsPaused(member) ? Preference.Paused : Preference.Ready;
+    }
+}
