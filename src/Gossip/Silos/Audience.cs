@@ -3,7 +3,7 @@ using Gossip.Primitives;
 
 namespace Gossip.Silos;
 
-/// <summary>Says which members get a message, and whose answer counts. Messaging and topics ask nothing else about the states of silos. Immutable.</summary>
+/// <summary>Says which members get a message, and whose answer counts. Immutable.</summary>
 internal sealed class Audience
 {
     private readonly Dictionary<NodeId, Standing>? _silos;
@@ -16,10 +16,11 @@ internal sealed class Audience
         Unfound = [];
     }
 
-    public Audience(ClusterView view, ClusterView gossip, Dictionary<NodeId, Standing> silos, ImmutableArray<UnfoundSilo> unfound)
+    public Audience(ClusterView view, Audience byGossip, Dictionary<NodeId, Standing> silos, ImmutableArray<UnfoundSilo> unfound)
     {
         View = view;
-        ByGossip = new Audience(gossip);
+        ByGossip = byGossip;
+        MembersStandForSilos = byGossip.MembersStandForSilos;
         Unfound = unfound;
         _silos = silos;
     }

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Gossip.Silos;
 
 /// <summary>Remembers the node of each silo until Orleans declares the silo dead, because a client forgets all members while none answers.</summary>
@@ -5,16 +7,35 @@ internal sealed class SiloMemory
 {
     private Dictionary<string, ClusterMember> _byAddress = [];
 
-    public bool Knows(string address) => _byAddress.ContainsKey(address);
-
-    /// <summary>Records the silos of a view. Returns its members and the silos that it has forgotten, ordered by id.</summary>
-    public List<ClusterMember> Complete(ClusterView view, IReadOnlyDictionary<string, MessageHostState> membership)
+    /// <summary>Records the silos of a view.</summary>
+    /// <returns>The view's members with the silos that it has forgotten, and the active silos that no view has had. Both are ordered by id.</returns>
+    public (List<ClusterMember> Members, ImmutableArray<UnfoundSilo> Unfound) Update(ClusterView view, IReadOnlyDictionary<string, MessageHostState> membership)
     {
-        var recalled = RecordAndFindForgotten(view, membership)
-            .Where(silo => view.Find(silo.Id) is not { } member || IsReturning(member, silo)) // otherwise its node has restarted, so it has ended
-            .OrderByDescending(static silo => silo.Instance.Generation)
-            .ToList();
-        return recalled.Count == 0 ? [.. view.Members] : [.. recalled.UnionBy(view.Members, static member => member.Id).OrderBy(static member => member.Id)];
+        var forgotten = RecordAndFindForgotten(view, membership);
+        var unfound = membership.Where(row => row.Value == MessageHostState.Active && !_byAddress.ContainsKey(row.Key))
+            .Select(static row => new UnfoundSilo(row.Key, IsActive: true))
+            .OrderBy(static silo => silo.Instance.Id);
+        return (Merge(view, forgotten), [.. unfound]);
+    }
+
+    private static List<ClusterMember> Merge(ClusterView view, List<ClusterMember> forgotten)
+    {
+        if (forgotten.Count == 0)
+        {
+            return [.. view.Members];
+        }
+
+        var byId = view.Members.ToDictionary(static member => member.Id);
+        foreach (var silo in forgotten.OrderBy(static silo => silo.Instance.Generation))
+        {
+            // Any other member with this id has restarted, so the forgotten silo has ended.
+            if (view.Find(silo.Id) is not { } member || IsReturning(member, silo))
+            {
+                byId[silo.Id] = silo;
+            }
+        }
+
+        return [.. byId.Values.OrderBy(static member => member.Id)];
     }
 
     /// <summary>Whether a client has found a forgotten silo again, but not yet its tags. Until then, the remembered ones count.</summary>
@@ -36,7 +57,7 @@ internal sealed class SiloMemory
         List<ClusterMember> forgotten = [];
         foreach (var (address, state) in membership)
         {
-            if (state != MessageHostState.Dead && !Knows(address) && before.TryGetValue(address, out var last))
+            if (state != MessageHostState.Dead && !_byAddress.ContainsKey(address) && before.TryGetValue(address, out var last))
             {
                 var silo = last.State == MemberState.Left ? last : last with { State = MemberState.Dead };
                 _byAddress[address] = silo;

@@ -11,6 +11,7 @@ internal sealed class SiloRoster(INodeContext node)
     private readonly SiloMemory _memory = new();
     private IReadOnlyDictionary<string, MessageHostState> _membership = ImmutableDictionary<string, MessageHostState>.Empty;
     private volatile Audience _audience = new(ClusterView.Empty);
+    private volatile Audience _byGossip = new(ClusterView.Empty);
     private volatile string? _membershipFailure;
 
     /// <summary>Occurs when <see cref="Audience"/> has changed although gossip's view has not.</summary>
@@ -35,12 +36,29 @@ internal sealed class SiloRoster(INodeContext node)
         }
     }
 
+    /// <summary>The audience as gossip alone sees it. It takes no lock, because the beats of the cache must not wait for a pool thread.</summary>
+    public Audience ByGossip
+    {
+        get
+        {
+            var view = node.View;
+            var audience = _byGossip;
+            if (audience.View != view)
+            {
+                audience = new Audience(view) { MembersStandForSilos = MembersStandForSilos };
+                _byGossip = audience;
+            }
+
+            return audience;
+        }
+    }
+
     public void TakeMembership(IReadOnlyDictionary<string, MessageHostState> membership)
     {
         lock (_gate)
         {
             _membership = membership;
-            _audience = CreateAudience(node.View);
+            _audience = CreateAudience();
         }
 
         Changed?.Invoke(this, EventArgs.Empty);
@@ -59,7 +77,7 @@ internal sealed class SiloRoster(INodeContext node)
                 _notices[notice.Silo] = notice;
             }
 
-            _audience = CreateAudience(node.View);
+            _audience = CreateAudience();
         }
 
         Changed?.Invoke(this, EventArgs.Empty);
@@ -69,19 +87,19 @@ internal sealed class SiloRoster(INodeContext node)
     {
         lock (_gate)
         {
-            var view = node.View;
-            if (_audience.ByGossip.View != view)
+            if (_audience.ByGossip.View != node.View)
             {
-                _audience = CreateAudience(view);
+                _audience = CreateAudience();
             }
 
             return _audience;
         }
     }
 
-    private Audience CreateAudience(ClusterView gossip)
+    private Audience CreateAudience()
     {
-        var members = _memory.Complete(gossip, _membership);
+        var byGossip = ByGossip;
+        var (members, neverFound) = _memory.Update(byGossip.View, _membership);
         ForgetNoticesExceptOf(members);
 
         Dictionary<NodeId, Standing> silos = [];
@@ -93,14 +111,14 @@ internal sealed class SiloRoster(INodeContext node)
             }
         }
 
-        var unfound = ListUnfound();
+        var unfound = IgnoresSilosWithoutNodes ? [] : neverFound;
         if (silos.Count == 0 && unfound.IsEmpty)
         {
-            return new Audience(gossip) { MembersStandForSilos = MembersStandForSilos };
+            return byGossip;
         }
 
         var kept = members.Select(member => KeepWhileListed(member, silos.GetValueOrDefault(member.Id)));
-        return new Audience(new ClusterView(gossip.Version, gossip.Local, [.. kept]), gossip, silos, unfound) { MembersStandForSilos = MembersStandForSilos };
+        return new Audience(new ClusterView(byGossip.View.Version, byGossip.View.Local, [.. kept]), byGossip, silos, unfound);
     }
 
     /// <summary>Orleans decides which silos are alive. So gossip's verdict on a serving silo in Orleans' membership is only a suspicion.</summary>
@@ -109,17 +127,6 @@ internal sealed class SiloRoster(INodeContext node)
 
     private MessageHostState? FindInOrleans(ClusterMember member) =>
         SiloMetadata.AddressOf(member) is { } address && _membership.TryGetValue(address, out var state) ? state : null;
-
-    private ImmutableArray<UnfoundSilo> ListUnfound()
-    {
-        if (IgnoresSilosWithoutNodes)
-        {
-            return [];
-        }
-
-        var rows = _membership.Where(row => row.Value == MessageHostState.Active && !_memory.Knows(row.Key));
-        return [.. rows.Select(static row => new UnfoundSilo(row.Key, IsActive: true)).OrderBy(static silo => silo.Instance.Id)];
-    }
 
     private void ForgetNoticesExceptOf(List<ClusterMember> members)
     {

@@ -18,6 +18,7 @@ internal enum Preference
 /// <summary>What the state of a member's silo means to a sender. The default value is that of a member without a silo.</summary>
 internal readonly struct Standing(SiloState? state)
 {
+    /// <summary>Also true for an Orleans client that is a member, because its handlers open and close as those of a silo do.</summary>
     public bool IsSilo => state is not null;
 
     /// <summary>Whether senders wait for the member until Orleans declares it dead, whatever gossip says.</summary>

@@ -33,7 +33,7 @@ internal sealed class MessageSender(
 
     /// <summary>Gets the audience for a type of message. Libraries, such as the cache, keep the quicker verdict of gossip.</summary>
     public Audience AudienceFor(int type) =>
-        type is >= MessageTypeNumber.Unregistered or MessageTypeNumber.Publication ? silos.Audience : silos.Audience.ByGossip;
+        type is >= MessageTypeNumber.Unregistered or MessageTypeNumber.Publication ? silos.Audience : silos.ByGossip;
 
     /// <summary>Prevents an empty result while Orleans' membership cannot be read. Such a result would say that no silo matches the target.</summary>
     public void ThrowIfSilosAreUnknown(Target target, int type)
