@@ -18,7 +18,7 @@ public sealed partial class GossipMessaging
     /// <summary>Registers a handler with the name that its failures show beside other handlers of the type.</summary>
     internal IDisposable HandleNamed<T>(string name, Func<T, MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options)
     {
-        var run = Service.Hosted.Wrap((context, cancellationToken) => WithoutReply(handler(context.Read<T>(), context, cancellationToken)));
+        var run = Service.Hosted.WrapInHost((context, cancellationToken) => WithoutReply(handler(context.Read<T>(), context, cancellationToken)));
         return Service.Handlers.Add(_types.NumberOf<T>(), MessageVerb.Message, new HandlerEntry(run, HandlerOptions.Validate(options)) { Name = name });
     }
 
@@ -26,7 +26,7 @@ public sealed partial class GossipMessaging
     public IDisposable Handle(int type, Func<MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        var run = Service.Hosted.Wrap((context, cancellationToken) => WithoutReply(handler(context, cancellationToken)));
+        var run = Service.Hosted.WrapInHost((context, cancellationToken) => WithoutReply(handler(context, cancellationToken)));
         return Service.Handlers.Add(MessageTypeNumber.CheckedOrNamed(type), MessageVerb.Message, run, options);
     }
 
@@ -135,7 +135,7 @@ public sealed partial class GossipMessaging
     public IDisposable HandleRequest(int type, Func<MessageContext, CancellationToken, ValueTask<MessagePayload>> handler, HandlerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return Service.Handlers.Add(MessageTypeNumber.CheckedOrNamed(type), MessageVerb.Request, Service.Hosted.Wrap(new(handler)), options);
+        return Service.Handlers.Add(MessageTypeNumber.CheckedOrNamed(type), MessageVerb.Request, Service.Hosted.WrapInHost(new(handler)), options);
     }
 
     /// <summary>

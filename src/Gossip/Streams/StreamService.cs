@@ -74,7 +74,7 @@ internal sealed class StreamService : INodeService
 
         _host.ThrowIfNotMember();
         cancellationToken.ThrowIfCancellationRequested();
-        var recipient = Target.Recipient.Of(_host.View, to).ResolveClient(_host.Clients);
+        var recipient = Target.Recipient.InView(_host.View, to).ResolveClient(_host.Clients);
         var target = recipient.Instance;
         if (to == _host.Self.Id || recipient.Refusal is not null)
         {

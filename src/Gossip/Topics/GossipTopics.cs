@@ -107,7 +107,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     {
         ArgumentNullException.ThrowIfNull(handler);
         options = SubscribeOptions.Checked(options);
-        var run = _messages.Hosted.Wrap((context, token) => GossipMessaging.WithoutReply(handler(context, token)));
+        var run = _messages.Hosted.WrapInHost((context, token) => GossipMessaging.WithoutReply(handler(context, token)));
         var consumer = new TopicConsumer(pattern, run, options.ForHandler);
         return await AddAsync(pattern, consumer, options, cancellationToken).ConfigureAwait(false);
     }
@@ -164,7 +164,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         TopicSyntax.ThrowIfInvalidTopic(topic);
         MessageTypeNumber.Checked(type);
         _messages.ThrowIfStopping();
-        options = _messages.Hosted.Complete(type, options);
+        options = _messages.Hosted.WithDefaults(type, options);
         if (_messages.Overload.Bounds(options.WhenFull))
         {
             options = options with { Topic = topic };
@@ -184,7 +184,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         ArgumentNullException.ThrowIfNull(handler);
         options = SubscribeOptions.Checked(options) with { QueueGroup = TopicRequests.Group };
         var announced = TopicRequests.Checked(pattern, isPattern: true);
-        var consumer = new RequestConsumer(pattern, _messages.Hosted.Wrap(new(handler)), options.ForHandler);
+        var consumer = new RequestConsumer(pattern, _messages.Hosted.WrapInHost(new(handler)), options.ForHandler);
         return await AddAsync(announced, consumer, options, cancellationToken).ConfigureAwait(false);
     }
 
@@ -220,7 +220,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         TopicSyntax.ThrowIfInvalidTopic(topic);
         MessageTypeNumber.Checked(type);
         _messages.ThrowIfStopping();
-        options = _messages.Hosted.Complete(type, options);
+        options = _messages.Hosted.WithDefaults(type, options);
         return await _requests.RunAsync(new(Target.All, topic, type, payload, options), cancellationToken).ConfigureAwait(false);
     }
 

@@ -26,7 +26,7 @@ internal sealed class TopicPublisher(
     public TopicRoute RouteOf(string topic, int type)
     {
         var audience = sender.AudienceFor(type);
-        var isLibrary = type < MessageTypeNumber.Unregistered;
+        var isLibrary = !MessageTypeNumber.IsApplication(type);
         var known = (isLibrary ? _libraryRoutes : _routes).For(audience, local.Changes + tracker.Changes);
         if (known.TryGet(topic, out var route))
         {
@@ -95,7 +95,8 @@ internal sealed class TopicPublisher(
         publication = publication with { Payload = sender.Readers.For(route.Others.ItemRef(0), call.Payload) };
         using var buffer = new RentedBuffer(publication.SizeBound);
         var payload = MessagePayload.FromBytes(buffer.Bytes.AsMemory(0, publication.Write(buffer.Bytes, route.HeadOf(publication))));
-        return sender.SendAsync(route.Others.AsSpan(), TopicMessage.Publication, payload, call.Options, route.ToResult, ref measurement, cancellationToken);
+        return sender.SendToRecipientsAsync(
+            route.Others.AsSpan(), TopicMessage.Publication, payload, call.Options, route.ToResult, ref measurement, cancellationToken);
     }
 
     /// <summary>Checks the messages for all other nodes before the first one is sent.</summary>
@@ -129,7 +130,7 @@ internal sealed class TopicPublisher(
         publication = publication with { Payload = sender.Readers.For(recipients[0], publication.Payload) };
         using var buffer = new RentedBuffer(publication.SizeBound);
         var payload = MessagePayload.FromBytes(buffer.Bytes.AsMemory(0, publication.Write(buffer.Bytes)));
-        return sender.SendAsync(recipients.AsSpan(), TopicMessage.Publication, payload, options, cancellationToken);
+        return sender.SendToRecipientsAsync(recipients.AsSpan(), TopicMessage.Publication, payload, options, cancellationToken);
     }
 
     private ValueTask<SendResult> SendEachAsync(

@@ -31,8 +31,12 @@ internal sealed class HandlerInvocation(
     /// <summary>
     /// Whether a handler can run without a <see cref="MessageContext"/>. Middleware, traces and hooks need one. False after the node has stopped.
     /// </summary>
-    public bool MayRunInline(int type) => !stopped.IsCancellationRequested
-        && (type == MessageTypeNumber.CacheStatus || (pipeline.IsEmpty && (!IsObserved || type == MessageTypeNumber.CacheCall)));
+    public bool MayRunInline(int type) => !stopped.IsCancellationRequested && type switch
+    {
+        MessageTypeNumber.CacheStatus => true,
+        MessageTypeNumber.CacheCall => pipeline.IsEmpty,
+        _ => pipeline.IsEmpty && !IsObserved,
+    };
 
     public void Stop()
     {
@@ -59,7 +63,7 @@ internal sealed class HandlerInvocation(
             var measurement = series?.Begin(context.Size, now) ?? default;
             return (IsObserved || MayContinueTrace(context)) && context.Type >= MessageTypeNumber.FirstLibrary
                 ? new ValueTask(RunObservedAsync(message, measurement, token))
-                : Respond(message, Invoke(message.Handler.Run, context, token), measurement, token);
+                : FinishOrAwait(message, Invoke(message.Handler.Run, context, token), measurement, token);
         }
         catch (Exception e)
         {
@@ -109,7 +113,7 @@ internal sealed class HandlerInvocation(
 
         if (measurement.IsSampled || error is not null)
         {
-            End(measurement, error is null ? SendOutcome.Handled : SendOutcome.Failed);
+            EndMeasurement(measurement, error is null ? SendOutcome.Handled : SendOutcome.Failed);
         }
     }
 
@@ -126,12 +130,12 @@ internal sealed class HandlerInvocation(
 
         if (arrival.Answers is { } answers)
         {
-            Respond(answers, arrival.Mode, id, answer);
+            QueueAnswer(answers, arrival.Mode, id, answer);
         }
     }
 
     /// <summary>Queues the answer to a message for its sender. After the node has stopped, only its own calls get answers.</summary>
-    public void Respond(AnswerPath answers, MessageMode mode, ulong sequence, in Answer answer)
+    public void QueueAnswer(AnswerPath answers, MessageMode mode, ulong sequence, in Answer answer)
     {
         if (stopped.IsCancellationRequested && answers.Outlet is not null)
         {
@@ -162,7 +166,7 @@ internal sealed class HandlerInvocation(
     private void AnswerInline(InlineRequestHandler handler, in MessageOrigin origin, in Envelope envelope)
     {
         var reply = readers.For(origin.Sender.Id, handler(origin.Sender, BundleFormat.CommonOf((PayloadKind)envelope.Codec, envelope.Payload)));
-        Respond(origin.Answers!, envelope.Mode, envelope.Address.Sequence, new Answer(SendOutcome.Handled, Reply: reply));
+        QueueAnswer(origin.Answers!, envelope.Mode, envelope.Address.Sequence, new Answer(SendOutcome.Handled, Reply: reply));
     }
 
     private void OnInlineFailed(in MessageOrigin origin, in Envelope envelope, Exception error)
@@ -172,11 +176,11 @@ internal sealed class HandlerInvocation(
         host.Logger.HandlerFailed(MessageTypeNames.Describe(envelope.Type), verb, envelope.Address.Sequence, origin.Sender, error);
         if (envelope.Mode != MessageMode.BestEffort)
         {
-            Respond(origin.Answers!, envelope.Mode, envelope.Address.Sequence, Answer.Failed(error));
+            QueueAnswer(origin.Answers!, envelope.Mode, envelope.Address.Sequence, Answer.Failed(error));
         }
     }
 
-    private void End(in CallMeasurement measurement, SendOutcome outcome)
+    private void EndMeasurement(in CallMeasurement measurement, SendOutcome outcome)
     {
         try
         {
@@ -194,7 +198,7 @@ internal sealed class HandlerInvocation(
         try
         {
             // The library's own messages bypass the middleware.
-            return context.Type < MessageTypeNumber.FirstLibrary ? handler(context, token) : hosted.RunAsync(pipeline, handler, context, token);
+            return context.Type < MessageTypeNumber.FirstLibrary ? handler(context, token) : hosted.RunPipelineAsync(pipeline, handler, context, token);
         }
         catch (Exception e)
         {
@@ -218,7 +222,7 @@ internal sealed class HandlerInvocation(
     }
 
     /// <summary>Finishes a message at once if its handler has already succeeded. Otherwise, finishes it when the handler ends.</summary>
-    private ValueTask Respond(in InboundMessage message, ValueTask<MessagePayload> running, in CallMeasurement measurement, CancellationToken token)
+    private ValueTask FinishOrAwait(in InboundMessage message, ValueTask<MessagePayload> running, in CallMeasurement measurement, CancellationToken token)
     {
         if (!running.IsCompletedSuccessfully)
         {
@@ -228,7 +232,7 @@ internal sealed class HandlerInvocation(
         var reply = running.Result;
         if (message.Context.Verb != MessageVerb.Request && !measurement.IsSampled && !stopped.IsCancellationRequested)
         {
-            // The most frequent case needs no Answer, which is a large struct.
+            // The most frequent case needs no Answer, which is a large struct. HandlerSlot sends the queued answers when its batch ends.
             CountHandled(message.Context);
             message.Answers?.AddHandled(message.Context.Id);
             return default;
@@ -241,7 +245,7 @@ internal sealed class HandlerInvocation(
         }
 
         Finish(message, CreateHandledAnswer(message.Context, message.Answers, reply));
-        End(measurement, SendOutcome.Handled);
+        EndMeasurement(measurement, SendOutcome.Handled);
         return default;
     }
 
@@ -253,7 +257,7 @@ internal sealed class HandlerInvocation(
             var answer = await AwaitAnswerAsync(message.Handler, message.Context, message.Answers, running, activity, token).ConfigureAwait(false);
             var needsParts = PartSender.IsLarge(answer.Reply) && message.Answers is not OwnAnswer;
             Finish(message, needsParts ? await SendReplyPartsAsync(message, answer, token).ConfigureAwait(false) : answer);
-            End(measurement, answer.Outcome);
+            EndMeasurement(measurement, answer.Outcome);
         }
         catch (Exception e)
         {
@@ -299,9 +303,18 @@ internal sealed class HandlerInvocation(
     private Answer CreateHandledAnswer(MessageContext context, AnswerPath? answers, in MessagePayload reply)
     {
         CountHandled(context);
-        return new(SendOutcome.Handled, Reply: context.Verb != MessageVerb.Request ? default
-            : answers is OwnAnswer || !compression.ShouldCompress(reply) ? reply
-            : compression.CompressFor(host.View.Find(AnswerTarget(context.Sender, answers).Id), reply));
+        if (context.Verb != MessageVerb.Request)
+        {
+            return new(SendOutcome.Handled);
+        }
+
+        if (answers is OwnAnswer || !compression.ShouldCompress(reply))
+        {
+            return new(SendOutcome.Handled, Reply: reply);
+        }
+
+        var requester = host.View.Find(AnswerTarget(context.Sender, answers).Id);
+        return new(SendOutcome.Handled, Reply: compression.CompressFor(requester, reply));
     }
 
     private async ValueTask<Answer> AwaitAnswerAsync(

@@ -26,20 +26,29 @@ internal sealed class HandlerQueue(
     }
 
     /// <summary>Queues a message for one or more handlers. If there is no room, returns the reason without answering.</summary>
-    public Answer? TryEnqueue(HandlerEntry[] handlers, MessageContext context, in Arrival arrival) =>
-        handlers is not [var only] ? TryEnqueueCopies(handlers, context, arrival)
-        : TryEnqueue(new InboundMessage(only, context, arrival)) ? null
-        : GetRefusal(only, context, arrival);
+    public Answer? TryEnqueue(HandlerEntry[] handlers, MessageContext context, in Arrival arrival)
+    {
+        if (handlers is not [var only])
+        {
+            return TryEnqueueCopies(handlers, context, arrival);
+        }
+
+        return TryEnqueue(new InboundMessage(only, context, arrival)) ? null : GetRefusal(only, context, arrival);
+    }
 
     /// <summary>Queues received messages, and answers those that find no room.</summary>
     public void EnqueueOrReject(ReadOnlySpan<InboundMessage> messages)
     {
         while (!messages.IsEmpty)
         {
-            var (accepted, uncounted) = (dispatcher.Enqueue(messages), 0);
+            var accepted = dispatcher.Enqueue(messages);
+            var uncounted = 0;
             foreach (ref readonly var message in messages[..accepted])
             {
-                uncounted += message.Context.Topic is null ? 1 : 0; // a publication counts when it is routed
+                if (message.Context.Topic is null) // a publication counts when it is routed
+                {
+                    uncounted++;
+                }
             }
 
             Sweeper?.Plan();
@@ -82,9 +91,15 @@ internal sealed class HandlerQueue(
     }
 
     /// <summary>Gets the answer to a message that a handler did not accept.</summary>
-    public Answer GetRefusal(HandlerEntry handler, MessageContext context, in Arrival arrival) => !handler.IsClosed
-        ? Answer.Refused(dispatcher.GetRefusalReason(handler, context.HeldBytes, arrival.MayWait))
-        : context.Topic is null ? Answer.NoHandler(context.Type) : new Answer(SendOutcome.NoHandler, "the subscription has ended");
+    public Answer GetRefusal(HandlerEntry handler, MessageContext context, in Arrival arrival)
+    {
+        if (!handler.IsClosed)
+        {
+            return Answer.Refused(dispatcher.GetRefusalReason(handler, context.HeldBytes, arrival.MayWait));
+        }
+
+        return context.Topic is null ? Answer.NoHandler(context.Type) : new Answer(SendOutcome.NoHandler, "the subscription has ended");
+    }
 
     /// <summary>Answers a message that reaches no handler.</summary>
     public void Reject(NodeInstance sender, ulong id, in Arrival arrival, in Answer answer)

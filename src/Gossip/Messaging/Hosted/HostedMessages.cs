@@ -21,26 +21,49 @@ internal sealed class HostedMessages(INodeContext node)
             if (value?.DefaultTimeout is { Ticks: > 0 } timeout)
             {
                 timeout = timeout < MessageLimits.MaxTimeout ? timeout : MessageLimits.MaxTimeout;
-                (_sending, _requesting) = (new() { Timeout = timeout }, new() { Timeout = timeout });
+                _sending = new() { Timeout = timeout };
+                _requesting = new() { Timeout = timeout };
             }
         }
     }
 
     /// <summary>Gets the options of a call, with the host's timeout if they set none.</summary>
-    public SendOptions Complete(int type, SendOptions? options) => _sending is null || type < MessageTypeNumber.Unregistered ? options ?? SendOptions.Default
-        : options is { ChosenTimeout: null } ? options with { Timeout = _sending.Timeout }
-        : options ?? _sending;
+    public SendOptions WithDefaults(int type, SendOptions? options)
+    {
+        if (_sending is null || !MessageTypeNumber.IsApplication(type))
+        {
+            return options ?? SendOptions.Default;
+        }
 
-    /// <inheritdoc cref="Complete(int, SendOptions?)"/>
-    public RequestOptions Complete(int type, RequestOptions? options) =>
-        _requesting is null || type < MessageTypeNumber.Unregistered ? options ?? RequestOptions.Default
-        : options is { ChosenTimeout: null } ? options with { Timeout = _requesting.Timeout }
-        : options ?? _requesting;
+        return options switch
+        {
+            null => _sending,
+            { ChosenTimeout: null } => options with { Timeout = _sending.Timeout },
+            _ => options,
+        };
+    }
 
-    public KeyValuePair<string, string>? CaptureContext(int type) => type >= MessageTypeNumber.Unregistered ? Host?.CaptureContext() : null;
+    /// <inheritdoc cref="WithDefaults(int, SendOptions?)"/>
+    public RequestOptions WithDefaults(int type, RequestOptions? options)
+    {
+        if (_requesting is null || !MessageTypeNumber.IsApplication(type))
+        {
+            return options ?? RequestOptions.Default;
+        }
+
+        return options switch
+        {
+            null => _requesting,
+            { ChosenTimeout: null } => options with { Timeout = _requesting.Timeout },
+            _ => options,
+        };
+    }
+
+    public KeyValuePair<string, string>? CaptureContext(int type) => MessageTypeNumber.IsApplication(type) ? Host?.CaptureContext() : null;
 
     /// <summary>Gets the host's source of spans, if it has listeners and the type is the application's.</summary>
-    public ActivitySource? FindTraceSource(int type) => type >= MessageTypeNumber.Unregistered && _traceSource?.HasListeners() == true ? _traceSource : null;
+    public ActivitySource? FindTraceSource(int type) =>
+        MessageTypeNumber.IsApplication(type) && _traceSource?.HasListeners() == true ? _traceSource : null;
 
     /// <summary>Gets the caller's span, if the host's own calls would continue its trace.</summary>
     public Activity? FindCallerSpan(int type) => FindTraceSource(type) is null ? null : Activity.Current;
@@ -53,12 +76,13 @@ internal sealed class HostedMessages(INodeContext node)
         GossipTracing.Inject(span ?? FindCallerSpan(type), headers, node.View);
 
     /// <summary>Runs the middleware and the handler. With a host, the middleware sees the sender's context.</summary>
-    public ValueTask<MessagePayload> RunAsync(InboundPipeline pipeline, MessageHandler handler, MessageContext context, CancellationToken token) =>
-        !pipeline.IsEmpty && Host is { } host && context.Type >= MessageTypeNumber.Unregistered
+    public ValueTask<MessagePayload> RunPipelineAsync(InboundPipeline pipeline, MessageHandler handler, MessageContext context, CancellationToken token) =>
+        !pipeline.IsEmpty && Host is { } host && MessageTypeNumber.IsApplication(context.Type)
             ? RunInContextAsync(host, pipeline, handler, context, token)
             : pipeline.RunAsync(handler, context, token);
 
-    public MessageHandler Wrap(MessageHandler handler)
+    /// <summary>Makes a handler run through <see cref="IMessageHost.RunAsync"/>. Called when the handler is added, so the middleware runs first.</summary>
+    public MessageHandler WrapInHost(MessageHandler handler)
     {
         if (Host is not { } host)
         {
@@ -66,7 +90,7 @@ internal sealed class HostedMessages(INodeContext node)
         }
 
         var next = new MessageNext(handler);
-        return (context, token) => context.Type >= MessageTypeNumber.Unregistered ? RunAsync(context, token) : handler(context, token);
+        return (context, token) => MessageTypeNumber.IsApplication(context.Type) ? RunAsync(context, token) : handler(context, token);
 
         async ValueTask<MessagePayload> RunAsync(MessageContext context, CancellationToken token) =>
             await host.RunAsync(context, next, token).ConfigureAwait(false) ?? throw new AnswerException(Answer.Refused(Refusal.Stopping));

@@ -81,7 +81,8 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, Overload
     {
         if (now >= WakeAt)
         {
-            (_isDue, WakeAt) = (true, long.MaxValue);
+            _isDue = true;
+            WakeAt = long.MaxValue;
         }
     }
 
@@ -94,7 +95,9 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, Overload
         }
 
         _handled.Clear();
-        (_isDue, WakeAt, _unsent) = (false, long.MaxValue, 0);
+        _isDue = false;
+        WakeAt = long.MaxValue;
+        _unsent = 0;
     }
 
     public void DropReceipts() => _handled.Clear();

@@ -34,7 +34,8 @@ internal sealed class LaneEngine
 
     public LaneEngine(LaneContext context, NodeInstance target)
     {
-        (_context, _target) = (context, target);
+        _context = context;
+        _target = target;
         _out = new OutgoingLane(context.NextLane());
         _in = new IncomingLane(Outbox);
         _backoff = new LaneBackoff(Outbox);
@@ -437,7 +438,8 @@ internal sealed class LaneEngine
     {
         if (!_isTransmitting && HasWork(now))
         {
-            (_isTransmitting, Outbox.Effects.Transmit) = (true, urgency);
+            _isTransmitting = true;
+            Outbox.Effects.Transmit = urgency;
         }
     }
 

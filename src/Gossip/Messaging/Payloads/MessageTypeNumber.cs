@@ -36,6 +36,9 @@ public static class MessageTypeNumber
         return MessageTypeNames.NumberOf(name);
     }
 
+    /// <summary>Whether a type is the application's. Only its messages pass the message host, and follow Orleans' membership.</summary>
+    internal static bool IsApplication(int number) => number >= Unregistered;
+
     internal static int CheckedOrNamed(int number) => number >= MessageTypeNames.First ? number : Checked(number);
 
     /// <summary>Returns the number, or throws if it is reserved or out of range.</summary>

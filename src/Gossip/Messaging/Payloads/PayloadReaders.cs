@@ -25,7 +25,7 @@ internal sealed class PayloadReaders(INodeContext host, LaneTable lanes, Messagi
 
     /// <summary>Gets the payload that goes to a node on the wire.</summary>
     public MessagePayload For(NodeId node, in MessagePayload payload) =>
-        payload.Bundle is null ? payload : For(Target.Recipient.Of(lanes.Audience.View, node).ResolveClient(host.Clients), payload);
+        payload.Bundle is null ? payload : For(Target.Recipient.InView(lanes.Audience.View, node).ResolveClient(host.Clients), payload);
 
     /// <inheritdoc cref="For(NodeId, in MessagePayload)"/>
     public MessagePayload For(in Target.Recipient recipient, in MessagePayload payload) => payload.Bundle is not { } bundle ? payload
@@ -74,14 +74,27 @@ internal sealed class PayloadReaders(INodeContext host, LaneTable lanes, Messagi
     private long LimitOf(bool isOneFrame) =>
         (Math.Min(_maxSize, isOneFrame ? MessageLimits.MaxPayloadSize : _maxSize) * (WrappingShare - 1) / WrappingShare) - BundleFormat.MaxFraming;
 
-    // Version 0.4 is the one that added the bypass.
-    private static Form FormOf(ClusterMember member) => member.FeatureFlags.HasFlag(NodeFeatures.SiloMessages) ? Form.Bundle
-        : member.FeatureFlags.HasFlag(NodeFeatures.ProbeBypass) && SiloMetadata.AddressOf(member) is not null ? Form.Single
-        : Form.Common;
+    private static Form FormOf(ClusterMember member)
+    {
+        if (member.FeatureFlags.HasFlag(NodeFeatures.SiloMessages))
+        {
+            return Form.Bundle;
+        }
 
-    // A client of 0.4 does not show whether it has Orleans, so it gets what its own version sends.
-    private Form FormOf(in Target.Recipient recipient) => recipient.Member is { } member ? FormOf(member)
-        : lanes.ReadsBundles(recipient.Instance.Id) || host.ClientDirectory.Supports(recipient.Instance, NodeFeatures.SiloMessages) ? Form.Bundle
-        : host.ClientDirectory.Supports(recipient.Instance, NodeFeatures.ProbeBypass) ? Form.Single
-        : Form.Common;
+        var isOf04 = member.FeatureFlags.HasFlag(NodeFeatures.ProbeBypass); // that version added the bypass
+        return isOf04 && SiloMetadata.AddressOf(member) is not null ? Form.Single : Form.Common;
+    }
+
+    private Form FormOf(in Target.Recipient recipient) => recipient.Member is { } member ? FormOf(member) : FormOfClient(recipient.Instance);
+
+    private Form FormOfClient(NodeInstance client)
+    {
+        if (lanes.ReadsBundles(client.Id) || host.ClientDirectory.Supports(client, NodeFeatures.SiloMessages))
+        {
+            return Form.Bundle;
+        }
+
+        // A client of 0.4 does not show whether it has Orleans, so it gets what its own version sends.
+        return host.ClientDirectory.Supports(client, NodeFeatures.ProbeBypass) ? Form.Single : Form.Common;
+    }
 }

@@ -24,8 +24,10 @@ internal sealed class MessageBatch : IDisposable
     /// <summary>Begins a batch. <paramref name="boxedSender"/> serves as an ordering key, which saves an allocation for each message.</summary>
     public static MessageBatch Begin(HandlerQueue queue, object boxedSender)
     {
-        (var batch, _spare) = (_spare ?? new(), null);
-        (batch._queue, batch._boxedSender) = (queue, boxedSender);
+        var batch = _spare ?? new();
+        _spare = null;
+        batch._queue = queue;
+        batch._boxedSender = boxedSender;
         return batch;
     }
 
@@ -60,6 +62,7 @@ internal sealed class MessageBatch : IDisposable
     public void Dispose()
     {
         HandOver();
-        (_queue, _spare) = (null, this); // a thread must not keep a stopped node in memory
+        _queue = null; // a thread must not keep a stopped node in memory
+        _spare = this;
     }
 }

@@ -51,7 +51,8 @@ internal sealed class MessageIntake(
 
         batch?.HandOver(); // it may hold an earlier message for the same handler
         var isReadable = envelope is { Compression: PayloadCompression.None, Parts.IsEmpty: true } && types.IsKnownCodec(envelope.Codec);
-        return isReadable && handler is { Unfinished: 0 } or { InlineRequest: not null } && invocation.MayRunInline(envelope.Type) ? handler : null;
+        var keepsOrder = handler.Unfinished == 0 || handler.InlineRequest is not null; // requests have no order
+        return isReadable && keepsOrder && invocation.MayRunInline(envelope.Type) ? handler : null;
     }
 
     /// <summary>Runs the inline handler of a message on this thread, even while the node stops. Returns false if there is none.</summary>
@@ -123,36 +124,47 @@ internal sealed class MessageIntake(
             return;
         }
 
-        var handler = found is [var first, ..] ? first
-            : envelope is { Codec: (int)BundleFormat.Kind, Type: >= MessageTypeNumber.FirstUser } ? _undecided : null;
-        if (GetRejection(origin, envelope, handler) is { } answer)
+        var reason = _stopping && !origin.IsAdmitted ? Refusal.Stopping : formats.FindRefusal(envelope.Codec, envelope.Compression);
+        if (reason is not null)
         {
-            Reject(origin, envelope, answer);
+            Refuse(origin, envelope, reason);
             return;
         }
 
-        // The library's own requests have a separate dispatcher, so that they never wait behind application handlers.
-        var isLibraryRequest = verb == MessageVerb.Request && envelope.Type < MessageTypeNumber.FirstLibrary && handler!.Router is null;
-        var targetDispatcher = isLibraryRequest ? libraryDispatcher : dispatcher;
-        if (!TryReadPayload(origin, envelope, targetDispatcher, handler!, out var payload, out var refusal))
-        {
-            Refuse(origin, envelope, refusal);
-            return;
-        }
-
-        if (found is [] && (found = handlers.FindRelated(payload, verb)) is [])
+        // A bundle names related types, which may have handlers. Those are known only when the payload is read.
+        var mayHaveRelated = envelope is { Codec: (int)BundleFormat.Kind, Type: >= MessageTypeNumber.FirstUser };
+        if (found is [] && !mayHaveRelated)
         {
             Reject(origin, envelope, Answer.NoHandler(envelope.Type));
             return;
         }
 
-        Enqueue(origin, envelope, payload, found, isLibraryRequest, batch);
+        var handler = found is [var first, ..] ? first : _undecided;
+
+        // The library's own requests have a separate dispatcher, so that they never wait behind application handlers.
+        var isLibraryRequest = verb == MessageVerb.Request && envelope.Type < MessageTypeNumber.FirstLibrary && handler.Router is null;
+        var targetDispatcher = isLibraryRequest ? libraryDispatcher : dispatcher;
+        if (!TryReadPayload(origin, envelope, targetDispatcher, handler, out var payload, out var refusal))
+        {
+            Refuse(origin, envelope, refusal);
+            return;
+        }
+
+        var receivers = found is [] ? handlers.FindRelated(payload, verb) : found;
+        if (receivers is [])
+        {
+            Reject(origin, envelope, Answer.NoHandler(envelope.Type));
+            return;
+        }
+
+        Enqueue(origin, envelope, payload, receivers, isLibraryRequest, batch);
     }
 
     private void Enqueue(in MessageOrigin origin, in Envelope envelope, in MessagePayload payload, HandlerEntry[] found, bool isLibrary, MessageBatch? batch)
     {
         var handler = found[0];
-        var (id, needsAnswer) = (envelope.Address.Sequence, envelope.Mode != MessageMode.BestEffort);
+        var id = envelope.Address.Sequence;
+        var needsAnswer = envelope.Mode != MessageMode.BestEffort;
         var cancellation = envelope.Mode == MessageMode.Request
             ? invocation.Requests.Open(new RequestKey(origin.Sender, id, origin.Answers is LanePeer), origin.Arrived, envelope.Timeout)
             : null;
@@ -185,24 +197,27 @@ internal sealed class MessageIntake(
         }
 
         batch?.HandOver();
-        var refusal = !isLibrary ? queue.TryEnqueue(found, context, arrival)
-            : libraryDispatcher.TryEnqueue(new InboundMessage(handler, context, arrival)) ? null
-            : Answer.Refused(Refusal.Overloaded);
-        if (refusal is not null)
+        if (isLibrary)
         {
-            queue.Reject(origin.Sender, id, arrival, refusal.Value);
+            EnqueueLibraryRequest(handler, context, arrival);
         }
-        else if (!isLibrary)
+        else if (queue.TryEnqueue(found, context, arrival) is { } refusal)
+        {
+            queue.Reject(origin.Sender, id, arrival, refusal);
+        }
+        else
         {
             counters.Received.Add(); // the metrics count only application messages
         }
     }
 
-    private Answer? GetRejection(in MessageOrigin origin, in Envelope envelope, HandlerEntry? handler) =>
-        _stopping && !origin.IsAdmitted ? Answer.Refused(Refusal.Stopping)
-        : formats.FindRefusal(envelope.Codec, envelope.Compression) is { } reason ? Answer.Refused(reason)
-        : handler is null ? Answer.NoHandler(envelope.Type)
-        : null;
+    private void EnqueueLibraryRequest(HandlerEntry handler, MessageContext context, in Arrival arrival)
+    {
+        if (!libraryDispatcher.TryEnqueue(new InboundMessage(handler, context, arrival)))
+        {
+            queue.Reject(context.Sender, context.Id, arrival, Answer.Refused(Refusal.Overloaded));
+        }
+    }
 
     /// <summary>Cancels the handler of a request whose sender has stopped waiting.</summary>
     public void OnCancel(in RequestKey request) => invocation.Requests.Cancel(request);
@@ -239,19 +254,36 @@ internal sealed class MessageIntake(
         payload = default;
         var mayWait = origin.LetsWait(envelope);
         var size = parts.SizeOf(envelope.Parts, envelope.Payload.Length);
-        byte[]? reassembled = null;
-        refusal = !envelope.Parts.IsEmpty && size > parts.MaxMessage ? parts.TooLarge.Error
-            : !targetDispatcher.HasRoom(handler, size, mayWait) ? GetOverloadReason(targetDispatcher, handler, size, mayWait)
-            : !envelope.Parts.IsEmpty && !parts.TryReassemble(origin.Sender, envelope.Parts, envelope.Payload, out reassembled) ? Refusal.MissingParts
-            : null;
-        if (refusal is null && envelope.Compression != PayloadCompression.None
-            && formats.Compression.GetRequiredSize(envelope.Compression, reassembled is null ? envelope.Payload : reassembled) is var requiredBytes
-            && !targetDispatcher.HasRoom(handler, requiredBytes, mayWait))
+        if (!envelope.Parts.IsEmpty && size > parts.MaxMessage)
         {
-            refusal = GetOverloadReason(targetDispatcher, handler, requiredBytes, mayWait);
+            refusal = parts.TooLarge.Error!;
+            return false;
         }
 
-        return refusal is null && formats.TryDecode(envelope.Codec, envelope.Compression, envelope.Payload, reassembled, out payload, out refusal);
+        if (!targetDispatcher.HasRoom(handler, size, mayWait))
+        {
+            refusal = GetOverloadReason(targetDispatcher, handler, size, mayWait);
+            return false;
+        }
+
+        byte[]? reassembled = null;
+        if (!envelope.Parts.IsEmpty && !parts.TryReassemble(origin.Sender, envelope.Parts, envelope.Payload, out reassembled))
+        {
+            refusal = Refusal.MissingParts;
+            return false;
+        }
+
+        if (envelope.Compression != PayloadCompression.None)
+        {
+            var inflatedSize = formats.Compression.GetRequiredSize(envelope.Compression, reassembled is null ? envelope.Payload : reassembled);
+            if (!targetDispatcher.HasRoom(handler, inflatedSize, mayWait))
+            {
+                refusal = GetOverloadReason(targetDispatcher, handler, inflatedSize, mayWait);
+                return false;
+            }
+        }
+
+        return formats.TryDecode(envelope.Codec, envelope.Compression, envelope.Payload, reassembled, out payload, out refusal);
     }
 
     /// <summary>Answers a message that reaches no handler.</summary>
@@ -264,7 +296,7 @@ internal sealed class MessageIntake(
         }
         else
         {
-            invocation.Respond(origin.Answers!, envelope.Mode, envelope.Address.Sequence, answer);
+            invocation.QueueAnswer(origin.Answers!, envelope.Mode, envelope.Address.Sequence, answer);
         }
     }
 }

@@ -3,7 +3,8 @@ using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
-/// <summary>Applies the <see cref="Standing"/> of each recipient to a message for a group, so that a silo's start or stop neither delays nor fails it.</summary>
+/// <summary>Applies the <see cref="Standing"/> of each recipient to a message for a group, so that no start or stop delays or fails it.</summary>
+/// <remarks>This decides which recipients a result lists. <see cref="HandledRule"/> later decides whether that result is good enough.</remarks>
 internal static class GroupSend
 {
     /// <summary>Separates the recipients that the sender does not wait for. If there is no other, it does wait, so that no result is empty.</summary>
@@ -39,8 +40,6 @@ internal static class GroupSend
     public static SendResult WithoutExcused(SendResult result, Audience audience)
     {
         var counted = result.Targets.RemoveAll(each => IsExcused(audience.StandingOf(each.Target), each.Outcome, each.Error));
-        var remaining = counted.IsEmpty ? result : new(counted);
-        HandledRule.NoteView(remaining, audience.View);
-        return remaining;
+        return counted.IsEmpty ? result : new(counted);
     }
 }

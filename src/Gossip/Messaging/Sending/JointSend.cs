@@ -4,7 +4,7 @@ using Gossip.Primitives;
 namespace Gossip.Messaging;
 
 /// <summary>The call of a <see cref="JointSend"/> to one node.</summary>
-internal class SendPart : PendingCall
+internal class SendLeg : PendingCall
 {
     public override MessageMode Mode => MessageMode.Reliable;
 
@@ -13,9 +13,9 @@ internal class SendPart : PendingCall
     /// <summary>Null if the message does not travel on a lane.</summary>
     public LanePeer? Peer { get; private set; }
 
-    public SendPart? Next { get; init; }
+    public SendLeg? Next { get; init; }
 
-    /// <summary>The outcome, once the part has ended.</summary>
+    /// <summary>The outcome, once the leg has ended.</summary>
     public SendResult? Result { get; private set; }
 
     public void Begin(LanePeer peer, in LaneMessage message, SendOptions options, long now)
@@ -29,10 +29,11 @@ internal class SendPart : PendingCall
         peer.Begin(this, message, options.WhenFull, now);
     }
 
-    /// <summary>Ends the part with the outcome of a message that does not travel on a lane.</summary>
+    /// <summary>Ends the leg with the outcome of a message that does not travel on a lane.</summary>
     public async Task FollowAsync(ValueTask<SendResult> sending)
     {
-        (SendResult? result, Exception? error) = (null, null);
+        SendResult? result = null;
+        Exception? error = null;
         try
         {
             result = await sending.ConfigureAwait(false);
@@ -51,39 +52,42 @@ internal class SendPart : PendingCall
     public void End(SendResult? result, Exception? error = null)
     {
         Result = result;
-        Whole.OnPartEnded(error);
+        Whole.OnLegEnded(error);
     }
 }
 
 /// <summary>
 /// A message to any number of nodes, this one included, as one pending call: its caller resumes once, after the last outcome. It is also its own first
-/// part, so a message to one node needs no second object.
+/// leg, so a message to one node needs no second object.
 /// </summary>
-internal abstract class JointSend : SendPart, IChainedWork
+internal abstract class JointSend : SendLeg, IChainedWork
 {
     private readonly WorkChain _callers;
     private CancellationTokenRegistration _cancellation;
     private Exception? _error;
     private int _open;
 
-    protected JointSend(WorkChain callers, int parts)
+    protected JointSend(WorkChain callers, int legs)
     {
         Whole = this;
         _callers = callers;
-        _open = parts + 1; // one more, until EndSending
-        for (var i = 1; i < parts; i++)
+        _open = legs + 1; // one more, until EndSending
+        for (var i = 1; i < legs; i++)
         {
-            Next = new SendPart { Whole = this, Next = Next };
+            Next = new SendLeg { Whole = this, Next = Next };
         }
     }
 
+    /// <summary>The head of the list of legs, which has one for each recipient.</summary>
+    public SendLeg FirstLeg => this;
+
     /// <summary>Null unless a handler of this node must answer.</summary>
-    public OwnPart? Own { get; set; }
+    public OwnLeg? Own { get; set; }
 
     /// <inheritdoc cref="ScheduledCallers.OfCaller"/>
     public ScheduledCallers? Scheduled { get; init; }
 
-    public void OnPartEnded(Exception? error)
+    public void OnLegEnded(Exception? error)
     {
         if (error is not null)
         {
@@ -106,7 +110,7 @@ internal abstract class JointSend : SendPart, IChainedWork
     /// <summary>Completes the caller's task with a result or an error. Never throws.</summary>
     protected abstract void Complete(SendResult? result, Exception? error);
 
-    /// <summary>Called when all parts have begun. If they have all ended too, the call completes at once and needs no thread.</summary>
+    /// <summary>Called when all legs have begun. If they have all ended too, the call completes at once and needs no thread.</summary>
     protected void EndSending(CancellationToken cancellationToken)
     {
         _cancellation = cancellationToken.UnsafeRegister(static (state, token) => ((JointSend)state!).Cancel(token), this);
@@ -134,7 +138,7 @@ internal abstract class JointSend : SendPart, IChainedWork
         var open = Interlocked.Decrement(ref _open);
         if (open == 1)
         {
-            Own?.WatchDeadline();
+            Own?.WatchDeadline(); // the last leg may be the own one, which has no lane to time it out
         }
 
         return open == 0;
@@ -143,14 +147,15 @@ internal abstract class JointSend : SendPart, IChainedWork
     private void Cancel(CancellationToken token)
     {
         Own?.Cancel(token);
-        for (SendPart? part = this; part is not null; part = part.Next)
+        for (SendLeg? leg = FirstLeg; leg is not null; leg = leg.Next)
         {
-            part.Peer?.Cancel(part, token);
+            leg.Peer?.Cancel(leg, token);
         }
     }
 
     private SendResult Combine()
     {
+        // Repeated sends mostly have the same outcomes. One of their peers keeps the last result, so that they allocate none.
         var keeper = Peer ?? Next!.Peer;
         if (keeper?.LastJointResult is { } last && HasOutcomesOf(last))
         {
@@ -158,9 +163,9 @@ internal abstract class JointSend : SendPart, IChainedWork
         }
 
         List<TargetResult> targets = [];
-        for (SendPart? part = this; part is not null; part = part.Next)
+        for (SendLeg? leg = FirstLeg; leg is not null; leg = leg.Next)
         {
-            targets.Add(part.Result!.Targets[0]);
+            targets.Add(leg.Result!.Targets[0]);
         }
 
         var result = new SendResult([.. targets]);
@@ -170,28 +175,28 @@ internal abstract class JointSend : SendPart, IChainedWork
 
     private bool HasOutcomesOf(SendResult other)
     {
-        SendPart? part = this;
+        SendLeg? leg = FirstLeg;
         foreach (ref readonly var target in other.Targets.AsSpan())
         {
-            if (part is null || part.Result!.Targets[0] != target)
+            if (leg is null || leg.Result!.Targets[0] != target)
             {
                 return false;
             }
 
-            part = part.Next;
+            leg = leg.Next;
         }
 
-        return part is null;
+        return leg is null;
     }
 }
 
 /// <summary>A <see cref="JointSend"/> that converts the result and ends the measurement, because each further await would cost a state machine.</summary>
-internal sealed class JointSend<TResult>(WorkChain callers, int parts, Func<SendResult, TResult> convert) : JointSend(callers, parts)
+internal sealed class JointSend<TResult>(WorkChain callers, int legs, Func<SendResult, TResult> convert) : JointSend(callers, legs)
 {
     private AsyncTaskMethodBuilder<TResult> _completion; // unlike a TaskCompletionSource, it is no further object
     private CallMeasurement _measurement;
 
-    /// <summary>Gets the task that the caller awaits. Call it once, when all parts have begun.</summary>
+    /// <summary>Gets the task that the caller awaits. Call it once, when all legs have begun.</summary>
     public Task<TResult> WaitAsync(in CallMeasurement measurement, CancellationToken cancellationToken)
     {
         _measurement = measurement;

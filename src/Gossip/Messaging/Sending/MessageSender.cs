@@ -23,7 +23,6 @@ internal sealed class MessageSender(
 
     private readonly RecipientCache _targets = new();
     private readonly RecipientCache _libraryTargets = new(); // they have another audience
-    private readonly Func<SendResult, SendResult> _withoutExcused = result => result.Succeeded ? result : GroupSend.WithoutExcused(result, silos.Audience);
 
     public PayloadReaders Readers => readers;
 
@@ -31,9 +30,11 @@ internal sealed class MessageSender(
     public PartSender Parts => LazyInitializer.EnsureInitialized(
         ref field, () => new PartSender((to, type, part, options, token) => RequestAsync(to, type, part, options, token).AsTask(), host.TimeProvider));
 
+    private Func<SendResult, SendResult> GroupFilter => field ??= FilterGroupResult;
+
     /// <summary>Gets the audience for a type of message. Libraries, such as the cache, keep the quicker verdict of gossip.</summary>
     public Audience AudienceFor(int type) =>
-        type is >= MessageTypeNumber.Unregistered or MessageTypeNumber.Publication ? silos.Audience : silos.ByGossip;
+        MessageTypeNumber.IsApplication(type) || type == MessageTypeNumber.Publication ? silos.Audience : silos.ByGossip;
 
     /// <summary>Prevents an empty result while Orleans' membership cannot be read. Such a result would say that no silo matches the target.</summary>
     public void ThrowIfSilosAreUnknown(Target target, int type)
@@ -43,7 +44,7 @@ internal sealed class MessageSender(
             return;
         }
 
-        if (type >= MessageTypeNumber.Unregistered && !target.IsSingleNode)
+        if (MessageTypeNumber.IsApplication(type) && !target.IsSingleNode)
         {
             throw new MemberUnreachableException(cause);
         }
@@ -51,7 +52,7 @@ internal sealed class MessageSender(
 
     /// <summary>Gets the recipients of a target. A tag or filter is evaluated once for each view.</summary>
     public ImmutableArray<Target.Recipient> Resolve(Target target, int type) =>
-        target.Resolve(host, AudienceFor(type), type < MessageTypeNumber.Unregistered ? _libraryTargets : _targets);
+        target.Resolve(host, AudienceFor(type), MessageTypeNumber.IsApplication(type) ? _targets : _libraryTargets);
 
     /// <summary>Whether a target without recipients matches this node.</summary>
     public bool SkipsSender(Target target, int type) => Resolve(target.IncludingSelf(), type).Any(static recipient => recipient.IsLocal);
@@ -59,7 +60,7 @@ internal sealed class MessageSender(
     /// <summary>Gets the time until a deadline, if messages to a client wait for room there. Otherwise zero.</summary>
     public TimeSpan TimeToWaitAt(NodeInstance client, long deadline)
     {
-        var peer = lanes.Find(Target.Recipient.Of(host.View, client.Id).ResolveClient(host.Clients));
+        var peer = lanes.Find(Target.Recipient.InView(host.View, client.Id).ResolveClient(host.Clients));
         return peer is { Lane.Engine.LetsMessagesWait: true } ? TimeSpan.FromTicks(deadline - lanes.Now) : TimeSpan.Zero;
     }
 
@@ -85,7 +86,7 @@ internal sealed class MessageSender(
             }
 
             var recipient = Target.Recipient.Of(audience, id).ResolveClient(host.Clients);
-            return SendAsync([recipient], type, payload, options, Unchanged, ref measurement, cancellationToken);
+            return SendToRecipientsAsync([recipient], type, payload, options, Unchanged, ref measurement, cancellationToken);
         }
 
         if (ReferenceEquals(target, Target.Clients))
@@ -114,24 +115,38 @@ internal sealed class MessageSender(
             return BroadcastAsync(recipients, type, payload, options, cancellationToken);
         }
 
-        return SendAsync(recipients.AsSpan(), type, payload, options, ResultFilterFor(target, type), ref measurement, cancellationToken);
+        return SendToRecipientsAsync(recipients.AsSpan(), type, payload, options, ResultFilterFor(target, type), ref measurement, cancellationToken);
     }
 
     private Func<SendResult, SendResult> ResultFilterFor(Target target, int type) =>
-        target.IsGroup && type >= MessageTypeNumber.Unregistered ? _withoutExcused : Unchanged;
+        target.IsGroup && MessageTypeNumber.IsApplication(type) ? GroupFilter : Unchanged;
+
+    private SendResult FilterGroupResult(SendResult result)
+    {
+        if (result.Succeeded)
+        {
+            return result;
+        }
+
+        var audience = silos.Audience;
+        var counted = GroupSend.WithoutExcused(result, audience);
+        HandledRule.NoteView(counted, audience.View);
+        return counted;
+    }
 
     /// <summary>
     /// Sends a checked message to at least one recipient, and compresses it once for all. Unless the payload is too large for one frame, the message is
     /// queued when this method returns, so calls keep their order, and the caller may reuse the payload's memory.
     /// </summary>
-    public ValueTask<SendResult> SendAsync(ReadOnlySpan<Target.Recipient> to, int type, in MessagePayload payload, SendOptions options, CancellationToken token)
+    public ValueTask<SendResult> SendToRecipientsAsync(
+        ReadOnlySpan<Target.Recipient> to, int type, in MessagePayload payload, SendOptions options, CancellationToken token)
     {
         CallMeasurement none = default;
-        return SendAsync(to, type, payload, options, Unchanged, ref none, token);
+        return SendToRecipientsAsync(to, type, payload, options, Unchanged, ref none, token);
     }
 
     /// <summary>The same, but it converts the result, and may take over the measurement.</summary>
-    public ValueTask<TResult> SendAsync<TResult>(
+    public ValueTask<TResult> SendToRecipientsAsync<TResult>(
         ReadOnlySpan<Target.Recipient> to,
         int type,
         in MessagePayload payload,
@@ -148,29 +163,35 @@ internal sealed class MessageSender(
 
         var call = new JointSend<TResult>(lanes.Callers, to.Length, convert) { Scheduled = lanes.Scheduled.OfCaller };
         var now = lanes.Now;
-        var part = (SendPart)call;
-        for (var i = 0; i < to.Length; i++, part = part.Next!)
+        var leg = call.FirstLeg;
+        for (var i = 0; i < to.Length; i++, leg = leg.Next!)
         {
             if (to[i].IsLocal)
             {
-                own.Begin(part, type, payload, options, now); // first, so that no other node's reaction to the message overtakes it
+                own.Begin(leg, type, payload, options, now); // first, so that no other node's reaction to the message overtakes it
             }
         }
 
-        BeginOthers(call, to, type, payload, options, now, cancellationToken);
+        BeginOthers(call.FirstLeg, to, type, payload, options, now, cancellationToken);
         return new(call.WaitAsync(CallMeasurement.TakeOver(ref measurement, now), cancellationToken));
 
         static async ValueTask<TResult> ConvertAsync(ValueTask<SendResult> sending, Func<SendResult, TResult> convert) =>
             convert(await sending.ConfigureAwait(false));
     }
 
-    /// <summary>Begins the parts of a call that go to other nodes. They share the content, unless they need different forms of it.</summary>
+    /// <summary>Begins the legs of a call that go to other nodes. They share the content, unless they need different forms of it.</summary>
     private void BeginOthers(
-        SendPart part, ReadOnlySpan<Target.Recipient> to, int type, in MessagePayload payload, SendOptions options, long now, CancellationToken token)
+        SendLeg leg, ReadOnlySpan<Target.Recipient> to, int type, in MessagePayload payload, SendOptions options, long now, CancellationToken token)
     {
-        var (isReliable, differ, isEncoded) = (options.Delivery == Delivery.Reliable, readers.Differ(to, payload), false);
-        (MessagePayload content, PartList parts, LaneMessage message) = (default, default, default);
-        for (var i = 0; i < to.Length; i++, part = part.Next!)
+        var isReliable = options.Delivery == Delivery.Reliable;
+        var formsDiffer = readers.Differ(to, payload);
+
+        // These are prepared for the first recipient, and again only if the forms differ. They stay locals, because the structs are large.
+        var isPrepared = false;
+        MessagePayload content = default;
+        PartList parts = default;
+        LaneMessage message = default;
+        for (var i = 0; i < to.Length; i++, leg = leg.Next!)
         {
             ref readonly var recipient = ref to[i];
             if (recipient.IsLocal)
@@ -180,42 +201,45 @@ internal sealed class MessageSender(
 
             if (LargeContexts.IsTooLargeFor(recipient, options.Headers, host))
             {
-                _ = part.FollowAsync(new(LargeContexts.Refusal.ToResult(recipient.Instance)));
+                _ = leg.FollowAsync(new(LargeContexts.Refusal.ToResult(recipient.Instance)));
                 continue;
             }
 
-            if (differ || !isEncoded)
+            if (formsDiffer || !isPrepared)
             {
-                content = ContentFor(differ ? to.Slice(i, 1) : to[i..], payload, options.MayCompress);
+                content = ContentFor(formsDiffer ? to.Slice(i, 1) : to[i..], payload, options.MayCompress);
                 parts = PartSender.IsLarge(content) ? Parts.CreatePartList(content) : default;
                 message = isReliable ? Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, parts) : default;
-                now = compression.ShouldCompress(payload) ? lanes.Now : now; // the timeout does not include compression
-                isEncoded = true;
+                isPrepared = true;
+                if (compression.ShouldCompress(payload))
+                {
+                    now = lanes.Now; // the timeout does not include compression
+                }
             }
 
             if (isReliable && parts.IsEmpty)
             {
-                part.Kind = new(type, options.Topic);
-                Begin(part, recipient, message, options, now, token);
+                leg.Kind = new(type, options.Topic);
+                Begin(leg, recipient, message, options, now, token);
             }
             else
             {
-                _ = part.FollowAsync(isReliable
+                _ = leg.FollowAsync(isReliable
                     ? SendLargeAsync(recipient, type, parts, content, message, options, token)
                     : bestEffort.SendAsync(recipient, type, content, options, token));
             }
         }
     }
 
-    private void Begin(SendPart part, in Target.Recipient to, in LaneMessage message, SendOptions options, long now, CancellationToken token)
+    private void Begin(SendLeg leg, in Target.Recipient to, in LaneMessage message, SendOptions options, long now, CancellationToken token)
     {
         if (to.IsPresent && lanes.Find(to) is { } peer)
         {
-            part.Begin(peer, message, options, now);
+            leg.Begin(peer, message, options, now);
         }
         else
         {
-            _ = part.FollowAsync(SendWithoutLaneAsync(to, message, options, token));
+            _ = leg.FollowAsync(SendWithoutLaneAsync(to, message, options, token));
         }
     }
 
@@ -240,7 +264,7 @@ internal sealed class MessageSender(
     public bool? TryPost(NodeId to, int type, in MessagePayload payload, TimeSpan timeout, bool isObserved)
     {
         var audience = AudienceFor(type);
-        var recipient = Target.Recipient.Of(audience, to).ResolveClient(host.Clients);
+        var recipient = Target.Recipient.InView(audience.View, to).ResolveClient(host.Clients);
         if (to == audience.View.Local.Id || !recipient.IsPresent || lanes.Find(recipient) is not { } peer)
         {
             return null;
@@ -376,7 +400,7 @@ internal sealed class MessageSender(
         ImmutableArray<Target.Recipient> to, int type, MessagePayload payload, SendOptions options, CancellationToken token)
     {
         var sending = options.Delivery == Delivery.Reliable
-            ? SendAsync(to.AsSpan(), type, payload, options, token)
+            ? SendToRecipientsAsync(to.AsSpan(), type, payload, options, token)
             : SpreadAsync(to, type, payload, options, token);
         var result = await sending.ConfigureAwait(false);
         var filter = ResultFilterFor(Target.All, type);
@@ -398,7 +422,7 @@ internal sealed class MessageSender(
         var there = !readers.Differ(others.AsSpan(), payload)
             && await bestEffort.TryBroadcastAsync(type, readers.For(others[0], payload), options, token).ConfigureAwait(false) is { } outcome
                 ? [.. others.Select(recipient => new TargetResult(recipient.Instance, outcome.Outcome, outcome.Error))]
-                : (await SendAsync(others.AsSpan(), type, payload, options, token).ConfigureAwait(false)).Targets;
+                : (await SendToRecipientsAsync(others.AsSpan(), type, payload, options, token).ConfigureAwait(false)).Targets;
         return new(there.InsertRange(to.TakeWhile(static recipient => !recipient.IsLocal).Count(), here));
     }
 
@@ -443,7 +467,7 @@ internal sealed class MessageSender(
             return failure.ToResult(to.Instance);
         }
 
-        var tail = new JointSend<SendResult>(lanes.Callers, parts: 1, Unchanged) { Kind = new(type) };
+        var tail = new JointSend<SendResult>(lanes.Callers, legs: 1, Unchanged) { Kind = new(type) };
         Begin(tail, to, message, options with { Timeout = partsResult.TimeLeft }, lanes.Now, token);
         return await tail.WaitAsync(measurement: default, token).ConfigureAwait(false);
     }

@@ -22,7 +22,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
     {
         ArgumentNullException.ThrowIfNull(target);
         messaging.ThrowIfStopping();
-        var call = new OutboundCall<SendOptions>(target, Topic: null, type, payload, messaging.Hosted.Complete(type, options));
+        var call = new OutboundCall<SendOptions>(target, Topic: null, type, payload, messaging.Hosted.WithDefaults(type, options));
         return target is OneOf && IsForSilos(type) ? AnySilo.SendAsync(call, cancellationToken) : _sends.RunAsync(call, cancellationToken);
     }
 
@@ -37,7 +37,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
             return Task.FromException<MessagePayload>(e);
         }
 
-        return _requests.RunAsync(new(to, Topic: null, type, payload, messaging.Hosted.Complete(type, options)), cancellationToken).AsTask();
+        return _requests.RunAsync(new(to, Topic: null, type, payload, messaging.Hosted.WithDefaults(type, options)), cancellationToken).AsTask();
     }
 
     /// <summary>
@@ -49,7 +49,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         messaging.ThrowIfStopping();
         var series = _instruments.Find(MessageOperation.Send, type, topic: null);
         var isObserved = !_outbound.IsEmpty || GossipTracing.HasListeners || series is { IsSampleDue: true } || messaging.Hosted.AddsHeaders(type);
-        var isPosted = _sender.TryPost(to, type, payload, messaging.Hosted.Complete(type, (SendOptions?)null).Timeout, isObserved);
+        var isPosted = _sender.TryPost(to, type, payload, messaging.Hosted.WithDefaults(type, (SendOptions?)null).Timeout, isObserved);
         if (isPosted == true)
         {
             series?.CountCall();
@@ -78,7 +78,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         {
             { IsSingleNode: true } => RequestCoreAsync(target, type, payload, options, cancellationToken),
             SingleSilo silo => RequestCoreAsync(NodeOf(silo, type), type, payload, options, cancellationToken),
-            _ when IsForSilos(type) => AnySilo.RequestAsync(target, type, payload, messaging.Hosted.Complete(type, options), cancellationToken),
+            _ when IsForSilos(type) => AnySilo.RequestAsync(target, type, payload, messaging.Hosted.WithDefaults(type, options), cancellationToken),
             _ => RequestCoreAsync(ChooseOne(target, type).ToTarget(), type, payload, options, cancellationToken),
         };
     }
@@ -176,7 +176,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         return recipient.IsPresent ? recipient.ToTarget() : throw new MemberUnreachableException(recipient.Instance, recipient.Refusal?.Error);
     }
 
-    private bool IsForSilos(int type) => type >= MessageTypeNumber.Unregistered && messaging.Silos.Audience.HasSilos;
+    private bool IsForSilos(int type) => MessageTypeNumber.IsApplication(type) && messaging.Silos.Audience.HasSilos;
 
     private bool IsExcused(NodeInstance target, GossipException? error) =>
         error is RequestRefusedException or MemberUnreachableException or RequestTimeoutException

@@ -26,7 +26,7 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
         var running = _middleware.IsEmpty ? SendAsync(call, ref measurement, cancellationToken) : RunMiddlewareAsync(call, cancellationToken);
         if (measurement.Series is null)
         {
-            return running;
+            return running; // no metrics are collected, or Start has taken over the measurement
         }
 
         if (running.IsCompletedSuccessfully && !measurement.IsSampled)

@@ -13,17 +13,18 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
 
     public SendResult ToResult(in Answer answer) => answer.ToResult(host.Self);
 
-    /// <summary>Queues a message as a part of a call.</summary>
-    public void Begin(SendPart part, int type, in MessagePayload payload, SendOptions options, long now)
+    /// <summary>Queues a message as a leg of a call.</summary>
+    public void Begin(SendLeg leg, int type, in MessagePayload payload, SendOptions options, long now)
     {
         if (options.Delivery == Delivery.BestEffort)
         {
-            part.End(Post(type, payload, options));
+            leg.End(Post(type, payload, options));
             return;
         }
 
-        (part.Timeout, part.Deadline) = (options.Timeout, now + options.Timeout.Ticks);
-        var answers = part.Whole.Own = new OwnPart(part, this, host.TimeProvider);
+        leg.Timeout = options.Timeout;
+        leg.Deadline = now + options.Timeout.Ticks;
+        var answers = leg.Whole.Own = new OwnLeg(leg, this, host.TimeProvider);
         var arrival = new Arrival(MessageMode.Reliable, options.Timeout, now, answers) { MayWait = !options.IsImpatient };
         if (TryEnqueue(type, payload, options.Headers, arrival) is { } refusal)
         {
@@ -40,7 +41,8 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
 
     public async ValueTask<Answer> RequestAsync(int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
     {
-        var (answer, handling) = (new OwnAnswer(), new CancellationTokenSource()); // the handler may outlive this call
+        var answer = new OwnAnswer();
+        var handling = new CancellationTokenSource(); // the handler may outlive this call
         var arrival = new Arrival(MessageMode.Request, options.Timeout, host.TimeProvider.GetTicks(), answer, handling) { MayWait = !options.MovesOn };
         return TryEnqueue(type, payload, options.Headers, arrival)
             ?? await WaitAsync(answer, handling, options.Timeout, cancellationToken).ConfigureAwait(false);

@@ -6,11 +6,13 @@ internal class RequestPath(MessagingService messaging) : OutboundPath<RequestOpt
     private readonly MessageSender _sender = messaging.Sender;
 
     protected override ValueTask<MessagePayload> Start(
-        in OutboundCall<RequestOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken) =>
-        call.Target is Target.SenderItself ? new(_sender.RequestHereAsync(call.Type, call.Payload, call.Options, cancellationToken))
-            : call.Target.IsSingleNode ? new(_sender.RequestReplyAsync(call.Target.SingleNodeId, call.Type, call.Payload, call.Options, cancellationToken))
-            : throw new InvalidOperationException(
-                "An outbound middleware changed the target of a request to something other than a single node. Use Target.Node(id).");
+        in OutboundCall<RequestOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken) => call.Target switch
+        {
+            Target.SenderItself => new(_sender.RequestHereAsync(call.Type, call.Payload, call.Options, cancellationToken)),
+            { IsSingleNode: true } => new(_sender.RequestReplyAsync(call.Target.SingleNodeId, call.Type, call.Payload, call.Options, cancellationToken)),
+            _ => throw new InvalidOperationException(
+                "An outbound middleware changed the target of a request to something other than a single node. Use Target.Node(id)."),
+        };
 
     protected override OutboundMessage Describe(in OutboundCall<RequestOptions> call) => new()
     {

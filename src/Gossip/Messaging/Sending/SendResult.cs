@@ -50,7 +50,8 @@ public sealed class SendResult
 
     /// <summary>Creates a result from the outcome at each target.</summary>
     public SendResult(params ImmutableArray<TargetResult> targets) =>
-        (Targets, Succeeded) = (targets.IsDefault ? [] : targets, !targets.IsDefaultOrEmpty && targets.All(static target => target.Succeeded));
+        Targets = targets.IsDefault ? [] : targets;
+        Succeeded = !targets.IsDefaultOrEmpty && targets.All(static target => target.Succeeded);
 
     /// <summary>The outcome for each target, ordered by node id.</summary>
     public ImmutableArray<TargetResult> Targets { get; }

@@ -252,7 +252,8 @@ public abstract class Target
 
         public Target ToTarget() => IsLocal ? new SenderItself() : Node(Instance.Id);
 
-        public static Recipient Of(ClusterView view, NodeId id) =>
+        /// <summary>Finds a node by gossip alone, so it has no <see cref="Standing"/>.</summary>
+        public static Recipient InView(ClusterView view, NodeId id) =>
             view.Find(id) is { } member ? new Recipient(member) : new Recipient(new NodeInstance(id, 0), null);
 
         public static Recipient Of(Audience audience, ClusterMember member) => new(member) { Standing = audience.StandingOf(member) };

@@ -17,7 +17,8 @@ internal sealed class LanePeer : AnswerPath
 
     public LanePeer(LaneTable table, NodeInstance instance)
     {
-        (_table, Instance) = (table, instance);
+        _table = table;
+        Instance = instance;
         Datagrams = new DatagramOutbox(table.Host, instance, table.Context.Counters);
         Lane = new LaneDriver(table, instance);
         Reader = new LaneReader(instance, Lane);

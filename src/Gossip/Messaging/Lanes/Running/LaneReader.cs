@@ -77,20 +77,28 @@ internal sealed class LaneReader(NodeInstance sender, LaneDriver lane)
 
                     break;
                 case MessageKind.Skipped:
-                    skipped += Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, callNumber++, header.Created, out var skippedEnvelope)
-                        && skippedEnvelope.Mode == MessageMode.Reliable ? 1UL : 0;
+                    var isRead = Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, callNumber++, header.Created, out var skippedEnvelope);
+                    if (isRead && skippedEnvelope.Mode == MessageMode.Reliable)
+                    {
+                        skipped++;
+                    }
+
                     break;
                 case MessageKind.Receipt when AnswerFields.TryRead(reader.Bytes, out var receipt):
                     OnReceipt(receipt, intake.ToAnswer(MessageKind.Receipt, receipt, sender));
                     break;
-                case MessageKind.Reply when AnswerFields.TryRead(reader.Bytes, out var reply) && TakeAnswered(reply.Address.Sequence) is { } request:
-                    _replies.Add((request, intake.ToAnswer(MessageKind.Reply, reply, sender)));
+                case MessageKind.Reply when AnswerFields.TryRead(reader.Bytes, out var reply):
+                    if (TakeAnswered(reply.Address.Sequence) is { } request)
+                    {
+                        _replies.Add((request, intake.ToAnswer(MessageKind.Reply, reply, sender)));
+                    }
+
                     break;
                 case MessageKind.Cancel when DeliveryAddress.TryRead(reader.Bytes, out var address):
                     intake.OnCancel(new RequestKey(sender, address.Sequence, IsInLane: true));
                     break;
                 default:
-                    break; // malformed, no longer awaited, or a message kind of a later version
+                    break; // malformed, or a message kind of a later version
             }
         }
 

@@ -5,6 +5,10 @@ namespace Gossip.Messaging;
 /// <summary>
 /// Takes the packets of a lane, has them sealed into the buffer of its connection, and writes that buffer. The engine asks for one transmission at a time.
 /// </summary>
+/// <remarks>
+/// A caller makes at most one write, and none during a burst. The rest of a transmission is deferred: behind the grains of a burst, behind its other
+/// callers, or else to the thread pool. Any thread may take over a deferred transmission, and the first one makes it.
+/// </remarks>
 internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDriver lane) : IThreadPoolWorkItem, IChainedWork
 {
     /// <summary>The largest number of frames that share a system call.</summary>
@@ -22,18 +26,21 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
 
     private bool ExpectsMoreCalls => table.Callers is { IsInBurst: true, HasWaiting: true } || FollowsScheduledCallers;
 
+    /// <summary>Whether a deferred transmission has waited too long, or holds up one of the library's own threads.</summary>
+    private bool IsOverdue => lane.Now - _deferredAt > PoolPatience.Ticks || (_wasHeld && !Thread.CurrentThread.IsThreadPoolThread);
+
     /// <summary>Called after each input to the engine.</summary>
     public void Request(LaneUrgency urgency)
     {
         if (urgency == LaneUrgency.Inline && ExpectsMoreCalls)
         {
-            Transmit(LaneUrgency.Deferred); // otherwise the first message of each burst would travel alone
+            Defer(); // otherwise the first message of each burst would travel alone
         }
         else if (urgency != LaneUrgency.None)
         {
             Transmit(urgency);
         }
-        else if (lane.Now - _deferredAt > PoolPatience.Ticks || (_wasHeld && !Thread.CurrentThread.IsThreadPoolThread))
+        else if (IsOverdue)
         {
             TakeOver(LaneUrgency.Inline);
         }
@@ -61,7 +68,7 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
     {
         // A burst may have begun while this waited in the pool.
         var mayWait = Volatile.Read(ref _isDeferred) && !_wasHeld;
-        if (!mayWait || !TryHold())
+        if (!mayWait || !TryHoldBehindGrains())
         {
             TakeOver(LaneUrgency.Complete);
         }
@@ -75,21 +82,44 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
 
     private void Transmit(LaneUrgency urgency)
     {
-        var hasMore = urgency == LaneUrgency.Deferred || Write();
-        while (hasMore && urgency == LaneUrgency.Complete)
+        switch (urgency)
+        {
+            case LaneUrgency.Deferred:
+                Defer();
+                break;
+            case LaneUrgency.Complete:
+                WriteAll();
+                break;
+            default:
+                WriteOnceAndDeferTheRest();
+                break;
+        }
+    }
+
+    private void WriteAll()
+    {
+        var hasMore = true;
+        while (hasMore)
         {
             hasMore = Write();
         }
+    }
 
-        if (!hasMore)
+    private void WriteOnceAndDeferTheRest()
+    {
+        var hasMore = Write();
+        if (hasMore)
         {
-            return;
+            Defer();
         }
+    }
 
+    private void Defer()
+    {
         _deferredAt = lane.Now;
         _wasHeld = false;
         Volatile.Write(ref _isDeferred, true);
-        if (TryHold())
+        if (TryHoldBehindGrains())
         {
             return;
         }
@@ -104,7 +134,7 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
         }
     }
 
-    private bool TryHold()
+    private bool TryHoldBehindGrains()
     {
         if (!FollowsScheduledCallers || !table.Scheduled.TryHold(this))
         {
@@ -118,7 +148,9 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
     /// <summary>Makes one write. Returns true when there is more to send.</summary>
     private bool Write()
     {
-        var (header, packet, isQueued) = (table.Host.Header(), default(LanePacket), true);
+        var header = table.Host.Header();
+        var packet = default(LanePacket);
+        var isQueued = true;
         for (var count = 0; ; count++)
         {
             lock (lane.Gate)
