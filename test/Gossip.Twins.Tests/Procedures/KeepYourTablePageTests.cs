@@ -91,11 +91,11 @@ public sealed class KeepYourTablePageTests
         // The database still has this reminder, and must not bring it back.
         await silos[0].ExpectAsync(Verb.RemoveFirstReminder, true);
 
-        // Back, step 1
+        // Leaving the store (clustering.md), step 1
         await silos.RollOutAsync(inDatabase.Add(Call.GossipReminders));
         Assert.Contains("UseGossipReminders() replaces", silos[0].Process.Output, StringComparison.Ordinal);
 
-        // Back, steps 3 and 4
+        // Leaving the store (clustering.md), steps 2 and 3
         await silos[0].ExpectAsync(Verb.CopyRemindersOut, "Copy 19 reminders from GossipStore to Database: add 0, replace 0 and remove 1 there.");
         await silos.RollOutAsync(inDatabase);
         await silos.ExpectAsync(Verb.NameReminderTable, databaseTable);
