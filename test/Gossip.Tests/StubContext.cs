@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Gossip.Primitives;
 using Gossip.Runtime;
-using Gossip.Silos;
 using Gossip.Transport;
 using Gossip.Wire;
 using Microsoft.Extensions.Logging;
@@ -28,8 +27,6 @@ internal class StubContext : INodeContext, INodeHooks
     public ClusterView View => Views.Current;
 
     public Feed<ClusterView> Views { get; } = new(ClusterView.Empty);
-
-    public SiloRoster Silos => field ??= new(this);
 
     public virtual bool SpreadsFacts => true;
 

@@ -31,7 +31,7 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
             Types.AddCodec(new StandInForOrleans());
         }
 
-        var messaging = new MessagingService(this, Silos, Types, options ??= new MessagingOptions(), cluster.StopTimeout);
+        var messaging = new MessagingService(this, new(this), Types, options ??= new MessagingOptions(), cluster.StopTimeout);
         Topics = new GossipTopics(this, messaging, options);
         Messages = new GossipMessaging(this, messaging, new MessageHostLink(this, messaging, Topics.Exchange, beforeServing: null));
         Types.Register(200, TestJson.Default.Order);

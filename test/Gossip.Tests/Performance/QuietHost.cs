@@ -16,7 +16,7 @@ internal sealed class QuietHost : StubContext, ITransport, IClientLinks
     {
         (Self, ClusterHash, MaxDatagramSize) = (TestNodes.Instance('a'), TestNodes.Cluster, 1400);
         Views.Publish(new ClusterView(1, Describe('a'), [Describe('a'), Describe('p')]));
-        var messaging = new MessagingService(this, Silos, Types, options ?? new MessagingOptions(), stopTimeout: TimeSpan.Zero);
+        var messaging = new MessagingService(this, new(this), Types, options ?? new MessagingOptions(), stopTimeout: TimeSpan.Zero);
         Messages = new GossipMessaging(this, messaging, hostLink: null!); // it has no silo
         Messages.Service.OnViewChanged(View);
     }

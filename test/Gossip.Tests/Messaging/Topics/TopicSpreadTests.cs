@@ -210,7 +210,7 @@ public class TopicSpreadTests
     {
         var cluster = TestCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
-        var follower = new InterestTracker(a, a.Silos, sender: null!, Token); // which it needs to ask, and is not to
+        var follower = new InterestTracker(a, new(a), sender: null!, Token); // which it needs to ask, and is not to
         var set = InterestPage.List(1, [new Interest("t", null)]);
         var refused = Assert.Throws<AnswerException>(() => Send(Context(new NodeInstance(new NodeId(99), 1), set)));
         Assert.Equal(SendOutcome.Refused, refused.Answer.Outcome);
