@@ -7,7 +7,10 @@ using Member = Gossip.ClusterMember;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Reports dead silos to Orleans: gives each silo that gossip suspects a <see cref="SuspectWatch"/>.</summary>
+/// <summary>
+/// Reports dead silos to Orleans. Each silo that gossip suspects gets a <see cref="SuspectWatch"/>, which gathers the evidence. The <see cref="DeathRule"/>
+/// judges that evidence, and the <see cref="VoteWriter"/> casts the vote.
+/// </summary>
 internal sealed partial class DeathReporter(
     SiloNode silo, VoteWriter votes, TableChoice table, IServiceProvider services, IOptions<GossipClusteringOptions> options, ILogger<DeathReporter> logger)
     : SiloTask

@@ -24,10 +24,29 @@ internal static class SiloPortCheck
     public static async Task<PortAnswer> CheckAsync(IEnumerable<EndPoint> endpoints, CancellationToken cancellationToken)
     {
         var results = await Task.WhenAll(endpoints.Select(endpoint => ConnectAsync(endpoint, cancellationToken))).ConfigureAwait(false);
-        return Array.TrueForAll(results, static result => result == SocketError.Success) ? PortAnswer.Accepting
-            : results.Contains(SocketError.Success) ? PortAnswer.Mixed
-            : Array.TrueForAll(results, static result => result == SocketError.ConnectionRefused) ? PortAnswer.Refusing
-            : PortAnswer.None;
+        if (Array.TrueForAll(results, static result => result == SocketError.Success))
+        {
+            return PortAnswer.Accepting;
+        }
+
+        if (Array.TrueForAll(results, static result => result == SocketError.ConnectionRefused))
+        {
+            return PortAnswer.Refusing;
+        }
+
+        return results.Contains(SocketError.Success) ? PortAnswer.Mixed : PortAnswer.None;
+    }
+
+    private static async Task<(IPAddress[] Addresses, int Port)> ResolveAsync(EndPoint endpoint, CancellationToken cancellationToken)
+    {
+        if (endpoint is DnsEndPoint name)
+        {
+            var addresses = await Dns.GetHostAddressesAsync(name.Host, cancellationToken).ConfigureAwait(false);
+            return (addresses, name.Port);
+        }
+
+        var numeric = (IPEndPoint)endpoint;
+        return ([numeric.Address], numeric.Port);
     }
 
     private static async Task<SocketError> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken)
@@ -36,9 +55,7 @@ internal static class SiloPortCheck
         timeoutSource.CancelAfter(DeathRule.ConnectTimeout);
         try
         {
-            var (addresses, port) = endpoint is DnsEndPoint name
-                ? (await Dns.GetHostAddressesAsync(name.Host, timeoutSource.Token).ConfigureAwait(false), name.Port)
-                : (new[] { ((IPEndPoint)endpoint).Address }, ((IPEndPoint)endpoint).Port);
+            var (addresses, port) = await ResolveAsync(endpoint, timeoutSource.Token).ConfigureAwait(false);
             using var socket = await QuickRefusal.ConnectAsync(addresses, port, timeoutSource.Token).ConfigureAwait(false);
             return SocketError.Success;
         }

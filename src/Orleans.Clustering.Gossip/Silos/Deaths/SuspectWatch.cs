@@ -20,6 +20,21 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
 
     private long _startedAt;
 
+    /// <summary>What has become of the suspicion.</summary>
+    private enum Suspicion
+    {
+        /// <summary>Orleans has declared the silo dead, or does not know it.</summary>
+        Settled,
+
+        /// <summary>The suspect has refuted it, has left, or has rejoined as the same silo.</summary>
+        Withdrawn,
+
+        /// <summary>A newer process has the suspect's node id.</summary>
+        Replaced,
+
+        Open,
+    }
+
     /// <summary>The suspect as this node last saw it.</summary>
     protected Member Suspect { get; private set; } = suspect;
 
@@ -33,17 +48,20 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
     /// <summary>Gives each suspicion one watch at a time. A member that recovers raises its incarnation.</summary>
     public static async Task WatchAllAsync(GossipNode node, Func<Member, Task> watch, CancellationToken cancellationToken)
     {
-        Dictionary<NodeId, (Member Suspect, Task Running)> watches = [];
+        Dictionary<NodeId, StartedWatch> watches = [];
         await foreach (var change in node.WatchAsync(cancellationToken).ConfigureAwait(false))
         {
-            if (change.Current is not { State: MemberState.Suspect or MemberState.Dead } member)
+            var member = change.Current ?? change.Previous!;
+            if (change.Current is null || !IsSuspected(member))
             {
-                watches.Remove((change.Current ?? change.Previous)!.Id);
+                watches.Remove(member.Id);
+                continue;
             }
-            else if (watches.GetValueOrDefault(member.Id) is not ({ } watched, { IsCompleted: false })
-                || (watched.Instance, watched.Incarnation) != (member.Instance, member.Incarnation))
+
+            var isWatched = watches.TryGetValue(member.Id, out var started) && started.Covers(member);
+            if (!isWatched)
             {
-                watches[member.Id] = (member, watch(member));
+                watches[member.Id] = new StartedWatch(member, watch(member));
             }
         }
     }
@@ -85,6 +103,8 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
     /// <summary>Makes one attempt to report the suspect. It must call <paramref name="decide"/> after any wait, just before it writes.</summary>
     protected abstract Task ReportAsync(Func<DeathReport> decide, CancellationToken cancellationToken);
 
+    private static bool IsSuspected(Member member) => member.State is MemberState.Suspect or MemberState.Dead;
+
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
     /// <summary>Counts the silos between this one and the suspect in the ring of node ids. The nearest ones hold its lifelines, so they report first.</summary>
@@ -116,20 +136,40 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
     {
         var view = node.View;
         var member = view.Find(Suspect.Id) ?? Suspect;
-        var isReplaced = member.Instance != Suspect.Instance;
-        var isSuspected = member.State is MemberState.Suspect or MemberState.Dead && member.Incarnation == Suspect.Incarnation;
-        if (!IsPending || (isReplaced ? IsSameSilo(member) : !isSuspected))
+        var suspicion = Review(member);
+        if (suspicion is Suspicion.Settled or Suspicion.Withdrawn)
         {
             return null;
         }
 
         var hearsOthers = view.Present.Any(static other => !other.IsLocal && other.Verdict == MemberVerdict.Running);
-        if (isReplaced)
+        if (suspicion == Suspicion.Replaced)
         {
             return new(MemberVerdict.Ended, IsDead: true, MayReportSilence, hearsOthers);
         }
 
         Suspect = member;
-        return new(member.Verdict, member.State == MemberState.Dead, MayReportSilence, hearsOthers) { IsEndProven = member.IsEndProven };
+        return new(member.Verdict, IsDead: member.State == MemberState.Dead, MayReportSilence, hearsOthers) { IsEndProven = member.IsEndProven };
+    }
+
+    private Suspicion Review(Member latest)
+    {
+        if (!IsPending)
+        {
+            return Suspicion.Settled;
+        }
+
+        if (latest.Instance != Suspect.Instance)
+        {
+            return IsSameSilo(latest) ? Suspicion.Withdrawn : Suspicion.Replaced;
+        }
+
+        var isSameSuspicion = IsSuspected(latest) && latest.Incarnation == Suspect.Incarnation;
+        return isSameSuspicion ? Suspicion.Open : Suspicion.Withdrawn;
+    }
+
+    private sealed record StartedWatch(Member Suspect, Task Running)
+    {
+        public bool Covers(Member member) => !Running.IsCompleted && member.Instance == Suspect.Instance && member.Incarnation == Suspect.Incarnation;
     }
 }

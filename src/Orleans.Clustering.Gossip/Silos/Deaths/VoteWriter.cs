@@ -19,7 +19,9 @@ internal sealed class VoteWriter(SiloNode silo, IMembershipTable table, IOptions
         IClusterMembershipService membership, SiloAddress suspect, Func<DeathReport> decide, CancellationToken cancellationToken)
     {
         var rows = await table.ReadAll().WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (FindLiving(rows, silo.Silo!) is null || FindLiving(rows, suspect) is not var (entry, etag))
+        var ownRow = FindLiving(rows, silo.Silo!);
+        var suspectRow = FindLiving(rows, suspect);
+        if (ownRow is null || suspectRow is null)
         {
             await membership.Refresh(default, cancellationToken).ConfigureAwait(false); // Orleans has missed that death
             return false;
@@ -31,6 +33,7 @@ internal sealed class VoteWriter(SiloNode silo, IMembershipTable table, IOptions
             return false;
         }
 
+        var (entry, etag) = suspectRow;
         var now = TimeProvider.System.GetUtcNow().UtcDateTime;
         var votes = (entry.SuspectTimes ?? []).FindAll(vote => IsFresh(vote, now));
         var otherVotes = votes.Count(vote => !IsOwn(vote));

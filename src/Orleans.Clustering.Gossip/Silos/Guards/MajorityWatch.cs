@@ -41,10 +41,19 @@ internal sealed partial class MajorityWatch(
         // The limit must cover one period for each failed read, plus one more. The majority can be lost just after a successful read, and a full period then
         // passes before the next read starts.
         var period = limit / (MaxConsecutiveFailures + 1);
-        for (var failures = 0; failures < MaxConsecutiveFailures;)
+        var failures = 0;
+        while (failures < MaxConsecutiveFailures)
         {
             var next = Task.Delay(period, time, stopping);
-            failures = await hasMajority(period).ConfigureAwait(false) ? 0 : failures + 1;
+            if (await hasMajority(period).ConfigureAwait(false))
+            {
+                failures = 0;
+            }
+            else
+            {
+                failures++;
+            }
+
             await next.ConfigureAwait(false);
         }
     }

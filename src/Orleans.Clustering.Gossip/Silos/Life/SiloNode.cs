@@ -40,7 +40,10 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
 
     public SiloNode(GossipNode node, NodeStop stop, IOptions<GossipClusteringOptions> options, IServiceProvider services, ILogger<SiloNode> logger)
     {
-        (Node, _stop, _options, _services) = (node, stop, options.Value, services);
+        Node = node;
+        _stop = stop;
+        _options = options.Value;
+        _services = services;
         _logger = logger;
         _table = services.GetRequiredService<TableChoice>();
         _start = new NodeStart(node, StartNodeAsync);
@@ -135,7 +138,8 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
 
     public bool CheckHealth(DateTime lastCheckTime, [NotNullWhen(false)] out string? reason)
     {
-        reason = Node.State == GossipNodeState.Running || IsStopping || _table.IsBeside ? null : $"The gossip node of this silo is {Node.State}.";
+        var isHealthy = Node.State == GossipNodeState.Running || IsStopping || _table.IsBeside;
+        reason = isHealthy ? null : $"The gossip node of this silo is {Node.State}.";
         return reason is null;
     }
 

@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Tests.Wire;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -14,6 +15,30 @@ public sealed class DeathRuleTests
     private static readonly Patience AfterSilence = new(TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(6));
     private static readonly Patience Earlier = new(TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(6)) { IgnoresPorts = true };
     private static readonly Sighting Silent = new(MemberVerdict.Silent, IsDead: true, MayReportSilence: true, HearsOthers: true);
+
+    /// <summary>Each case also meets the conditions of later rows where it can, so that the order counts.</summary>
+    [Fact]
+    public void Findings_and_reports_are_the_rows_of_the_manual()
+    {
+        var alone = Silent with { HearsOthers = false, IsDead = false };
+        var unlisted = Silent with { Verdict = MemberVerdict.Unlisted };
+        string[] found =
+        [
+            Judge(OnProof, unlisted with { IsEndProven = true }, PortAnswer.Refusing, seconds: 1),
+            Judge(OnProof, alone with { IsEndProven = true }, PortAnswer.Refusing, seconds: 1),
+            Judge(OnProof, alone, PortAnswer.Accepting, seconds: 1),
+            Judge(AfterSilence, alone, PortAnswer.Mixed, seconds: 1),
+            Judge(AfterSilence, alone, PortAnswer.None, seconds: 1),
+            Judge(AfterSilence, Silent with { IsDead = false }, PortAnswer.None, seconds: 1),
+            Judge(AfterSilence, Silent, PortAnswer.None, seconds: 14),
+            Judge(AfterSilence, unlisted, PortAnswer.None, seconds: 15),
+            Judge(AfterSilence, Silent, PortAnswer.None, seconds: 15),
+        ];
+
+        var rows = RepositoryFile.ReadTable("docs/internals/silos.md", "| Finding | Applies if | Report |").ToList();
+        Assert.Equal(rows.Select(static row => $"{row[0]} {row[2]}"), found, StringComparer.OrdinalIgnoreCase);
+        Assert.Equal(rows.Select(static row => row[0].Trim('`')), Enum.GetNames<DeathFinding>());
+    }
 
     [Theory]
     [InlineData(MemberVerdict.Refusing, true, "R", "1 Vote")]
@@ -157,6 +182,19 @@ public sealed class DeathRuleTests
     {
         Assert.False(new GossipClusteringOptions { WebOnly = true }.ReportDeaths);
         Assert.True(new GossipClusteringOptions { WebOnly = true, ReportDeaths = true }.ReportDeaths);
+    }
+
+    private static string Judge(Patience patience, Sighting seen, PortAnswer ports, int seconds)
+    {
+        var rule = new DeathRule(patience, turn: 0);
+        for (var second = 1; second <= seconds; second++)
+        {
+            rule.OnPorts(ports);
+            rule.OnStep(TimeSpan.FromSeconds(second), seen, hasMajority: true);
+        }
+
+        var now = TimeSpan.FromSeconds(seconds);
+        return $"`{rule.Judge(now, seen)}` {rule.Decide(now, seen)}";
     }
 
     /// <param name="patience">The times.</param>

@@ -1,0 +1,32 @@
+using Gossip;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>What a silo's ports answer to a connection attempt.</summary>
+internal enum PortAnswer
+{
+    /// <summary>No port accepts, and not all refuse: the host is lost or cut off.</summary>
+    None,
+
+    /// <summary>Only one port accepts. So the process exists, and a firewall may be in the way.</summary>
+    Mixed,
+
+    /// <summary>All ports accept.</summary>
+    Accepting,
+
+    /// <summary>All ports refuse.</summary>
+    Refusing,
+}
+
+/// <summary>What this node knows of a suspect at one moment.</summary>
+/// <param name="Verdict">Its verdict.</param>
+/// <param name="IsDead">Whether gossip has declared it dead.</param>
+/// <param name="MayReportSilence">Whether the options allow a report for silence.</param>
+/// <param name="HearsOthers">Whether any other member is running. Otherwise the fault may be this node's own.</param>
+internal readonly record struct Sighting(MemberVerdict Verdict, bool IsDead, bool MayReportSilence, bool HearsOthers)
+{
+    public bool IsUnlisted => Verdict is MemberVerdict.Unlisted or MemberVerdict.Ended;
+
+    /// <inheritdoc cref="global::Gossip.ClusterMember.IsEndProven"/>
+    public bool IsEndProven { get; init; }
+}
