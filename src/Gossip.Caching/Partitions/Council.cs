@@ -1,6 +1,7 @@
 namespace Gossip.Caching;
 
 /// <summary>The seats of one table as one of them sees them: which are well, and which of them may decide.</summary>
+/// <remarks>Each <see cref="ulong"/> is a set of seats, made of their <see cref="Seat.Bit"/>.</remarks>
 internal sealed class Council(PartitionTable table, Seat own, Func<NodeInstance, Peer> peerOf)
 {
     public PartitionTable Table => table;
@@ -11,84 +12,177 @@ internal sealed class Council(PartitionTable table, Seat own, Func<NodeInstance,
     public ulong Ended => Others(static peer => peer.HasEnded) | Vacated;
 
     /// <summary>The seats that surely serve no more.</summary>
-    public ulong Released => Others(static peer => peer.Presence == Presence.Left) | Vacated
-        | Saying(static status => status.Accepted?.Table.Has(status.SeatId) == false);
+    public ulong Released => Others(static peer => peer.Presence == Presence.Left) | Vacated | Saying(HasAcceptedItsRemoval);
 
     /// <summary>The latest statuses that the other seats sent under this table.</summary>
     public IEnumerable<NodeStatus> Statuses => table.In(Saying(static _ => true)).Select(seat => peerOf(seat.Node).Status);
 
     /// <summary>Whether this is the oldest seat that seems well. Two seats may think so at once, which only costs time.</summary>
-    public bool IsCoordinator => table.In(~(Ended | Others(static peer => peer.IsSuspect || peer.QuietBeats > CacheTiming.ShortBeats))).First() == own
-        && !IsMajority(Others(static peer => peer.IsHeard) & Saying(status => (status.Suspects & own.Bit) != 0));
+    public bool IsCoordinator
+    {
+        get
+        {
+            var unwell = Ended | Others(static peer => peer.IsSuspect || peer.QuietBeats > CacheTiming.ShortBeats);
+            return OldestOf(~unwell) == own && !IsMajority(AccusersOf(own));
+        }
+    }
 
     /// <summary>Whether so many seats have ended unseen that no quorum can come about.</summary>
-    public bool IsHopeless => Ended is not 0 and var ended && !IsQuorum(table.All & ~ended, hasWaited: true);
+    public bool IsHopeless => Ended != 0 && Judge(Remaining) is QuorumFinding.Minority or QuorumFinding.RestIsRunning or QuorumFinding.RestMayHaveGoneOn;
 
-    /// <summary>A node's ids count up, so an earlier status is not taken for a later one.</summary>
-    private ulong Vacated =>
-        table.Where(seat => seat != own && peerOf(seat.Node).Status.SeatId is not 0 and var latest && unchecked((long)(latest - seat.Id)) > 0);
+    private ulong Remaining => table.All & ~Ended;
+
+    /// <summary>The seats whose node has, or asks for, a later seat.</summary>
+    private ulong Vacated => table.Where(seat => seat != own && IsVacated(seat));
 
     public ulong Others(Func<Peer, bool> condition) => table.Where(seat => seat != own && condition(peerOf(seat.Node)));
 
     /// <summary>Finds the other seats that have said something under this table.</summary>
-    public ulong Saying(Func<NodeStatus, bool> condition) => table.Where(seat =>
-        seat != own && peerOf(seat.Node).Status is var status && (status.TableId, status.SeatId) == (table.Id, seat.Id) && condition(status));
+    public ulong Saying(Func<NodeStatus, bool> condition) => table.Where(seat => seat != own && Says(seat, condition));
 
     public bool IsMajority(ulong seats) => 2 * PartitionTable.CountOf(seats) > table.Seats.Length;
 
-    /// <summary>
-    /// A majority decides. So does half of those that did not end before this node's eyes, if the rest is silent: at once with the oldest seat, and
-    /// else after a wait in which it would learn that the other half has gone on. While gossip finds all the rest running, their silence is no split,
-    /// until the cache is halfway to giving up: then a firewall lets only datagrams pass.
-    /// </summary>
-    public bool IsQuorum(ulong seats, bool hasWaited = false)
+    /// <summary>Whether these seats may choose the next table without the rest.</summary>
+    public bool IsQuorum(ulong seats) => Judge(seats) is QuorumFinding.Majority or QuorumFinding.RestIsSilent;
+
+    /// <summary>Finds the first row of the manual's table that applies to one side of a split.</summary>
+    public QuorumFinding Judge(ulong side)
     {
-        if (IsMajority(seats))
+        if (IsMajority(side))
         {
-            return true;
+            return QuorumFinding.Majority;
         }
 
-        var unused = Vacated & ~table.Partitions.Aggregate(0UL, static (readers, partition) => readers | partition.Readers);
-        var rest = table.All & ~(seats | unused | Others(static peer => peer.IsExcused));
-        var lead = PartitionTable.CountOf(seats) - PartitionTable.CountOf(rest);
-        var isOnlyLate = rest != 0 && (rest & ~Others(static peer => peer is { Presence: Presence.Running, QuietBeats: < CacheTiming.HopelessBeats / 2 })) == 0;
-        if (seats == 0 || lead < 0 || isOnlyLate)
+        var rest = FindRest(side);
+        if (side == 0 || PartitionTable.CountOf(side) < PartitionTable.CountOf(rest))
         {
-            return false;
+            return QuorumFinding.Minority;
         }
 
-        var beats = hasWaited ? 0 : lead > 0 || (table.In(seats | rest).First().Bit & seats) != 0 ? CacheTiming.SilentBeats : CacheTiming.LostBeats;
-        return (rest & (Vacated | Others(peer => peer.MayHaveGoneOn || peer.QuietBeats < beats))) == 0;
+        if (rest != 0 && Includes(Others(IsOnlyLate), rest))
+        {
+            return QuorumFinding.RestIsRunning;
+        }
+
+        if (Overlap(rest, Vacated | Others(static peer => peer.MayHaveGoneOn)))
+        {
+            return QuorumFinding.RestMayHaveGoneOn;
+        }
+
+        var beats = CountBeatsToWait(side, rest);
+        if (Overlap(rest, Others(peer => peer.QuietBeats < beats)))
+        {
+            return QuorumFinding.Waiting;
+        }
+
+        return QuorumFinding.RestIsSilent;
     }
 
-    /// <summary>Finds the seats that have ended, or that half of the running ones suspect. Two halves that hear and blame each other prove nothing.</summary>
+    /// <summary>Finds the seats that have ended, or that half of the remaining ones suspect.</summary>
+    /// <param name="suspects">The seats that this one suspects.</param>
     public ulong FindSick(ulong suspects)
     {
-        var (ended, heard) = (Ended, Others(static peer => peer.IsHeard));
-        var (running, blaming) = (PartitionTable.CountOf(table.All & ~ended), heard & Saying(status => (status.Suspects & own.Bit) != 0));
         var accused = Statuses.Aggregate(suspects, static (all, status) => all | status.Suspects);
-        return ended | table.Where(seat => (accused & seat.Bit) != 0 && 2 * CountAccusers(seat) >= running + ((blaming & suspects & seat.Bit) != 0 ? 1 : 0)
-            && (seat != own || 2 * CountAccusers(seat) > running));
-
-        int CountAccusers(Seat seat) =>
-            PartitionTable.CountOf(heard & Saying(status => (status.Suspects & seat.Bit) != 0)) + PartitionTable.CountOf(suspects & seat.Bit);
+        return Ended | table.Where(seat => Includes(accused, seat.Bit) && HasEnoughAccusers(seat, suspects));
     }
 
     /// <summary>Whether this seat suspects most seats, while exactly half suspect it. Others can then find it sick although it does not.</summary>
     public bool IsDisputed(ulong suspects)
     {
-        var running = table.All & ~Ended;
-        var accusers = Others(static peer => peer.IsHeard) & Saying(status => (status.Suspects & own.Bit) != 0);
-        var count = PartitionTable.CountOf(running);
-        return 2 * PartitionTable.CountOf(accusers) == count && 2 * PartitionTable.CountOf(suspects & running) > count;
+        var remaining = Remaining;
+        var count = PartitionTable.CountOf(remaining);
+        var isAccusedByHalf = 2 * PartitionTable.CountOf(AccusersOf(own)) == count;
+        var suspectsMost = 2 * PartitionTable.CountOf(suspects & remaining) > count;
+        return isAccusedByHalf && suspectsMost;
     }
 
     /// <summary>Finds the starved seats that no partition depends on. They get no new lease, so the old one runs out while they are judged.</summary>
-    public ulong FindDispensable(TimeSpan ownDelay) => Others(peer => peer.IsStarved(ownDelay)) is not 0 and var starved
-        && table.Partitions.All(partition => (partition.Readers & ~starved) != 0) ? starved : 0;
+    public ulong FindDispensable(TimeSpan ownDelay)
+    {
+        var starved = Others(peer => peer.IsStarved(ownDelay));
+        if (starved == 0)
+        {
+            return 0;
+        }
+
+        var areNeeded = table.Partitions.Any(partition => Includes(starved, partition.Readers));
+        return areNeeded ? 0 : starved;
+    }
 
     /// <summary>Gets the end of the lease that a majority has granted, if this node grants it too.</summary>
-    public TimeSpan FindLeaseEnd() => table.Seats.Length == 1 ? TimeSpan.MaxValue
-        : Statuses.Where(static status => status.Grants).Select(static status => status.Echo + CacheTiming.Lease).OrderDescending()
-            .ElementAtOrDefault((table.Seats.Length / 2) - 1);
+    public TimeSpan FindLeaseEnd()
+    {
+        var neededGrants = table.Seats.Length / 2;
+        if (neededGrants == 0)
+        {
+            return TimeSpan.MaxValue;
+        }
+
+        var ends = Statuses.Where(static status => status.Grants).Select(static status => status.Echo + CacheTiming.Lease);
+        return ends.OrderDescending().ElementAtOrDefault(neededGrants - 1);
+    }
+
+    private static bool Includes(ulong seats, ulong part) => (seats & part) == part;
+
+    private static bool Overlap(ulong seats, ulong others) => (seats & others) != 0;
+
+    private static bool HasAcceptedItsRemoval(NodeStatus status) => status.Accepted is { } next && !next.Table.Has(status.SeatId);
+
+    /// <summary>The silence of a running node is no split, until the cache is halfway to giving up. Then a firewall lets only datagrams pass.</summary>
+    private static bool IsOnlyLate(Peer peer) => peer.Presence == Presence.Running && peer.QuietBeats < CacheTiming.HopelessBeats / 2;
+
+    private Seat OldestOf(ulong seats) => table.In(seats).First();
+
+    private bool Says(Seat seat, Func<NodeStatus, bool> condition)
+    {
+        var status = peerOf(seat.Node).Status;
+        return status.TableId == table.Id && status.SeatId == seat.Id && condition(status);
+    }
+
+    /// <summary>A node's ids count up, so an earlier status is not taken for a later one.</summary>
+    private bool IsVacated(Seat seat)
+    {
+        var latestId = peerOf(seat.Node).Status.SeatId;
+        return latestId != 0 && unchecked((long)(latestId - seat.Id)) > 0;
+    }
+
+    /// <summary>Finds the seats that could be the other side of a split.</summary>
+    private ulong FindRest(ulong side)
+    {
+        var readers = table.Partitions.Aggregate(0UL, static (all, partition) => all | partition.Readers);
+        var unused = Vacated & ~readers;
+        var excused = Others(static peer => peer.IsExcused);
+        return table.All & ~(side | unused | excused);
+    }
+
+    /// <summary>The half without the oldest seat waits longer, so that it can learn that the other half has gone on.</summary>
+    private int CountBeatsToWait(ulong side, ulong rest)
+    {
+        var isLarger = PartitionTable.CountOf(side) > PartitionTable.CountOf(rest);
+        var hasOldest = Includes(side, OldestOf(side | rest).Bit);
+        return isLarger || hasOldest ? CacheTiming.SilentBeats : CacheTiming.LostBeats;
+    }
+
+    /// <summary>Finds the other seats that this one hears, and that suspect a seat.</summary>
+    private ulong AccusersOf(Seat seat) => Others(static peer => peer.IsHeard) & Saying(status => Includes(status.Suspects, seat.Bit));
+
+    private bool HasEnoughAccusers(Seat seat, ulong suspects)
+    {
+        var accusers = PartitionTable.CountOf(AccusersOf(seat));
+        var isSuspectedHere = Includes(suspects, seat.Bit);
+        if (isSuspectedHere)
+        {
+            accusers++;
+        }
+
+        var remaining = PartitionTable.CountOf(Remaining);
+        if (2 * accusers != remaining)
+        {
+            return 2 * accusers > remaining;
+        }
+
+        // Two halves that hear and blame each other prove nothing.
+        var isMutual = isSuspectedHere && Includes(AccusersOf(own), seat.Bit);
+        return seat != own && !isMutual;
+    }
 }

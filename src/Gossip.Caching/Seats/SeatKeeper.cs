@@ -14,17 +14,53 @@ internal sealed class SeatKeeper(GossipNode node, EntryTable entries, GossipCach
     private volatile TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Roster? _roster;
 
+    private enum SeatState
+    {
+        /// <summary>The node has not found a cache.</summary>
+        NoTable,
+
+        /// <summary>The node has no seat. It keeps no entries, and calls their owners.</summary>
+        Guest,
+
+        /// <summary>The node has a seat but no lease, so its entries may be outdated.</summary>
+        Unleased,
+
+        /// <summary>The node has a seat, and may serve its entries.</summary>
+        Leased,
+    }
+
     /// <summary>The way to the seats of the latest table, or null if there is none.</summary>
     public CacheLink? Link => _standing.Link;
 
     /// <summary>The <see cref="Link"/> while this node has a lease.</summary>
-    public CacheLink? Leased => _standing is var standing && IsLeased(standing) ? standing.Link : null;
+    public CacheLink? Leased
+    {
+        get
+        {
+            var standing = _standing;
+            return StateOf(standing) == SeatState.Leased ? standing.Link : null;
+        }
+    }
 
     /// <summary>The <see cref="Link"/> while this node may make calls: with a lease, or as a guest.</summary>
-    public CacheLink? Usable => _standing is var standing && (standing.Link?.Own is null || IsLeased(standing)) ? standing.Link : null;
+    public CacheLink? Usable
+    {
+        get
+        {
+            var standing = _standing;
+            return StateOf(standing) is SeatState.Leased or SeatState.Guest ? standing.Link : null;
+        }
+    }
 
     /// <summary>Counts this node's seats. It is 0 without a lease.</summary>
-    public long Term => _standing is var standing && IsLeased(standing) ? standing.Term : 0;
+    public long Term
+    {
+        get
+        {
+            var standing = _standing;
+            return StateOf(standing) == SeatState.Leased ? standing.Term : 0;
+        }
+    }
 
     /// <inheritdoc cref="Roster.Lapses"/>
     public long Lapses => _standing.Lapses;
@@ -41,13 +77,20 @@ internal sealed class SeatKeeper(GossipNode node, EntryTable entries, GossipCach
     {
         lock (_gate)
         {
-            _roster = _roster?.Self == self ? _roster : new Roster(self, KeySpace.Hash(application), options.Copies);
+            if (_roster?.Self != self)
+            {
+                _roster = new Roster(self, KeySpace.Hash(application), options.Copies);
+            }
         }
     }
 
     public void OnStatus(ReadOnlySpan<byte> bytes, NodeInstance from)
     {
-        var status = NodeStatus.TryRead(bytes, out var read) ? read : throw CacheWire.Malformed();
+        if (!NodeStatus.TryRead(bytes, out var status))
+        {
+            throw CacheWire.Malformed();
+        }
+
         Change(roster => roster.OnStatus(from, status));
     }
 
@@ -76,26 +119,43 @@ internal sealed class SeatKeeper(GossipNode node, EntryTable entries, GossipCach
             Apply(roster);
         }
 
-        statuses.ForEach(sent => _ = SendAsync(sent.To.Id, sent.Status));
+        foreach (var (to, status) in statuses)
+        {
+            _ = SendAsync(to.Id, status);
+        }
     }
 
-    /// <summary>The others do not wait for the lease of a node that says it leaves, so that ends before it says so.</summary>
-    private bool IsLeased(Standing standing) => Now < standing.LeaseEnd && node.State == GossipNodeState.Running;
+    private SeatState StateOf(Standing standing) => standing.Link switch
+    {
+        null => SeatState.NoTable,
+        { Own: null } => SeatState.Guest,
+        _ when Now >= standing.LeaseEnd => SeatState.Unleased,
+        _ when node.State != GossipNodeState.Running => SeatState.Unleased, // the others do not wait for the lease of a node that says it leaves
+        _ => SeatState.Leased,
+    };
 
     private void Apply(Roster roster)
     {
-        var (before, table, seat) = (_standing.Link, roster.Table, roster.Seat);
-        if (table?.Id == before?.Table.Id && seat == before?.Own)
+        var before = _standing.Link;
+        var isSameTable = roster.Table?.Id == before?.Table.Id;
+        var isSameSeat = roster.Seat == before?.Own;
+        if (isSameTable && isSameSeat)
         {
             _standing = _standing with { LeaseEnd = roster.LeaseEnd, Lapses = roster.Lapses };
             return;
         }
 
-        var dropped = entries.Enter(table, seat, hasYielded: before?.Own is { } lost && lost != seat && roster.LastSeatEnd == SeatEnd.Merged);
-        var link = table is null ? null : new CacheLink(table, seat, node.Messages, options.Timeout, time);
-        _standing = new(link, roster.LeaseEnd, _standing.Term + (seat == before?.Own ? 0 : 1), roster.Lapses);
+        var hasLostSeat = before?.Own is not null && !isSameSeat;
+        var hasYielded = hasLostSeat && roster.LastSeatEnd == SeatEnd.Merged;
+        var dropped = entries.Enter(roster.Table, roster.Seat, hasYielded);
+
+        var link = roster.Table is null ? null : new CacheLink(roster.Table, roster.Seat, node.Messages, options.Timeout, time);
+        var term = isSameSeat ? _standing.Term : _standing.Term + 1;
+        _standing = new Standing(link, roster.LeaseEnd, term, roster.Lapses);
+
         before?.Supersede();
-        Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        var changed = Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        changed.SetResult();
         logger.Changed(before, link, roster.LastSeatEnd, dropped);
     }
 
@@ -112,5 +172,6 @@ internal sealed class SeatKeeper(GossipNode node, EntryTable entries, GossipCach
         }
     }
 
+    /// <summary>What calls read without the lock. It is replaced as a whole, so a lease is never seen with another table.</summary>
     private sealed record Standing(CacheLink? Link, TimeSpan LeaseEnd, long Term, long Lapses);
 }

@@ -1,0 +1,12 @@
+namespace Gossip.Caching;
+
+/// <summary>Why some seats may go on without the rest, or may not. These are the rows of "Splits and ties" in docs/features/caching.md, in order.</summary>
+internal enum QuorumFinding
+{
+    Majority,
+    Minority,
+    RestIsRunning,
+    RestMayHaveGoneOn,
+    Waiting,
+    RestIsSilent,
+}
