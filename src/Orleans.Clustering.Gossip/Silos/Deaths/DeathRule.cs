@@ -1,0 +1,148 @@
+using Gossip;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>
+/// Decides when one suspected silo is reported to Orleans. Pure. Times count from the suspicion. In each step, check the ports if the rule needs that, and then
+/// the majority. See "Dead silos" in docs/internals/silos.md.
+/// </summary>
+/// <param name="patience">The times.</param>
+/// <param name="turn">The place of this silo among the reporters, from 0. Later ones check less often.</param>
+internal sealed class DeathRule(Patience patience, int turn)
+{
+    /// <summary>The time between two steps, and the timeout of the check for a majority.</summary>
+    public static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
+
+    /// <summary>The timeout of a connection attempt. It is longer on Windows, which repeats a refused attempt before it reports the refusal.</summary>
+    public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(OperatingSystem.IsWindows() ? 3 : 1);
+
+    /// <summary>The first steps are shorter, because the proof can come just after another member's suspicion.</summary>
+    private const int QuickSteps = 2;
+
+    /// <summary>Each check of a paused silo stays in its backlog of connections, so checks become rare.</summary>
+    private const int StepsPerCheck = 4;
+
+    /// <summary>More failed checks for a majority mean a partition, after which gossip can take a minute to find all living members again.</summary>
+    private const int MaxStepsWithoutMajority = 3;
+
+    private readonly SilenceClock _silence = new(patience.IgnoresPorts);
+    private PortAnswer _ports = PortAnswer.None;
+    private int _steps;
+
+    /// <summary>The time from the beginning of this step to that of the next one.</summary>
+    public TimeSpan Pause => Step / (1 << Math.Max(0, QuickSteps - _steps));
+
+    private bool Accepts => _ports is PortAnswer.Accepting or PortAnswer.Mixed;
+
+    private bool ShowsLife => Accepts && !patience.IgnoresPorts;
+
+    /// <summary>Gets the report that the evidence allows at this moment.</summary>
+    public DeathReport Decide(TimeSpan now, in Sighting seen) => Judge(now, seen) switch
+    {
+        DeathFinding.EndedAndUnlisted => DeathReport.Declaration,
+        DeathFinding.Ended => DeathReport.Vote,
+        DeathFinding.SilentAndUnlisted => DeathReport.Declaration,
+        DeathFinding.Silent when patience.NeedsNoVotes => DeathReport.Declaration,
+        DeathFinding.Silent => DeathReport.Vote,
+        _ => DeathReport.None,
+    };
+
+    /// <summary>Finds the first row of the manual's table that applies.</summary>
+    public DeathFinding Judge(TimeSpan now, in Sighting seen)
+    {
+        if (HasEnded(seen))
+        {
+            return seen.IsUnlisted ? DeathFinding.EndedAndUnlisted : DeathFinding.Ended;
+        }
+
+        if (!WatchesSilence(seen))
+        {
+            return DeathFinding.LeftToOrleans;
+        }
+
+        if (ShowsLife)
+        {
+            return DeathFinding.Accepting;
+        }
+
+        if (ReporterMayBeCutOff(seen))
+        {
+            return DeathFinding.ReporterMayBeCutOff;
+        }
+
+        if (!seen.IsDead || !_silence.IsConfirmed(now))
+        {
+            return DeathFinding.Unconfirmed;
+        }
+
+        var allowed = seen.IsUnlisted ? patience.OfUnlisted : patience.OfSilence;
+        if (allowed is null || _silence.Total < allowed)
+        {
+            return DeathFinding.Waiting;
+        }
+
+        return seen.IsUnlisted ? DeathFinding.SilentAndUnlisted : DeathFinding.Silent;
+    }
+
+    public bool NeedsPorts(in Sighting seen)
+    {
+        var mayReport = seen.IsEndProven || seen.IsUnlisted || WatchesSilence(seen);
+        var isDue = !Accepts || _steps <= QuickSteps || _steps % (StepsPerCheck * (turn + 1)) == 0;
+        return mayReport && isDue;
+    }
+
+    public void OnPorts(PortAnswer answer)
+    {
+        _ports = answer;
+        if (ShowsLife)
+        {
+            _silence.OnSignOfLife();
+        }
+    }
+
+    /// <summary>Whether this step counts as silence, provided that this silo reaches a majority.</summary>
+    public bool IsSilence(in Sighting seen)
+    {
+        if (HasEnded(seen) || !WatchesSilence(seen))
+        {
+            return false;
+        }
+
+        var isSilent = patience.IgnoresPorts ? seen.IsDead : !Accepts;
+        return isSilent && !ReporterMayBeCutOff(seen);
+    }
+
+    /// <summary>Ends a step, and counts its silence.</summary>
+    public void OnStep(TimeSpan now, in Sighting seen, bool hasMajority)
+    {
+        if (IsSilence(seen))
+        {
+            _silence.OnSilentStep(now, hasMajority);
+        }
+        else
+        {
+            _silence.OnStepWithoutSilence(now);
+        }
+
+        _steps++;
+    }
+
+    /// <summary>Whether the process has ended. Its node could stop while the silo runs on, so the silo's port must refuse too.</summary>
+    private bool HasEnded(in Sighting seen) => _ports == PortAnswer.Refusing && (seen.IsEndProven || seen.Verdict == MemberVerdict.Ended);
+
+    private bool WatchesSilence(in Sighting seen)
+    {
+        var canLeadToReport = patience.OfSilence is not null || patience.HasList || seen.IsUnlisted;
+        return canLeadToReport && seen.MayReportSilence;
+    }
+
+    private bool ReporterMayBeCutOff(in Sighting seen)
+    {
+        if (seen.IsUnlisted)
+        {
+            return false; // the platform's list holds on both sides of a cut
+        }
+
+        return patience.IgnoresPorts ? _silence.StepsWithoutMajority >= MaxStepsWithoutMajority : !seen.HearsOthers;
+    }
+}
