@@ -1,4 +1,7 @@
+using System.Reflection;
+using Gossip.Agreement;
 using Gossip.Simulation.Registers;
+using Gossip.Tests.Wire;
 using Xunit;
 
 namespace Gossip.Tests.Agreement;
@@ -19,4 +22,28 @@ public sealed class CreationRuleTests
     [MemberData(nameof(Planted))]
     public void Row_without_one_of_its_cells_gives_two_registers(string scene) =>
         Assert.Contains("two registers", CreationExploration.Run(CreationScene.Planted[scene], faults: 1).Violation, StringComparison.Ordinal);
+
+    [Fact]
+    public void Manual_lists_the_reasons_in_their_order() =>
+        Assert.Equal(Enum.GetNames<CreationReason>(), ReadTable("| Check | Reason | Applies if |").Select(static cells => cells[2]));
+
+    [Fact]
+    public void Manual_lists_each_way_with_its_conditions()
+    {
+        var ways = typeof(CreationWay).GetProperties(BindingFlags.Public | BindingFlags.Static);
+        var rows = ReadTable("| Way | Conditions |");
+
+        Assert.Equal(ways.Select(static way => way.Name), rows.Select(static cells => cells[1]));
+        Assert.Equal(ways.Select(NameConditions), rows.Select(static cells => cells[2]));
+
+        static string NameConditions(PropertyInfo way) =>
+            string.Join(", ", ((CreationWay)way.GetValue(null)!).Conditions.Select(static condition => condition.Method.Name));
+    }
+
+    private static List<string[]> ReadTable(string header)
+    {
+        var page = RepositoryFile.Read("docs", "internals", "agreement.md").Replace("`", "", StringComparison.Ordinal);
+        var table = page.Split(header + "\n")[1].Split("\n\n")[0];
+        return [.. table.Split('\n').Skip(1).Select(static row => row.Split('|', StringSplitOptions.TrimEntries))];
+    }
 }

@@ -24,7 +24,7 @@ internal sealed class Bootstrap
         _isListAgreed = Founders != Founders.AllAddresses;
         var slot = List is null || !setup.OffersVote ? -1 : Founders is Founders.Self or Founders.Counted ? 0 : List.IndexOf(setup.Address);
         _assignment = slot < 0 ? null : new BootstrapAssignment(setup, List!, slot, InferredId, isSuccession: !parent.IsNone);
-        WaitReason = CreationRule.DescribeFounders(Describe(now: 0, []));
+        WaitReason = CreationText.DescribeFounders(Describe(now: 0, []));
     }
 
     /// <summary>The list of bootstrap nodes, with one slot for each. Null if this node only waits for an existing register.</summary>
@@ -100,9 +100,9 @@ internal sealed class Bootstrap
         };
     }
 
-    public void OnDecided(long now, CreationDecision decision)
+    public void OnDecided(long now, CreationDecision decision, CreationFacts facts)
     {
-        WaitReason = decision.Reason;
+        WaitReason = CreationText.Describe(decision.Reason, facts);
         _ready.Update(now, decision.IsReady);
 
         // The wait for missing nodes begins only when nothing else stands in the way.

@@ -1,5 +1,3 @@
-using Gossip.Primitives;
-
 namespace Gossip.Agreement;
 
 /// <summary>Gathers the facts for <see cref="CreationRule"/>, and carries out its decisions. Pure (no I/O or clocks).</summary>
@@ -24,8 +22,7 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
     public bool IsRecovering => _recovery is not null;
 
     /// <summary>Whether a decision can change without any news.</summary>
-    public bool NeedsChecks => context.Configuration is null || NeedsSuccessor || _order is not null || IsRecovering
-        || Evidence.Ended.IsWatching || context.Listing is not null;
+    public bool NeedsChecks => IsCreating || IsByHand || WatchesForLoss;
 
     /// <summary>Whether this node has created its register as a successor, without any copy of the lost one.</summary>
     public bool HasBegunEmpty => _emptySuccessors.Contains(context.Lineage);
@@ -37,14 +34,34 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
     public Bootstrap ActiveBootstrap => _succession ?? context.Bootstrap;
 
     /// <summary>Describes what the creation of a successor is waiting for.</summary>
-    public string WaitReason => CreationRule.AwaitProof(Loss, context.Setup)?.Reason ?? context.Listing?.Trouble ?? ActiveBootstrap.WaitReason;
+    public string WaitReason
+    {
+        get
+        {
+            if (CreationRule.AwaitProof(Loss, context.Setup.SuccessionTiming) is { } reason)
+            {
+                return CreationText.DescribeProof(reason, Loss, context.Setup.Name);
+            }
+
+            return context.Listing?.Trouble ?? ActiveBootstrap.WaitReason;
+        }
+    }
+
+    private bool IsCreating => context.Configuration is null || NeedsSuccessor;
+
+    private bool IsByHand => _order is not null || IsRecovering;
+
+    private bool WatchesForLoss => Evidence.Ended.IsWatching || context.Listing is not null;
 
     /// <summary>
     /// Whether the store may leave its bootstrap list, if it has one. It forgets its promises for that list. So with promises, it leaves only a list whose
     /// work is finished: one that created the lost register or a predecessor.
     /// </summary>
-    private bool MayLeaveList => context.Acceptor.Value is null || context.Acceptor.Register.Epoch > 0 || context.Acceptor.PromisedBallot == Ballot.None
-        || context.Acceptor.Register.Id == context.Bootstrap.List?.Id
+    private bool MayLeaveList => HasNoPromiseToList || IsOnFinishedList;
+
+    private bool HasNoPromiseToList => context.Acceptor.Value is null || context.Acceptor.Register.Epoch > 0 || context.Acceptor.PromisedBallot == Ballot.None;
+
+    private bool IsOnFinishedList => context.Acceptor.Register.Id == context.Bootstrap.List?.Id
         || (context.Lineage.Parent != Guid.Empty && context.Acceptor.Register.Id == context.SuccessorListId(context.Lineage.Parent));
 
     /// <summary>Gets the node that has a slot in a running vote.</summary>
@@ -54,7 +71,8 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
     public void Reset(string reason)
     {
         AnswerOrder(reason);
-        (_succession, Loss) = (null, QuorumLoss.None);
+        _succession = null;
+        Loss = QuorumLoss.None;
     }
 
     /// <summary>
@@ -69,7 +87,7 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
         }
 
         Loss = Evidence.Assess(now, voters);
-        if (CreationRule.AwaitProof(Loss, context.Setup) is not null)
+        if (CreationRule.AwaitProof(Loss, context.Setup.SuccessionTiming) is not null)
         {
             _succession = null;
         }
@@ -96,8 +114,14 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
 
     public void Check(long now)
     {
-        _recovery = _recovery is { } recovery && IsBound(recovery.Vote) ? recovery : null;
-        if ((_order?.Vote ?? _recovery?.Vote ?? (context.Configuration is null ? context.Bootstrap : _succession)) is { } vote)
+        if (_recovery is { } recovery && !IsBound(recovery.Vote))
+        {
+            _recovery = null;
+        }
+
+        var byHand = _order?.Vote ?? _recovery?.Vote;
+        var automatic = context.Configuration is null ? context.Bootstrap : _succession;
+        if ((byHand ?? automatic) is { } vote)
         {
             Pursue(now, vote);
         }
@@ -117,7 +141,7 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
             decision = CreationRule.Decide(facts);
         }
 
-        vote.OnDecided(now, decision);
+        vote.OnDecided(now, decision, facts);
         context.Listing?.Consent.OnDecided(now, facts.Listing!, decision.Awaits);
         switch (decision)
         {
@@ -125,16 +149,20 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
                 Bind(now, vote, facts);
                 break;
             case { Step: BootstrapStep.Create }:
-                Create(now, vote, decision.Source);
+                Create(now, vote, facts.Copy);
                 break;
             case { Awaits: Awaits.Change }:
-                AnswerOrder(decision.Reason);
+                AnswerOrder(vote.WaitReason);
                 break;
         }
 
-        // A later search includes the members that have come back.
-        vote.Search = decision is { Step: BootstrapStep.Wait, IsReady: true } ? vote.Search : null;
-        if (facts.Parent.IsNone && CreationRule.ListeningTime(facts.Setup) - facts.Age is { Ticks: > 0 } rest)
+        if (decision is not { Step: BootstrapStep.Wait, IsReady: true })
+        {
+            vote.Search = null; // a later search includes the members that have come back
+        }
+
+        var rest = facts.ListeningTime - facts.Age;
+        if (facts.Parent.IsNone && rest > TimeSpan.Zero)
         {
             context.CheckBy(now + rest.Ticks);
         }
@@ -161,10 +189,8 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
     {
         if ((vote == _succession && !MayLeaveList) || !follower.TryBind(now, vote.List!, vote.OwnVoterId, facts.Parent))
         {
-            vote.WaitReason = "this node's store cannot take part, because it has already voted on another list of bootstrap nodes"
-                + (facts.Parent.IsNone ? "" : ", whose successor may still be created")
-                + $": continue without this node, or remove its data directory. {DataLoss.OfDirectory}";
-            AnswerOrder($"this node's store belongs to a different {context.Setup.Name}: run the recovery on another node");
+            vote.WaitReason = CreationText.DescribeFailedBind(facts);
+            AnswerOrder(CreationText.DescribeFailedBindByHand(facts));
         }
         else if (_order is not null)
         {
@@ -177,9 +203,11 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
 
     private void Create(long now, Bootstrap vote, RegisterCopy? source)
     {
-        var successor = source is null ? null : _recovery?.Successor ?? PlanSuccessor(source);
-        if (successor is not null)
+        Successor? successor = null;
+        if (source is not null)
         {
+            successor = _recovery?.Successor ?? PlanSuccessor(source);
+
             // The proposer may still be following the lost register.
             context.Proposer.Follow(now, context.Acceptor.Register, context.Acceptor.Value!.Configuration, null);
         }

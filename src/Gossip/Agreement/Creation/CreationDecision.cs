@@ -1,16 +1,28 @@
 namespace Gossip.Agreement;
 
-/// <summary>The result of <see cref="CreationRule.Decide"/>.</summary>
-/// <param name="Step">What to do.</param>
-/// <param name="Reason">Why there is no register yet, for the health check and for errors.</param>
-/// <param name="Awaits">What a waiting node does meanwhile.</param>
-/// <param name="Source">The copy from which a successor starts.</param>
-internal sealed record CreationDecision(BootstrapStep Step, string Reason, Awaits Awaits = Awaits.Change, RegisterCopy? Source = null)
+/// <summary>The result of <see cref="CreationRule.Decide"/>: a reason, and what the node does for that reason.</summary>
+internal readonly record struct CreationDecision(CreationReason Reason)
 {
+    public BootstrapStep Step => Reason switch
+    {
+        CreationReason.ReadyToBind => BootstrapStep.Bind,
+        CreationReason.ReadyToCreate => BootstrapStep.Create,
+        _ => BootstrapStep.Wait,
+    };
+
+    /// <summary>What a waiting node does meanwhile.</summary>
+    public Awaits Awaits => Reason switch
+    {
+        CreationReason.FoundersMissing => Awaits.Founders,
+        CreationReason.OlderNode => Awaits.Creator,
+        CreationReason.ConsentMissing => Awaits.Consent,
+        CreationReason.ListUnusableWhileBound or CreationReason.Proposing or CreationReason.NotItsTurn => Awaits.Turn,
+        CreationReason.Searching or CreationReason.CopyAwaited => Awaits.Copy,
+        _ => Awaits.Change,
+    };
+
     /// <summary>Whether no other node stands in the way.</summary>
     public bool IsReady => Step == BootstrapStep.Create || Awaits is Awaits.Turn or Awaits.Copy;
-
-    public static CreationDecision Wait(string reason, Awaits awaits = Awaits.Change) => new(BootstrapStep.Wait, reason, awaits);
 }
 
 /// <summary>The next step towards a new register.</summary>

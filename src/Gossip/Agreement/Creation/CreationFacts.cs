@@ -62,8 +62,73 @@ internal sealed record CreationFacts(AgreementSetup Setup, Lineage Parent, IRead
     /// <summary>A member that reports a register other than <see cref="Parent"/> and its ancestors. It is an observer only if all such are.</summary>
     public AgreementPeer? Witness => Peers.Where(ReportsOtherRegister).MinBy(static peer => peer.Notice!.IsObserver);
 
-    private bool ReportsOtherRegister(AgreementPeer peer) => peer is { IsPresent: true, Notice.Lineage: { IsNone: false } reported }
-        && (Parent.IsNone || (reported.Incarnation != Parent.Incarnation && reported.Ordinal >= Parent.Ordinal));
+    public bool IsByHand => Plan.Way.Proof == LossProof.Operator;
+
+    /// <summary>For a recovery by hand: a present member whose store may have a copy, and is not open yet.</summary>
+    public AgreementPeer? UnopenedHolder => Voters is null ? null : Peers.FirstOrDefault(peer => peer.IsPresent && peer.MayHaveUnopenedCopy(Voters));
+
+    /// <summary>For a recovery by hand: how long a proven loss may still heal by itself.</summary>
+    public TimeSpan RecoveryDelayLeft => Setup.SuccessionTiming.RecoveryDelay - Loss.ProvenFor;
+
+    /// <summary>For an inferred list: whether a seed reports a list of just this node's seeds.</summary>
+    public bool SeedsHaveOwnList => PresentSeeds.Any(peer => HasList(peer.Notice!, KnownFounders!.Id));
+
+    /// <summary>For an inferred list: a seed that does not report this node's list.</summary>
+    public AgreementPeer? DifferingSeed => Slots is null ? null : PresentSeeds.FirstOrDefault(peer => !HasList(peer.Notice!, Slots.FirstListId));
+
+    /// <summary>For a node with a slot: a bootstrap node that has a different list.</summary>
+    public AgreementPeer? Rival => Slots is null ? null : Peers.FirstOrDefault(IsRival);
+
+    /// <summary>Those of <see cref="BootstrapPlan.Seeds"/> at which no member is present.</summary>
+    public IReadOnlyList<string> MissingSeeds => [.. Plan.Seeds.Except(PresentAddresses, StringComparer.Ordinal)];
+
+    public bool HasDefaultPort => Setup.Address.Port == GossipAddress.DefaultPort;
+
+    /// <summary>A present member that may vote.</summary>
+    public AgreementPeer? OtherCandidate => Candidates.FirstOrDefault();
+
+    public AgreementPeer? CandidateAtLowerPort => Candidates.FirstOrDefault(peer => peer.Address.Port < Setup.Address.Port);
+
+    /// <inheritdoc cref="Listening"/>
+    public TimeSpan ListeningTime => Plan.Way.Listening switch
+    {
+        Listening.None => TimeSpan.Zero,
+        Listening.Long when !Setup.IsDurable => Timing.VolatileStartDelay,
+        _ => Timing.StartDelay,
+    };
+
+    private IEnumerable<AgreementPeer> Candidates => Peers.Where(static peer => peer is { IsPresent: true, Notice.OffersVote: true });
+
+    private IEnumerable<AgreementPeer> PresentSeeds =>
+        Peers.Where(peer => peer is { IsPresent: true, Notice: not null } && KnownFounders?.IndexOf(peer.Address) >= 0);
+
+    private IEnumerable<string> PresentAddresses =>
+        Peers.Where(static peer => peer.IsPresent).Select(static peer => $"{peer.Address}").Append($"{Setup.Address}");
+
+    private static bool HasList(AgreementNotice notice, Guid list) => notice.InferredBootstrapList == list || notice.BootstrapList == list;
+
+    private bool IsRival(AgreementPeer peer)
+    {
+        if (peer is not { IsPresent: true, Notice: { OffersVote: true, BootstrapIndex: >= 0 } notice })
+        {
+            return false;
+        }
+
+        // A successor's list has a new identity. A node that still reports the first one has the same list, and does not know of the loss yet.
+        var hasSameList = notice.BootstrapList == Slots!.List.Id || notice.BootstrapList == Slots.FirstListId;
+        var mayHaveSameParent = Parent.IsNone || notice.Lineage.IsNone || notice.Lineage.Incarnation == Parent.Incarnation;
+        return !hasSameList && mayHaveSameParent;
+    }
+
+    private bool ReportsOtherRegister(AgreementPeer peer)
+    {
+        if (peer is not { IsPresent: true, Notice.Lineage: { IsNone: false } reported })
+        {
+            return false;
+        }
+
+        return Parent.IsNone || (reported.Incarnation != Parent.Incarnation && reported.Ordinal >= Parent.Ordinal);
+    }
 }
 
 /// <summary>The attendance at the vote on a new register.</summary>

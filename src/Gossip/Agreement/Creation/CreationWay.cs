@@ -9,9 +9,6 @@ namespace Gossip.Agreement;
 /// <param name="Conditions">What else must hold, in the order in which an operator should learn of it.</param>
 internal sealed record CreationWay(Founders Founders, LossProof Proof, Listening Listening, params CreationCondition[] Conditions)
 {
-    /// <summary>This node waits for a register that others create.</summary>
-    public static CreationWay Never { get; } = new(Founders.None, LossProof.Announced, Listening.Brief);
-
     /// <summary>The seeds are the same addresses on all nodes.</summary>
     public static CreationWay Listed { get; } =
         new(Founders.MostAddresses, LossProof.Announced, Listening.Long, NoOtherRegister, NoRivalList, EnoughFounders);
@@ -35,10 +32,13 @@ internal sealed record CreationWay(Founders Founders, LossProof Proof, Listening
 
     /// <summary>An operator recovers the register on this node.</summary>
     public static CreationWay ByHand { get; } = new(Founders.Self, LossProof.Operator, Listening.None, CopyAtHand);
+
+    /// <summary>This node waits for a register that others create.</summary>
+    public static CreationWay Never { get; } = new(Founders.None, LossProof.Announced, Listening.Brief);
 }
 
-/// <summary>Gets the wait that a condition causes, or null if the condition holds. Pure.</summary>
-internal delegate CreationDecision? CreationCondition(CreationFacts facts);
+/// <summary>Gets the reason to wait, or null if the condition holds. Pure.</summary>
+internal delegate CreationReason? CreationCondition(CreationFacts facts);
 
 /// <summary>The nodes that have a slot in a <see cref="BootstrapList"/>, and how many of them must vote.</summary>
 internal enum Founders

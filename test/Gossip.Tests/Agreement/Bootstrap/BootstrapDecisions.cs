@@ -8,8 +8,9 @@ internal static class BootstrapDecisions
     public static BootstrapStep Decide(this Bootstrap vote, long now, IReadOnlyCollection<AgreementPeer> peers, bool isBound, bool isProposing = true)
     {
         var loss = QuorumLoss.None with { IsProven = true, ProvenFor = TimeSpan.MaxValue };
-        var decision = CreationRule.Decide(vote.Observe(now, peers, isProposing) with { IsBound = isBound, Loss = loss });
-        vote.OnDecided(now, decision);
+        var facts = vote.Observe(now, peers, isProposing) with { IsBound = isBound, Loss = loss };
+        var decision = CreationRule.Decide(facts);
+        vote.OnDecided(now, decision, facts);
         return decision.Step;
     }
 }
