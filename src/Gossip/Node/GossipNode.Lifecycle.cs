@@ -284,8 +284,10 @@ public sealed partial class GossipNode
                 : NodeSetup.CreateBootstrapPlan(table, list);
             var settings = NodeSetup.CreateRegisterSettings(_options, table, directory, _registerMetrics);
             TableOrNull = await NodeTable.OpenAsync(_context, table, settings, bootstrap, random, cancellationToken).ConfigureAwait(false);
-            CoordinationOrNull = new NodeCoordination(_context, table, settings, TableOrNull, new SeededRandom(random.NextUInt64()));
-            runtime.Add(TableOrNull.Agreement, CoordinationOrNull);
+            var opener = new LockStoreOpener(_context, table, settings, TableOrNull, new SeededRandom(random.NextUInt64()));
+            var lockStore = new LockStoreService(_context, TableOrNull, opener);
+            CoordinationOrNull = new NodeCoordination(_context, opener, lockStore);
+            runtime.Add(TableOrNull.Agreement, lockStore);
             if (!_options.Client)
             {
                 runtime.Add(presence = new TablePresence(runtime, TableOrNull, settings.Timing, Time));

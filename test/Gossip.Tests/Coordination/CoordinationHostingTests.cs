@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Coordination;
 
-/// <summary>Tests how <c>NodeCoordination</c> creates and opens the lock store on real nodes.</summary>
+/// <summary>Tests how <c>LockStoreOpener</c> creates and opens the lock store on real nodes.</summary>
 [Real]
 public sealed class CoordinationHostingTests
 {

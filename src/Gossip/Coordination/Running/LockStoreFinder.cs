@@ -1,0 +1,98 @@
+using System.Collections.Immutable;
+using Gossip.Agreement;
+using Gossip.Engine;
+using Gossip.Primitives;
+using Gossip.Registers;
+using Gossip.Runtime;
+using Gossip.Tables;
+
+namespace Gossip.Coordination;
+
+/// <summary>Finds the identity and the voters of the lock store: in gossip, or in the table's hidden row, which the first use writes.</summary>
+internal sealed class LockStoreFinder(INodeContext node, NodeTable table, SeededRandom random)
+{
+    private static RegisterRole Role => NodeCoordination.Role;
+
+    /// <summary>Gets the register that members announce by gossip, if any. Its voters may have changed since the hidden table row was written.</summary>
+    public RegisterOrigin? FindAnnouncedOrigin() => new PeerDirectory(Role.Facts).Read(node.View)
+        .Where(static peer => peer is { IsPresent: true, Notice: { Configuration: not null, Lineage.IsNone: false } })
+        .Select(static peer => new RegisterOrigin(peer.Notice!.Lineage, peer.Notice.Configuration!))
+        .MaxBy(static origin => (origin.Lineage.Ordinal, origin.Configuration.Epoch));
+
+    /// <summary>
+    /// Reads the hidden table row that identifies the register. If the row is missing and <paramref name="createIfMissing"/> is true, creates it.
+    /// </summary>
+    public async Task<RegisterOrigin?> FindOriginAsync(bool createIfMissing, CancellationToken cancellationToken)
+    {
+        var row = await table.Client.ReadHiddenRowAsync(cancellationToken).ConfigureAwait(false);
+        if (row is null && FindAnnouncedOrigin() is { } announced)
+        {
+            return announced; // the register exists, but a node of version 0.1 has just cleared the table, and with it the row
+        }
+
+        if (row is null && createIfMissing)
+        {
+            var voters = await table.Agreement.Pump.InvokeAsync(ChooseVoters, cancellationToken).ConfigureAwait(false)
+                ?? throw new CoordinationUnavailableException(
+                    "No member that votes supports the lock store. Update the members to this version of the library, or start one with TableOptions.Votes.",
+                    mayHaveHappened: false);
+            row = await table.Client.GetOrAddHiddenRowAsync(CoordinationRow.Write(RegisterOrigin.Create(random.NextGuid(), voters)), cancellationToken)
+                .ConfigureAwait(false);
+        }
+
+        if (row is not { } found)
+        {
+            return null;
+        }
+
+        return CoordinationRow.Read(found.Span) ?? throw new CoordinationUnavailableException(
+            "This node cannot read the lock store, which a newer version of this library created. Update this node.", mayHaveHappened: false);
+    }
+
+    /// <summary>Gets the register that a present member has, with the last voters that any member has announced, even a dead one.</summary>
+    /// <exception cref="TableRecoveryException">A member has the register, but this node cannot learn its voters.</exception>
+    public RegisterOrigin? FindLastKnownOrigin()
+    {
+        var peers = new PeerDirectory(Role.Facts).Read(node.View);
+        if (peers.Where(static peer => peer is { IsPresent: true, Notice.Lineage.IsNone: false }).MaxBy(static peer => peer.Notice!.Lineage.Ordinal)
+            is not { Notice.Lineage: var lineage } holder)
+        {
+            return null;
+        }
+
+        var voters = peers.Where(peer => peer.Notice?.Lineage == lineage).Select(static peer => peer.Notice!.Configuration).MaxBy(static last => last?.Epoch)
+            ?? throw new TableRecoveryException(
+                $"this node cannot learn the voters of the {Role.Name}: call {nameof(GossipNode)}.{nameof(GossipNode.RecoverAsync)} on {holder}");
+        return new RegisterOrigin(lineage, voters);
+    }
+
+    /// <summary>
+    /// Chooses the first voters: those of the table. If one of them is known to lack support for the register, or too few of them serve, the choice is among
+    /// the members that support it.
+    /// </summary>
+    private ImmutableArray<AcceptorId>? ChooseVoters(AgreementEngine engine, long now)
+    {
+        var view = node.View;
+        var self = table.Agreement.Setup;
+        if (engine.Configuration is { } current && current.Acceptors.All(voter => MaySupport(voter.Node))
+            && current.Acceptors.Count(voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving) >= current.Majority)
+        {
+            return current.Acceptors;
+        }
+
+        var candidates = engine.Peers.Values
+            .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true } && MaySupport(peer.Id))
+            .Select(static peer =>
+                new VoterCandidate(new AcceptorId(peer.Id, peer.Notice!.Store), peer.Notice.Zone, peer.Notice.BootstrapIndex >= 0, peer.Notice.IsDurable))
+            .ToList();
+        if (self.OffersVote)
+        {
+            candidates.Add(new VoterCandidate(self.Acceptor, self.Zone, IsBootstrapNode: false, self.IsDurable));
+        }
+
+        return VoterPolicy.ChooseFirst(candidates);
+
+        bool MaySupport(NodeId id) =>
+            view.Find(id) is not { IsLocal: false } member || member.Features.Contains(FeatureNames.Coordination, StringComparer.Ordinal);
+    }
+}

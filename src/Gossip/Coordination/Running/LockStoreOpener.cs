@@ -1,0 +1,128 @@
+using Gossip.Agreement;
+using Gossip.Primitives;
+using Gossip.Registers;
+using Gossip.Runtime;
+using Gossip.Tables;
+
+namespace Gossip.Coordination;
+
+/// <summary>Opens the lock store on this node at most once, and closes it when the node stops.</summary>
+internal sealed class LockStoreOpener : IAsyncDisposable
+{
+    private readonly INodeContext _node;
+    private readonly TableOptions _options;
+    private readonly RegisterSettings _settings;
+    private readonly Scheduler _scheduler;
+    private readonly NodeTable _table;
+    private readonly SeededRandom _random;
+    private readonly CoordinationFormat _format;
+    private readonly SemaphoreSlim _openLock = new(1, 1);
+    private readonly LockStoreDirectory _directory;
+    private Task _rowKeeper = Task.CompletedTask;
+    private Task _monitor = Task.CompletedTask;
+    private CoordinationHost? _host;
+
+    /// <param name="node">The node.</param>
+    /// <param name="options">The options of the table, which has those of the lock store too.</param>
+    /// <param name="settings">The options that all registers share.</param>
+    /// <param name="table">The table, whose hidden row identifies the register and its first voters.</param>
+    /// <param name="random">The random source for identities. No other part of the node uses it.</param>
+    public LockStoreOpener(INodeContext node, TableOptions options, RegisterSettings settings, NodeTable table, SeededRandom random)
+    {
+        _node = node;
+        _options = options;
+        _settings = settings;
+        _table = table;
+        _random = random;
+        _scheduler = Scheduler.For(node.TimeProvider);
+        _format = new CoordinationFormat(options.LeaseTime);
+        Monitor = new UsageMonitor(node, () => Host?.Agreement);
+        Finder = new LockStoreFinder(node, table, random);
+        _directory = new LockStoreDirectory(node, settings, table.Agreement.Setup.Acceptor.Store, _format, random);
+    }
+
+    /// <summary>The host that runs the register on this node. Null until the node has opened the register.</summary>
+    public CoordinationHost? Host => Volatile.Read(ref _host);
+
+    public UsageMonitor Monitor { get; }
+
+    public LockStoreFinder Finder { get; }
+
+    /// <summary>Whether this node's data directory has a store of the register.</summary>
+    public bool HasDirectory => _directory.Exists;
+
+    /// <summary>Whether this node has opened the register, has a store of it from before a restart, or knows its voters from gossip.</summary>
+    public bool IsKnown => Host is not null || _directory.Exists || Finder.FindAnnouncedOrigin() is not null;
+
+    /// <summary>Opens the register, unless it is open. Returns null if it does not exist and <paramref name="createIfMissing"/> is false.</summary>
+    public async Task<CoordinationHost?> OpenAsync(bool createIfMissing, RegisterOrigin? lastKnown, CancellationToken cancellationToken)
+    {
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _node.Stopped);
+        await Strand.EnterAsync(_openLock, Strand.OfCall, linkedCts.Token).ConfigureAwait(false);
+        try
+        {
+            if (Host is { } opened)
+            {
+                return opened;
+            }
+
+            var origin = Finder.FindAnnouncedOrigin() ?? lastKnown;
+            var store = origin is null && _directory.Exists ? await _directory.OpenAsync(linkedCts.Token).ConfigureAwait(false) : null;
+            if (store is { Recovered: not { KnowsRegister: true } })
+            {
+                await store.DisposeAsync().ConfigureAwait(false);
+                store = null; // the previous process ended before it joined the register, or the store was damaged
+            }
+
+            if (store is null)
+            {
+                origin ??= await Finder.FindOriginAsync(createIfMissing, linkedCts.Token).ConfigureAwait(false);
+                if (origin is null)
+                {
+                    return null;
+                }
+
+                store = await _directory.OpenAsync(linkedCts.Token).ConfigureAwait(false);
+            }
+
+            return StartHost(store, origin);
+        }
+        finally
+        {
+            _openLock.Release();
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _openLock.WaitAsync().ConfigureAwait(false); // waits for a running OpenAsync, which is cancelled when the node stops
+        if (Host is { } host)
+        {
+            await _rowKeeper.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _monitor.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await host.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private CoordinationHost StartHost(IAcceptorStore store, RegisterOrigin? origin)
+    {
+        var tableSetup = _table.Agreement.Setup;
+        var setup = _settings.CreateSetup(_node, store, _format, tableSetup.Bootstrap, _random.NextUInt64()) with
+        {
+            Cluster = tableSetup.Cluster + "\0coordination",
+            Name = NodeCoordination.Role.Name,
+            Origin = origin,
+            PreferredVoters = () => _table.Agreement.Voters,
+        };
+        var host = new CoordinationHost(_node, setup, store, _options, _settings.Metrics);
+        Volatile.Write(ref _host, host);
+        host.Agreement.OnViewChanged(_node.View); // a change since the host read the view has found no host to tell
+        _rowKeeper = Task.Run(() => CoordinationRowKeeper.RunAsync(host.Agreement, _table.Client, _node), CancellationToken.None);
+        if (tableSetup.OffersVote)
+        {
+            _monitor = _scheduler.Start(() => Monitor.RunAsync(host.Agreement));
+        }
+
+        return host;
+    }
+}
