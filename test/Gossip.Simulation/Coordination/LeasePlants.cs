@@ -15,14 +15,15 @@ internal sealed class RenewalWithoutRound : CoordinationPlant
 /// <summary>A holder counts its lease from the moment at which the renewal was answered.</summary>
 internal sealed class CountFromAnswer : CoordinationPlant
 {
-    private static readonly FieldInfo Term = typeof(LockAgent).GetField("_validity", BindingFlags.Instance | BindingFlags.NonPublic) ?? throw new MissingFieldException(nameof(LockAgent), "_validity");
+    private static readonly FieldInfo Lease = typeof(LockAgent).GetField("_lease", BindingFlags.Instance | BindingFlags.NonPublic) ?? throw new MissingFieldException(nameof(LockAgent), "_lease");
+    private static readonly FieldInfo Term = typeof(LeaseKeeper).GetField("_validity", BindingFlags.Instance | BindingFlags.NonPublic) ?? throw new MissingFieldException(nameof(LeaseKeeper), "_validity");
 
     public override void OnResult(LockAgent agent, Moment now, long ticket, CoordinationChange change, CoordinationResult? result)
     {
         agent.OnResult(now, ticket, result);
         if (agent.Validity is { } term && change is OpenLease or RenewLease && result?.Outcome == CoordinationOutcome.Done)
         {
-            Term.SetValue(agent, term with { SentAt = now });
+            Term.SetValue(Lease.GetValue(agent), term with { SentAt = now });
         }
     }
 }
