@@ -359,7 +359,7 @@ internal sealed class AgreementEngine
 
     public string? DescribeSupersedingRegister() => _diagnosis.DescribeSupersedingRegister();
 
-    public (TableVoterState State, string Trouble) DiagnoseVoter(AcceptorId voter, long now) => _diagnosis.DiagnoseVoter(voter, now);
+    public VoterDiagnosis DiagnoseVoter(AcceptorId voter, long now) => _diagnosis.DiagnoseVoter(voter, now);
 
     public void OnTick(long now)
     {

@@ -31,20 +31,23 @@ internal static class AnnouncedStatus
         {
             var peer = peers.GetValueOrDefault(voter.Node);
             var isNew = configuration!.Epoch == RegisterOrigin.FirstEpoch && peer?.TableNotice is { OpenCount: <= 1 } table && table.Store == voter.Store;
-            var (state, trouble) = voter.Node == view.Local.Id ? (TableVoterState.Missing, "") : Diagnosis.DiagnosePeer(voter, peer, isNew);
-            return (Voter: TableStatusReport.Describe(voter, peer, state), Trouble: trouble);
+            var diagnosis = voter.Node == view.Local.Id ? new VoterDiagnosis(TableVoterState.Missing, "") : Diagnosis.DiagnosePeer(voter, peer, isNew);
+            return (Voter: TableStatusReport.Describe(voter, peer, diagnosis.State), Diagnosis: diagnosis);
         }).ToList();
-        var status = new TableStatus
+        return new TableStatus
         {
             Incarnation = incarnation,
             Epoch = configuration?.Epoch ?? 0,
             Voters = [.. seats.Select(static seat => seat.Voter)],
             KnownVersion = null,
-            Diagnosis = seats.Count == 0 ? "No reachable member is a voter."
-                : string.Join(' ', seats.Where(static seat => seat.Trouble.Length > 0).Select(static seat => $"{seat.Trouble}.")),
+            Diagnosis = Describe(seats.ConvertAll(static seat => seat.Diagnosis), role.Name),
         };
-        var mayServe = status.Voters.Count(voter =>
-            voter.State == TableVoterState.Serving || peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Notice: null });
-        return mayServe > seats.Count / 2 ? status : status with { Diagnosis = $"{status.Diagnosis} {Diagnosis.AdviseOnMissingMajority(role.Name)}" };
+    }
+
+    private static string Describe(List<VoterDiagnosis> voters, string register)
+    {
+        var troubles = voters.Where(static voter => voter.Trouble.Length > 0).Select(static voter => $"{voter.Trouble}.");
+        var cause = voters.Count == 0 ? "No reachable member is a voter." : string.Join(' ', troubles);
+        return RecoveryAdvice.ForVoters(voters, register) is { } advice ? $"{cause} {advice}" : cause;
     }
 }

@@ -25,18 +25,23 @@ internal static class TableStatusReport
         };
     }
 
-    /// <summary>Says why calls fail. A client knows of voters only through a member, so without one it must not advise a recovery.</summary>
+    /// <summary>Says why calls fail.</summary>
     public static string DescribeUnavailability(AgreementEngine engine, AgreementSetup setup, long now)
     {
         const string addresses = "A client must reach the addresses that the members advertise. "
             + "Behind published ports or NAT, set AdvertiseAddress on each member to its published address and port.";
-        var isRejoining = engine.Configuration is not null && engine.Peers.Values.All(static peer => peer is { Notice: null, TableNotice: null });
-        return !setup.IsClient ? engine.DescribeUnavailability(now)
-            : isRejoining || !engine.Peers.Values.Any(static peer => peer.IsPresent)
-                ? $"This client reaches no member, so it cannot tell whether the {setup.Name} works. Check its Seeds, and that the members run. {addresses}"
-            : engine.Configuration?.Acceptors.All(voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving) == true
-                ? $"{engine.DescribeUnavailability(now)} {addresses}"
-            : engine.DescribeUnavailability(now);
+        if (!setup.IsClient)
+        {
+            return engine.DescribeUnavailability(now);
+        }
+
+        if (!RecoveryAdvice.MayComeFromClient(engine.Configuration, engine.Peers))
+        {
+            return $"This client reaches no member, so it cannot tell whether the {setup.Name} works. Check its Seeds, and that the members run. {addresses}";
+        }
+
+        var allServe = engine.Configuration?.Acceptors.All(voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving) == true;
+        return allServe ? $"{engine.DescribeUnavailability(now)} {addresses}" : engine.DescribeUnavailability(now);
     }
 
     /// <summary>Describes a voter on another node. A restarted node may have a new store, and its notice then says nothing about the listed voter.</summary>

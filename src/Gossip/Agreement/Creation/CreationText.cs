@@ -81,7 +81,7 @@ internal static class CreationText
     public static string DescribeFounders(CreationFacts facts) => facts switch
     {
         { Parent.IsNone: false } => $"the bootstrap nodes must create a successor{(facts.KnownFounders is { } known ? $" ({known})" : "")}; "
-            + $"if they are lost for good, {Diagnosis.AdviseRecovery(facts.Setup.Name)}",
+            + $"if they are lost for good, {RecoveryAdvice.ForFounders(facts)}",
         { Plan.Nodes.IsEmpty: false } =>
             $"the bootstrap nodes {facts.KnownFounders} have not created the table yet, or cannot be reached: start them, or see their health checks",
         { Slots: null } => "no table was found, and this node does not create one: set Seeds to nodes of an existing cluster",
@@ -130,5 +130,5 @@ internal static class CreationText
     private static string? DescribeSearch(CreationFacts facts) =>
         facts.AwaitedHolder is { } holder ? RegisterCopySearch.DescribeAwaited(holder, facts.Setup.Name) : null;
 
-    private static string OrRecover(CreationFacts facts) => facts.Parent.IsNone ? "" : $", or {Diagnosis.AdviseRecovery(facts.Setup.Name)}";
+    private static string OrRecover(CreationFacts facts) => RecoveryAdvice.ForFounders(facts) is { } advice ? $", or {advice}" : "";
 }

@@ -1,0 +1,32 @@
+namespace Gossip.Agreement;
+
+/// <summary>Decides when to advise a recovery by hand, and words the advice. A needless recovery can split the cluster.</summary>
+internal static class RecoveryAdvice
+{
+    /// <summary>Gets the advice for a register with these voters. Null if a majority of them serves, or can serve again without a recovery.</summary>
+    public static string? ForVoters(IReadOnlyCollection<VoterDiagnosis> voters, string register)
+    {
+        var mayServe = voters.Count(static voter => voter.State == TableVoterState.Serving || voter.HasOwnRemedy);
+        if (mayServe > voters.Count / 2)
+        {
+            return null;
+        }
+
+        return "Start the missing voters again. If they run, mend the network: a recovery would split the cluster. "
+            + $"If they are lost for good, {DescribeCommand(register)}.";
+    }
+
+    /// <summary>Gets the advice for bootstrap nodes that cannot create a register. Null for a first register, which leaves nothing to recover.</summary>
+    public static string? ForFounders(CreationFacts facts) => facts.Parent.IsNone ? null : DescribeCommand(facts.Setup.Name);
+
+    /// <summary>Whether a client may give any advice. It knows of voters only through a member, so without one they all seem to be missing.</summary>
+    public static bool MayComeFromClient(Configuration? voters, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
+    {
+        var isRejoining = voters is not null && peers.Values.All(static peer => peer is { Notice: null, TableNotice: null });
+        return !isRejoining && peers.Values.Any(static peer => peer.IsPresent);
+    }
+
+    /// <summary>Says how an operator recovers a register. One command covers the table and the lock store.</summary>
+    private static string DescribeCommand(string register) =>
+        $"recover the {register} with `gossip table recover`, or with {nameof(GossipNode)}.{nameof(GossipNode.RecoverAsync)} on a node that votes";
+}
