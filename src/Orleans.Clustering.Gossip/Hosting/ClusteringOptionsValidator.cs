@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Gossip;
+using Gossip.Silos;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
@@ -97,7 +98,7 @@ internal sealed class SiloClusteringValidator(
     /// Adds the metadata key for the silo's address, so that it counts towards the limit on tags and metadata keys. The value is set when the node
     /// starts.
     /// </summary>
-    protected override void Prepare() => Options.Metadata.TryAdd(SiloAddressMetadata.SiloKey, "");
+    protected override void Prepare() => Options.Metadata.TryAdd(SiloMetadata.AddressKey, "");
 
     protected override void Check(List<string> failures)
     {

@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Silos;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Clustering.Gossip;
@@ -101,7 +102,7 @@ public static class GossipClientBuilderExtensions
         options.Client |= !parts.Any(static part => part.NeedsMember);
         if (!options.Client)
         {
-            options.Metadata[IMessageHost.PausedKey] = "starting"; // until HandlerLifecycle deletes it
+            options.Metadata[SiloMetadata.PausedKey] = SiloMetadata.Starting; // until HandlerLifecycle deletes it
         }
 
         if (options is { Client: false, Table: { } table })

@@ -62,7 +62,7 @@ public sealed class GossipGatewayListProviderTests
         await Awaiting.UntilAsync(async () => (await client.Gateways.GetGateways()).Count == 1);
         Assert.Equal(Refreshes, await CountReadsAsync(client, Refreshes)); // the control: gossip does not know the silo
 
-        await cluster.Handle(0).Node.UpdateAsync(update => update.Set(SiloAddressMetadata.SiloKey, SiloRow.KeyOf(entry.SiloAddress)), token);
+        await cluster.Handle(0).Node.UpdateAsync(update => update.Set("orleans.silo", SiloRow.KeyOf(entry.SiloAddress)), token);
         await Awaiting.UntilAsync(() => client.Node.View.Members.Select(SiloAddressMetadata.SiloOf).Contains(entry.SiloAddress));
         Assert.Equal(0, await CountReadsAsync(client, Refreshes));
 

@@ -49,7 +49,7 @@ public sealed class ClusterIdRowTests : IDisposable
         var witness = await green.AddAsync(options =>
         {
             (options.ServiceId, options.AllowClusterRename, options.Table) = ("tests", true, new TableOptions { DataDirectory = _directory });
-            options.Metadata[SiloAddressMetadata.SiloKey] = SiloRow.KeyOf(member.SiloAddress);
+            options.Metadata["orleans.silo"] = SiloRow.KeyOf(member.SiloAddress);
         });
         var version = (await witness.Table.ReadAllAsync(Token)).Version;
         Assert.True(await witness.Table.InsertRowAsync(SiloRow.KeyOf(member.SiloAddress), SiloRow.Write(member), version, cancellationToken: Token));

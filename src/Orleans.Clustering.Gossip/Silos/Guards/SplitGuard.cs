@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Silos;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -19,7 +20,7 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
     /// <summary>Gets the silos that gossip shows as active. Each has a row in the table that it runs on.</summary>
     public static List<SiloAddress> ServingSilos(ClusterView view) =>
     [
-        .. view.InState(MemberState.Alive).Where(static member => !member.Metadata.ContainsKey(IMessageHost.PausedKey))
+        .. view.InState(MemberState.Alive).Where(static member => !SiloMetadata.IsPaused(member))
             .Select(SiloAddressMetadata.SiloOf).OfType<SiloAddress>(),
     ];
 

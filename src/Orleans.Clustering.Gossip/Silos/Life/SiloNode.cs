@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Gossip;
+using Gossip.Silos;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -161,8 +162,8 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
         Silo = _services.GetService<ILocalSiloDetails>()?.SiloAddress;
         if (Silo is not null)
         {
-            _options.Metadata[SiloAddressMetadata.SiloKey] = SiloRow.KeyOf(Silo);
-            _options.Metadata[IMessageHost.PausedKey] = "starting"; // until HandlerLifecycle deletes it
+            _options.Metadata[SiloMetadata.AddressKey] = SiloRow.KeyOf(Silo);
+            _options.Metadata[SiloMetadata.PausedKey] = SiloMetadata.Starting; // until HandlerLifecycle deletes it
         }
 
         if (Silo is not null && _table.ReplacesAnother)
