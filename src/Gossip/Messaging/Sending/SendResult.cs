@@ -49,9 +49,11 @@ public sealed class SendResult
     internal const string OnlySender = "only the sender does. To reach it too, call IncludingSelf() on the target";
 
     /// <summary>Creates a result from the outcome at each target.</summary>
-    public SendResult(params ImmutableArray<TargetResult> targets) =>
+    public SendResult(params ImmutableArray<TargetResult> targets)
+    {
         Targets = targets.IsDefault ? [] : targets;
         Succeeded = !targets.IsDefaultOrEmpty && targets.All(static target => target.Succeeded);
+    }
 
     /// <summary>The outcome for each target, ordered by node id.</summary>
     public ImmutableArray<TargetResult> Targets { get; }
