@@ -1,5 +1,4 @@
 using Gossip.Agreement;
-using Gossip.Runtime;
 using Gossip.Silos;
 
 namespace Gossip.Node;

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using Gossip.Agreement;
 using Gossip.Primitives;
-using Gossip.Runtime;
 using Gossip.Silos;
 using Gossip.Transport;
 
