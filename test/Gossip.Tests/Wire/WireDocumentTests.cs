@@ -4,7 +4,6 @@ using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Operations;
 using Gossip.Registers;
-using Gossip.Runtime;
 using Gossip.Security;
 using Gossip.Silos;
 using Gossip.Tests.Engine.Membership;
