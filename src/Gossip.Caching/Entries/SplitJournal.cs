@@ -52,7 +52,8 @@ internal sealed class SplitJournal
     {
         if (seat != _seat || table?.Ties > _table?.Ties)
         {
-            (Keys, _room) = (new(StringComparer.Ordinal), Capacity);
+            Keys = new(StringComparer.Ordinal);
+            _room = Capacity;
         }
 
         if (seat != _seat)
@@ -75,17 +76,36 @@ internal sealed class SplitJournal
             _departures.RemoveAt(0);
         }
 
-        for (var i = 0; seat is not null && i < _missedAt.Length; i++)
+        if (seat is not null)
         {
-            _missedAt[i] = table!.Partitions[i].Writers is not 0 and var writers && (writers & seat.Bit) == 0 ? table.Number : _missedAt[i];
+            NoteMissedPartitions(table!, seat);
         }
 
-        (_table, _seat) = (table, seat);
+        _table = table;
+        _seat = seat;
     }
 
-    public void OnWrite(string key) => _room -= _room > 0 && Keys.Add(key) ? Overhead + (key.Length * sizeof(char)) : 0;
+    public void OnWrite(string key)
+    {
+        if (_room > 0 && Keys.Add(key))
+        {
+            _room -= Overhead + (key.Length * sizeof(char));
+        }
+    }
 
     /// <summary>Gets the position after which another node has missed this one's writes, and whether this node has had all of a partition since.</summary>
     public (long Position, bool IsWitness) Recall(NodeInstance other, int partition) =>
         _departures.TryGetValue(other, out var departure) ? (departure.Position, _missedAt[partition] < departure.Table) : (_seatStart, false);
+
+    private void NoteMissedPartitions(PartitionTable table, Seat seat)
+    {
+        for (var i = 0; i < _missedAt.Length; i++)
+        {
+            var writers = table.Partitions[i].Writers;
+            if (writers != 0 && (writers & seat.Bit) == 0)
+            {
+                _missedAt[i] = table.Number;
+            }
+        }
+    }
 }

@@ -72,11 +72,22 @@ internal sealed class Peer(NodeInstance node)
 
     public void OnPresence(TimeSpan now, Presence presence)
     {
-        if (presence is Presence.Suspected or Presence.Running || presence > Presence || !HasEnded)
+        var isPresent = presence is Presence.Suspected or Presence.Running;
+        if (!isPresent && presence <= Presence && HasEnded)
         {
-            IsExcused = presence >= Presence.Crashed && (IsExcused || (!MayHaveGoneOn && now - Status.Echo <= CacheTiming.Lost));
-            Presence = presence;
+            return; // an end still counts when gossip has forgotten the node
         }
+
+        if (presence < Presence.Crashed)
+        {
+            IsExcused = false;
+        }
+        else if (!IsExcused)
+        {
+            IsExcused = !MayHaveGoneOn && now - Status.Echo <= CacheTiming.Lost;
+        }
+
+        Presence = presence;
     }
 
     public void OnStatus(TimeSpan now, NodeStatus status, PartitionTable? own)

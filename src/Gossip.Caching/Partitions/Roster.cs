@@ -28,6 +28,8 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
     private readonly Placement _placement = new();
     private ulong _seatId = KeySpace.Hash($"{self.Id}{self.Generation}");
     private TableVote? _vote;
+
+    /// <summary>The status that was sent last. Null makes <see cref="End"/> send one even if nothing has changed.</summary>
     private NodeStatus? _told;
     private TimeSpan _now, _sentAt, _beatAt, _restEnd, _rest, _poolDelay;
     private TimeSpan? _poolAskedAt;
@@ -63,6 +65,10 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
 
     private bool HasLease => _now < LeaseEnd;
 
+    private bool IsLongUnserved => UnservedBeats >= CacheTiming.SilentBeats;
+
+    private bool HasWaitedInVain => UnservedBeats == CacheTiming.HopelessBeats;
+
     private TimeSpan PoolDelay => _now - _poolAskedAt is { } waited && waited > _poolDelay ? waited : _poolDelay;
 
     /// <summary>Sets the clock, which must begin above <see cref="CacheTiming.Lost"/>, because zero stands for never.</summary>
@@ -71,10 +77,17 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
         _now = now;
 
         // The younger of two waits longer before it goes on alone.
-        var risky = Table?.Seats is [var older, _] && older == Seat ? CacheTiming.Lost - (CacheTiming.Beat * CacheTiming.ShortBeats) : CacheTiming.Lease;
-        if (_sentAt != default && now - _sentAt >= risky)
+        var isOlderOfTwo = Table?.Seats is [var older, _] && older == Seat;
+        var riskyPause = isOlderOfTwo ? CacheTiming.Lost - (CacheTiming.Beat * CacheTiming.ShortBeats) : CacheTiming.Lease;
+        var pause = now - _sentAt;
+        if (_sentAt != default && pause >= riskyPause)
         {
-            Lapses += Seat is null && Table is not null && now - _sentAt >= CacheTiming.Lost ? 1 : 0;
+            var isGuest = Seat is null && Table is not null;
+            if (isGuest && pause >= CacheTiming.Lost)
+            {
+                Lapses++;
+            }
+
             foreach (var peer in Peers)
             {
                 peer.PausedUntil = now;
@@ -82,7 +95,10 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
         }
 
         // While the beats are late, the statuses of the others keep the leases going.
-        _told = now - _sentAt > CacheTiming.Beat * 2 ? null : _told;
+        if (pause > CacheTiming.Beat * 2)
+        {
+            _told = null;
+        }
     }
 
     /// <summary>Takes gossip's view.</summary>
@@ -122,12 +138,22 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
 
     public void OnStatus(NodeInstance from, NodeStatus status)
     {
-        if (from == self || status.Application != application || status.Echo > _sentAt || (PeerOf(from) is var peer && status.Sent <= peer.Status.Sent))
+        if (from == self || status.Application != application || status.Echo > _sentAt)
         {
             return;
         }
 
-        _told = peer.IsHeard || peer.HasEnded ? _told : null;
+        var peer = PeerOf(from);
+        if (status.Sent <= peer.Status.Sent)
+        {
+            return;
+        }
+
+        if (!peer.IsHeard && !peer.HasEnded)
+        {
+            _told = null;
+        }
+
         peer.OnStatus(_now, status, Table);
         if (Seat is not null && status.Yielded != 0 && Table!.Has(status.Yielded))
         {
@@ -206,42 +232,84 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
     }
 
     /// <summary>Orders caches that meet. One without writes has nothing to lose.</summary>
-    private static (bool, int, long, ulong) Rank(PartitionTable table, long weight) => (weight > 0, table.Seats.Length, weight, table.Seats[0].Id);
+    private static (bool HasWrites, int Seats, long Weight, ulong OldestSeat) Rank(PartitionTable table, long weight) =>
+        (weight > 0, table.Seats.Length, weight, table.Seats[0].Id);
 
-    /// <summary>Decides what another table means for this seat. Only the oldest seats compare caches, and their weights only grow, so not both yield.</summary>
+    /// <summary>Whether the peer has the oldest seat of a cache that shares no seat with ours.</summary>
+    private static bool LeadsOtherCache(PartitionTable ours, PartitionTable theirs, Peer peer) =>
+        theirs.Seats[0].Id == peer.Status.SeatId && !theirs.Seats.Any(seat => ours.Has(seat.Id));
+
+    private static bool HearsMajority(Council council)
+    {
+        var heard = council.Saying(static _ => true) & council.Others(static peer => peer.IsHeard);
+        return council.IsMajority(council.Own.Bit | heard);
+    }
+
+    /// <summary>Decides what another table means for this seat: its cache has gone on with it, has gone on without it, or meets another cache.</summary>
     private void Compare(PartitionTable ours, PartitionTable theirs, Peer peer)
     {
-        var (isLater, isMate) = (theirs.Origin == ours.Origin && theirs.Number >= ours.Number, ours.Seats.Any(seat => seat.Node == peer.Node));
+        var isAtLeastAsNew = theirs.Origin == ours.Origin && theirs.Number >= ours.Number;
+        var isMate = ours.Seats.Any(seat => seat.Node == peer.Node);
         var isServing = peer.Status.HasLease && _now - peer.Status.Echo < CacheTiming.Lease;
-        if (isLater && theirs.Number > ours.Number && theirs.Has(_seatId))
+        if (isAtLeastAsNew)
         {
-            Install(theirs);
+            if (theirs.Number > ours.Number && theirs.Has(_seatId))
+            {
+                Install(theirs);
+                return;
+            }
+
+            var isDroppedByMate = isMate && !theirs.Has(_seatId);
+            if (isDroppedByMate || (isServing && IsLongUnserved))
+            {
+                Resign(SeatEnd.Expelled, theirs);
+                return;
+            }
         }
-        else if (isLater && ((isMate && !theirs.Has(_seatId)) || (isServing && UnservedBeats >= CacheTiming.SilentBeats)))
+
+        if (isServing && LeadsOtherCache(ours, theirs, peer))
+        {
+            Meet(ours, theirs, peer);
+        }
+    }
+
+    /// <summary>Yields to a cache of a higher rank. Of caches that serve, only the oldest seats compare. Weights only grow, so not both yield.</summary>
+    private void Meet(PartitionTable ours, PartitionTable theirs, Peer peer)
+    {
+        var mayDecide = HasLease ? ours.Seats[0] == Seat : IsLongUnserved;
+        if (!mayDecide || Rank(theirs, peer.Status.Weight).CompareTo(Rank(ours, _weight)) <= 0)
+        {
+            return;
+        }
+
+        if (HasLease)
+        {
+            _yielded = _seatId; // the other seats follow when they read this in a status
+            Resign(SeatEnd.Merged, theirs);
+        }
+        else
         {
             Resign(SeatEnd.Expelled, theirs);
-        }
-        else if (isServing && theirs.Seats[0].Id == peer.Status.SeatId && !theirs.Seats.Any(seat => ours.Has(seat.Id))
-            && (HasLease ? ours.Seats[0] == Seat : UnservedBeats >= CacheTiming.SilentBeats)
-            && Rank(theirs, peer.Status.Weight).CompareTo(Rank(ours, _weight)) > 0)
-        {
-            _yielded = HasLease ? _seatId : _yielded;
-            Resign(HasLease ? SeatEnd.Merged : SeatEnd.Expelled, theirs);
         }
     }
 
     private void Sit(TableVote vote)
     {
         var council = vote.Council;
-        if (vote.Accepted is null && council.FindLeaseEnd() is var end && end > LeaseEnd)
+        if (vote.Accepted is null)
         {
-            LeaseEnd = end;
+            var end = council.FindLeaseEnd();
+            if (end > LeaseEnd)
+            {
+                LeaseEnd = end;
+            }
         }
 
         var chosen = vote.Step(_now, () => _placement.Plan(council, Describe(), Peers));
         if (vote.Accepted?.Table.Has(_seatId) == false)
         {
-            (_wasInTime, LeaseEnd) = (_wasInTime ?? HasLease, default);
+            _wasInTime ??= HasLease;
+            LeaseEnd = default;
         }
 
         if (chosen?.Has(_seatId) == true)
@@ -252,41 +320,62 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
         {
             Resign(SeatEnd.Expelled, chosen);
         }
-        else if (!HasLease && (council.IsHopeless || (UnservedBeats == CacheTiming.HopelessBeats
-            && !council.IsMajority(council.Own.Bit | (council.Saying(static _ => true) & council.Others(static peer => peer.IsHeard))))))
+        else if (!HasLease && ShouldAbandon(council))
         {
             Resign(SeatEnd.Abandoned, next: null);
         }
     }
 
+    private bool ShouldAbandon(Council council) => council.IsHopeless || (HasWaitedInVain && !HearsMajority(council));
+
     /// <summary>A guest takes the latest table of the cache that will stay. If there is none, the guest with the lowest id begins one.</summary>
     private void Follow()
     {
         var seated = Peers.Where(peer => peer is { IsHeard: true, IsSeated: true } && !peer.Table!.Has(_yielded));
-        var isHopeless = UnservedBeats == CacheTiming.HopelessBeats;
         if (seated.MaxBy(static peer => (peer.Status.HasLease, Rank(peer.Table!, peer.Status.Weight))) is { } best)
         {
             var latest = seated.Select(static peer => peer.Table!).Prepend(Table ?? best.Table!)
                 .Where(table => table.Has(best.Status.SeatId)).MaxBy(static table => table.Number)!;
             if (latest.Id != Table?.Id)
             {
-                // One seat must not be in two caches.
-                (_seatId, _weight) = Table is null || Table.Origin == latest.Origin ? (_seatId, _weight) : (_seatId + 1, 0);
+                if (Table is not null && Table.Origin != latest.Origin)
+                {
+                    TakeNextSeatId(); // one seat must not be in two caches
+                }
+
                 Install(latest);
             }
         }
         else if (Table is not null)
         {
-            if (isHopeless || Table.Seats.All(seat => seat.Node == self || PeerOf(seat.Node) is { HasEnded: true } or { IsHeard: true, Status.TableId: 0 }))
+            if (HasWaitedInVain || Table.Seats.All(IsDeserted))
             {
-                (Table, _seatId, _weight) = (null, _seatId + 1, 0);
+                Table = null;
+                TakeNextSeatId();
             }
         }
-        else if ((_isAlone || UnservedBeats >= CacheTiming.ShortBeats)
-            && Peers.All(peer => peer.IsHeard ? peer.Status.TableId == 0 && peer.Status.SeatId > _seatId : isHopeless || !peer.IsPresent))
+        else if ((_isAlone || UnservedBeats >= CacheTiming.ShortBeats) && Peers.All(LetsThisNodeBegin))
         {
             Install(PartitionTable.Found(new(_seatId, self.Id, self.Generation, Slot: 0)));
         }
+    }
+
+    private bool IsDeserted(Seat seat) => seat.Node == self || PeerOf(seat.Node) is { HasEnded: true } or { IsHeard: true, Status.TableId: 0 };
+
+    private bool LetsThisNodeBegin(Peer peer)
+    {
+        if (peer.IsHeard)
+        {
+            return peer.Status.TableId == 0 && peer.Status.SeatId > _seatId;
+        }
+
+        return HasWaitedInVain || !peer.IsPresent;
+    }
+
+    private void TakeNextSeatId()
+    {
+        _seatId++;
+        _weight = 0;
     }
 
     private void Install(PartitionTable next)
@@ -294,22 +383,33 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
         // Other seats have other majorities, which know nothing of the leases that were granted so far.
         if (Seat is null || next.Number != Table!.Number + 1 || !next.Seats.SequenceEqual(Table.Seats))
         {
-            LeaseEnd = LeaseEnd == TimeSpan.MaxValue ? _now + CacheTiming.Lease : LeaseEnd;
+            if (LeaseEnd == TimeSpan.MaxValue)
+            {
+                LeaseEnd = _now + CacheTiming.Lease;
+            }
+
             foreach (var other in next.Seats.Where(seat => seat.Node != self))
             {
                 PeerOf(other.Node).GrantedAt = _now;
             }
         }
 
-        (Table, _wasInTime, _vote) = (next, null, next.Find(_seatId) is { } own ? new(new(next, own, PeerOf)) : null);
+        _vote = next.Find(_seatId) is { } own ? new TableVote(new Council(next, own, PeerOf)) : null;
+        Table = next;
+        _wasInTime = null;
     }
 
     private void Resign(SeatEnd reason, PartitionTable? next)
     {
-        Lapses += _wasInTime == true || (reason == SeatEnd.Merged && Table!.Ties == 0) ? 0 : 1;
+        var isOrderly = _wasInTime == true || (reason == SeatEnd.Merged && Table!.Ties == 0);
+        if (!isOrderly)
+        {
+            Lapses++;
+        }
+
         if (reason == SeatEnd.Expelled)
         {
-            _rest = _rest == default || _now - _restEnd > 10 * LongestRest ? FirstRest : 2 * _rest < LongestRest ? 2 * _rest : LongestRest;
+            _rest = ChooseNextRest();
             _restEnd = _now + _rest;
         }
         else if (reason == SeatEnd.Merged && _weight > 0)
@@ -319,6 +419,22 @@ internal sealed class Roster(NodeInstance self, ulong application, int copies)
 
         SeatsLost++;
         LastSeatEnd = _isStopping && reason == SeatEnd.Expelled ? SeatEnd.HandedOver : reason;
-        (Table, _vote, _wasInTime, LeaseEnd, _seatId, _weight) = (next, null, null, default, _seatId + 1, 0);
+        Table = next;
+        _vote = null;
+        _wasInTime = null;
+        LeaseEnd = default;
+        TakeNextSeatId();
+    }
+
+    /// <summary>A node that is expelled again and again waits ever longer before it asks for a seat.</summary>
+    private TimeSpan ChooseNextRest()
+    {
+        if (_rest == default || _now - _restEnd > 10 * LongestRest)
+        {
+            return FirstRest;
+        }
+
+        var doubled = 2 * _rest;
+        return doubled < LongestRest ? doubled : LongestRest;
     }
 }

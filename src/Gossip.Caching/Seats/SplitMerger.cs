@@ -33,7 +33,10 @@ internal sealed class SplitMerger(SeatKeeper keeper, EntryTable entries, Cluster
 
     private async Task MergeAsync(Leftovers leftovers, CancellationToken stopping)
     {
-        var (kept, conflicts, removals, seatsLost) = (0, 0, 0, SeatsLost);
+        var kept = 0;
+        var conflicts = 0;
+        var removals = 0;
+        var seatsLost = SeatsLost;
         var options = new ParallelOptions { MaxDegreeOfParallelism = KeysAtOnce, CancellationToken = stopping };
 
         // Removals come first, because a sign-out is more urgent than a cart.
@@ -46,7 +49,14 @@ internal sealed class SplitMerger(SeatKeeper keeper, EntryTable entries, Cluster
             }
 
             await cache.WriteAsync(CacheItem.Removal(item.Key), HasLocalCopies(item), token).ConfigureAwait(false);
-            Interlocked.Increment(ref item.Value is null ? ref removals : ref conflicts);
+            if (item.Value is null)
+            {
+                Interlocked.Increment(ref removals);
+            }
+            else
+            {
+                Interlocked.Increment(ref conflicts);
+            }
         });
         await merging.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         logger.Merged(conflicts > 0 ? LogLevel.Warning : LogLevel.Information, kept, conflicts, removals);
@@ -66,7 +76,13 @@ internal sealed class SplitMerger(SeatKeeper keeper, EntryTable entries, Cluster
             var isNew = mark.Link.Table.Origin != origin && Array.TrueForAll(mark.Pasts, static past => past == Past.Unknown);
 
             // The owners recall only a node's latest departure.
-            if (SeatsLost != seatsLost || mark.Pasts.Contains(Past.Written) || !(isNew || mark.Pasts.Contains(Past.Unchanged)))
+            if (SeatsLost != seatsLost)
+            {
+                return false;
+            }
+
+            var isOnlyWrittenHere = !mark.Pasts.Contains(Past.Written) && (isNew || mark.Pasts.Contains(Past.Unchanged));
+            if (!isOnlyWrittenHere)
             {
                 return false;
             }

@@ -18,7 +18,7 @@ internal static class CreationConditions
     /// <summary>All nodes of an inferred list have inferred the same one.</summary>
     public static CreationReason? SameInferredList(CreationFacts facts) => facts switch
     {
-        not { Slots.IsAgreed: false, KnownFounders: not null } => null,
+        { Slots: null } or { Slots.IsAgreed: true } or { KnownFounders: null } => null,
         { SeedsHaveOwnList: true } => CreationReason.SeedsAreFounders,
         { DifferingSeed: not null } => CreationReason.SeedsDiffer,
         _ => CreationReason.SeedsMissing,

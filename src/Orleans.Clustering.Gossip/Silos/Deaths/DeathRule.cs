@@ -3,11 +3,11 @@ using Gossip;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// Decides when one suspected silo is reported to Orleans. Pure. Times count from the suspicion. In each step, check the ports if the rule needs that, and then
-/// the majority. See "Dead silos" in docs/internals/silos.md.
+/// Decides when one suspected silo is reported to Orleans. Pure. Times count from this silo's turn. In each step, check the ports if the rule needs that, and
+/// then the majority. See "Dead silos" in docs/internals/silos.md.
 /// </summary>
 /// <param name="patience">The times.</param>
-/// <param name="turn">The place of this silo among the reporters, from 0. Later ones check less often.</param>
+/// <param name="turn">The place of this silo's pair among the reporters, from 0. Later ones check less often.</param>
 internal sealed class DeathRule(Patience patience, int turn)
 {
     /// <summary>The time between two steps, and the timeout of the check for a majority.</summary>
@@ -22,14 +22,14 @@ internal sealed class DeathRule(Patience patience, int turn)
     /// <summary>Each check of a paused silo stays in its backlog of connections, so checks become rare.</summary>
     private const int StepsPerCheck = 4;
 
-    /// <summary>More failed checks for a majority mean a partition, after which gossip can take a minute to find all living members again.</summary>
+    /// <summary>So many failed checks for a majority mean a partition, after which gossip can take a minute to find all living members again.</summary>
     private const int MaxStepsWithoutMajority = 3;
 
     private readonly SilenceClock _silence = new(patience.IgnoresPorts);
     private PortAnswer _ports = PortAnswer.None;
     private int _steps;
 
-    /// <summary>The time from the beginning of this step to that of the next one.</summary>
+    /// <summary>The time from the beginning of this step to that of the next one. It doubles with each quick step, up to a whole step.</summary>
     public TimeSpan Pause => Step / (1 << Math.Max(0, QuickSteps - _steps));
 
     private bool Accepts => _ports is PortAnswer.Accepting or PortAnswer.Mixed;

@@ -18,6 +18,7 @@ internal sealed class SilenceClock(bool ignoresPorts)
         /// <summary>This silo reached no majority or was paused, so the silence may be its own.</summary>
         Doubtful,
 
+        /// <summary>This silo reached a majority only after it checked the ports, so that check may have fallen into a cut.</summary>
         Counted,
 
         /// <summary>This silo reached a majority both before and after it checked the ports.</summary>
@@ -26,6 +27,7 @@ internal sealed class SilenceClock(bool ignoresPorts)
 
     public TimeSpan Total { get; private set; }
 
+    /// <summary>Counts over the whole watch. A majority in between does not reset it.</summary>
     public int StepsWithoutMajority { get; private set; }
 
     /// <summary>Whether the last step has confirmed the silence. That holds only for the time of a step.</summary>

@@ -112,7 +112,8 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
     {
         var others = node.View.InState(MemberState.Alive).Where(IsSilo).Select(static silo => silo.Id);
         var ring = others.Union([node.Id, Suspect.Id]).Order().ToList();
-        return (ring.IndexOf(Suspect.Id) - ring.IndexOf(node.Id) - 1 + ring.Count) % ring.Count;
+        var between = ring.IndexOf(Suspect.Id) - ring.IndexOf(node.Id) - 1;
+        return between < 0 ? between + ring.Count : between;
     }
 
     private async Task ObserveAsync(DeathRule rule, Sighting before, CancellationToken cancellationToken)
@@ -131,7 +132,7 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
 
     private DeathReport Decide(DeathRule rule) => Look() is { } seen ? rule.Decide(Now, seen) : DeathReport.None;
 
-    /// <summary>Returns null when the watch is over. A suspect that gossip has forgotten keeps its last verdict.</summary>
+    /// <summary>Updates <see cref="Suspect"/>. Returns null when the watch is over. A suspect that gossip has forgotten keeps its last verdict.</summary>
     private Sighting? Look()
     {
         var view = node.View;

@@ -15,6 +15,7 @@ internal sealed class Verdicts(EngineContext context)
         _ => MemberVerdict.Silent,
     };
 
+    /// <summary>The proof is no part of the verdict: a silo whose end is proven need not be <see cref="MemberVerdict.Ended"/>.</summary>
     public static bool IsEndProven(MemberState state, bool isLifelineClosed) => isLifelineClosed && (state is MemberState.Suspect or MemberState.Dead);
 
     /// <summary>A proxy that keeps the ports of its connections could have closed the lifeline. It leaves datagrams alone, so these must have worked.</summary>
@@ -92,9 +93,11 @@ internal sealed class Verdicts(EngineContext context)
 
         if (Of(member.State, refuses, isUnlisted) != Of(member.State, member.Refuses, member.IsUnlisted))
         {
-            (member.Snapshot, context.Outbox.ViewChanged) = (null, true);
+            member.Snapshot = null;
+            context.Outbox.ViewChanged = true;
         }
 
-        (member.Refuses, member.IsUnlisted) = (refuses, isUnlisted);
+        member.Refuses = refuses;
+        member.IsUnlisted = isUnlisted;
     }
 }
