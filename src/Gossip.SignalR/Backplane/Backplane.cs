@@ -37,6 +37,7 @@ internal sealed class Backplane : IDisposable
     public Backplane(IGossipMembers members, IGossipMessaging messages, Meter meter, ILogger logger, TimeProvider time)
     {
         (_members, _messages, _logger, _time, _metrics) = (members, messages, logger, time, new SignalRMetrics(meter, CountConnections));
+        Overflow = new Overflow(time);
         _handlers =
         [
             messages.HandleRequest(Batch.MessageType, ReceiveAsync),
@@ -51,6 +52,10 @@ internal sealed class Backplane : IDisposable
 
     /// <summary>Completes when the gossip node stops.</summary>
     public Task Running { get; }
+
+    public Overflow Overflow { get; }
+
+    public TimeProvider Time => _time;
 
     public string? Application { get; init; }
 

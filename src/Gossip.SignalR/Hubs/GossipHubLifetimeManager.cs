@@ -20,7 +20,7 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
     public override Task OnConnectedAsync(HubConnectionContext connection) => backplane.WhenReadyAsync(() =>
     {
         var change = ConnectionDirectory.Connect(_hub.Name, connection.ConnectionId, connection.Protocol.Name, connection.UserIdentifier);
-        var announcing = backplane.AnnounceAsync(change, new LocalClient(connection));
+        var announcing = backplane.AnnounceAsync(change, new LocalClient(connection, backplane.Time));
 
         // SignalR reports the end only after the hub's methods have ended, and those may be waiting for this client's result.
         connection.ConnectionAborted.Register(() => _ = OnDisconnectedAsync(connection));

@@ -69,21 +69,21 @@ internal sealed class HubState
         var (message, excluded) = (new SerializedHubMessage(frame.Message), frame.Excluded.ToHashSet(StringComparer.Ordinal));
         var sizes = frame.Message.DistinctBy(static one => one.ProtocolName, StringComparer.Ordinal)
             .ToDictionary(static one => one.ProtocolName, static one => one.Serialized.Length, StringComparer.Ordinal);
-        List<Task> waits = [];
+        List<LateWrite> late = [];
         foreach (var name in frame.Names)
         {
             foreach (var connection in Array.Find(Find(frame.Kind, name), static node => node[0].Client is not null) ?? [])
             {
                 // The sender lacks the protocol of a client only if it sent before that client had connected.
                 if (!excluded.Contains(connection.Id) && sizes.TryGetValue(connection.Protocol, out var size)
-                    && connection.Client!.ForwardAsync(message, size) is { IsCompleted: false } wait)
+                    && connection.Client!.ForwardAsync(message, size) is { IsCompleted: false } write)
                 {
-                    waits.Add(wait);
+                    late.Add(new LateWrite(connection.Client, write));
                 }
             }
         }
 
-        return Task.WhenAll(waits);
+        return late.Count == 0 ? Task.CompletedTask : _backplane.Overflow.AddAsync(sizes.Values.Sum(), late);
     }
 
     private void OnChanged(Connection connection)

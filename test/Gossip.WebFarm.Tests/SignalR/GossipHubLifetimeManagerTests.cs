@@ -101,6 +101,25 @@ public sealed class GossipHubLifetimeManagerTests
     }
 
     [Fact]
+    public async Task Client_that_is_far_behind_holds_up_no_other_and_catches_up_in_order()
+    {
+        await using var script = await HubScript.StartAsync("ab");
+        var slow = await script.ConnectAsync("b");
+        var other = await script.ConnectAsync("b");
+        string[] texts = [.. Enumerable.Range(0, 12).Select(static i => $"{i}".PadRight(256 << 10))];
+
+        await script.RunAsync(Task.WhenAll(texts.Select(text => script["a"].SendConnectionAsync(slow.Id, "text", [text], Token))));
+        await script.RunAsync(script["a"].SendConnectionAsync(other.Id, "text", ["after"], Token));
+        await script.Cluster.AdvanceAsync(TimeSpan.FromSeconds(1), Token);
+
+        Assert.Equal("after", (await other.ReadAsync().InTime()).Arguments[0]);
+        foreach (var text in texts)
+        {
+            Assert.Equal(text, (await slow.ReadAsync().InTime()).Arguments[0]);
+        }
+    }
+
+    [Fact]
     public async Task Client_that_stops_reading_is_disconnected_and_the_others_go_on()
     {
         await using var script = await HubScript.StartAsync("ab");
@@ -111,7 +130,7 @@ public sealed class GossipHubLifetimeManagerTests
         await script.RunAsync(script["a"].SendConnectionAsync(stalled.Id, "text", [new string('x', 2 << 20)], Token));
         await script.RunAsync(script["a"].SendConnectionAsync(other.Id, "text", ["after"], Token));
 
-        await aborted.Task.InTime();
+        await script.RunAsync(aborted.Task);
         Assert.Equal("after", (await script.Cluster.RunAsync(other.ReadAsync(), Token)).Arguments[0]);
     }
 
