@@ -8,7 +8,10 @@ internal interface IFallbackSender
     /// <summary>Whether a reliable message to this generation of a node waits for its outcome. Requests do not count, because they have no order.</summary>
     bool HasMessagesTo(NodeInstance node);
 
-    ValueTask<SendResult> SendAsync(NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken);
+    /// <summary>
+    /// Sends a message, unless the node has got a lane and no earlier message waits here. Then it returns null, and the message must take that lane.
+    /// </summary>
+    Task<SendResult>? TrySendAsync(NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, Func<NodeInstance, bool> hasLane, CancellationToken token);
 
     ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
         NodeInstance to, ReadOnlyMemory<byte> body, TimeSpan timeout, bool isLibraryRequest, CancellationToken cancellationToken);

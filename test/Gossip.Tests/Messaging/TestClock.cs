@@ -15,7 +15,14 @@ internal sealed class TestClock : TimeProvider
 
     public override long GetTimestamp() => Interlocked.Read(ref _now);
 
-    public override DateTimeOffset GetUtcNow() => _start.AddTicks(GetTimestamp());
+    /// <summary>Runs when the date is read, so that a test can play another thread in the middle of a call.</summary>
+    public Action? OnDateRead { get; set; }
+
+    public override DateTimeOffset GetUtcNow()
+    {
+        OnDateRead?.Invoke();
+        return _start.AddTicks(GetTimestamp());
+    }
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

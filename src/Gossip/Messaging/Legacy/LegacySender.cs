@@ -49,18 +49,27 @@ internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transm
         }
     }
 
-    public async ValueTask<SendResult> SendAsync(
-        NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, TimeSpan timeout, CancellationToken cancellationToken)
+    public Task<SendResult>? TrySendAsync(
+        NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, Func<NodeInstance, bool> hasLane, CancellationToken token)
     {
-        var call = new LegacyCall(to, MessageMode.Reliable, body, timeout, host.TimeProvider) { WhenFull = options.WhenFull, FailsFast = options.FailsFast };
-        return (await CallAsync(call, cancellationToken).ConfigureAwait(false)).ToResult(to);
+        var call = new LegacyCall(to, MessageMode.Reliable, body, options.Timeout, host.TimeProvider)
+        {
+            WhenFull = options.WhenFull,
+            FailsFast = options.FailsFast,
+        };
+        var hasBegun = false;
+        Change(() => hasBegun = TryBeginMessage(call, hasLane));
+        return hasBegun ? GetResultAsync() : null;
+
+        async Task<SendResult> GetResultAsync() => (await WaitAsync(call, token).ConfigureAwait(false)).ToResult(to);
     }
 
     public async ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
         NodeInstance to, ReadOnlyMemory<byte> body, TimeSpan timeout, bool isLibraryRequest, CancellationToken cancellationToken)
     {
         var call = new LegacyCall(to, MessageMode.Request, body, timeout, host.TimeProvider) { IsLibraryRequest = isLibraryRequest };
-        return (to, await CallAsync(call, cancellationToken).ConfigureAwait(false));
+        Change(() => Begin(call));
+        return (to, await WaitAsync(call, cancellationToken).ConfigureAwait(false));
     }
 
     /// <summary>Finds the call that an answer is for. Only a refusal for the wrong generation comes from a generation other than the call's target.</summary>
@@ -119,9 +128,8 @@ internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transm
         }
     }
 
-    private async Task<Answer> CallAsync(LegacyCall call, CancellationToken cancellationToken)
+    private async Task<Answer> WaitAsync(LegacyCall call, CancellationToken cancellationToken)
     {
-        Change(() => Begin(call));
         try
         {
             return await call.Outcome.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -209,6 +217,20 @@ internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transm
     }
 
     // The members below are called with the lock held.
+
+    private bool TryBeginMessage(LegacyCall call, Func<NodeInstance, bool> hasLane)
+    {
+        // Counted before the look at the lane, so that a thread which opens the lane meanwhile waits for the lock in HasMessagesTo.
+        _calls.Begin();
+        var belongsHere = !hasLane(call.Target) || HasMessagesTo(call.Target);
+        if (belongsHere)
+        {
+            Begin(call);
+        }
+
+        _calls.End();
+        return belongsHere;
+    }
 
     private void Begin(LegacyCall call)
     {

@@ -180,16 +180,20 @@ internal sealed class MessageSender(
         {
             part.Begin(peer, message, options, now);
         }
+        else if (TrySendWithoutLaneAsync(to, message, options, token) is { } sending)
+        {
+            _ = part.FollowAsync(new(sending));
+        }
         else
         {
-            _ = part.FollowAsync(SendWithoutLaneAsync(to, message, options, token));
+            Begin(part, to, message, options, now, token); // another thread has just opened the lane
         }
     }
 
-    private ValueTask<SendResult> SendWithoutLaneAsync(in Target.Recipient to, in LaneMessage message, SendOptions options, CancellationToken token) =>
+    private Task<SendResult>? TrySendWithoutLaneAsync(in Target.Recipient to, in LaneMessage message, SendOptions options, CancellationToken token) =>
         !to.IsPresent && to.Refusal is { } refusal
-            ? new(refusal.ToResult(to.Instance))
-            : fallback.SendAsync(to.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, options, options.Timeout, token);
+            ? Task.FromResult(refusal.ToResult(to.Instance))
+            : fallback.TrySendAsync(to.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, options, lanes.HasLane, token);
 
     /// <summary>Gets the payload for recipients that read the same form.</summary>
     private MessagePayload ContentFor(ReadOnlySpan<Target.Recipient> to, in MessagePayload payload, bool mayCompress) =>

@@ -67,6 +67,26 @@ public sealed class ClientLaneTests
     }
 
     [Fact]
+    public async Task Lane_that_opens_during_another_send_is_not_overtaken()
+    {
+        List<Task> sends = [];
+        _cluster.Clock.OnDateRead = () => // the send of "b" has found no lane, and encodes the old format
+        {
+            _cluster.Clock.OnDateRead = null;
+            Announce(_client.Self);
+            _cluster.Network.Cut = static (_, _, _) => true;
+            sends.Add(SendAsync("a"));
+            _cluster.Network.Cut = static (_, _, _) => false;
+        };
+
+        sends.Add(SendAsync("b"));
+        sends.Add(SendAsync("c"));
+        await _cluster.Run(Task.WhenAll(sends));
+
+        Assert.Equal(["a", "b", "c"], _handled);
+    }
+
+    [Fact]
     public async Task Running_request_of_the_old_format_keeps_no_message_from_the_lane()
     {
         var reply = new TaskCompletionSource<MessagePayload>(TaskCreationOptions.RunContinuationsAsynchronously);

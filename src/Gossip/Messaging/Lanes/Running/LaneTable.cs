@@ -59,9 +59,9 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
     /// </summary>
     public LanePeer? Find(in Target.Recipient recipient)
     {
-        if (recipient.IsClient && Fallback?.HasMessagesTo(recipient.Instance) == true)
+        if (recipient.IsClient)
         {
-            return null; // a lane could overtake the messages that began before the client's features arrived
+            return FindClient(recipient.Instance);
         }
 
         if (_peers.TryGetValue(recipient.Instance.Id, out var peer) && peer.Instance == recipient.Instance)
@@ -69,13 +69,10 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
             return peer;
         }
 
-        if (recipient.IsClient)
-        {
-            return host.ClientDirectory.Supports(recipient.Instance, NodeFeatures.Lanes) ? GetOrAdmitPeer(recipient.Instance) : null;
-        }
-
         return recipient.Member?.Features.Contains(FeatureNames.Lanes, StringComparer.Ordinal) == true ? GetOrCreatePeer(recipient.Instance) : null;
     }
+
+    public bool HasLane(NodeInstance node) => _peers.TryGetValue(node.Id, out var peer) && peer.Instance == node;
 
     /// <inheritdoc cref="LaneHeader.ReadsBundles"/>
     public bool ReadsBundles(NodeId node) => _peers.TryGetValue(node, out var peer) && peer.ReadsBundles;
@@ -294,6 +291,18 @@ internal sealed class LaneTable(INodeContext host, Relay relay, MessagingCounter
         return peer?.Instance.Generation > node.Generation || (host.View.Find(node.Id) is null && !TryMakeRoomForNonMember())
             ? null
             : GetOrCreatePeer(node);
+    }
+
+    /// <summary>The lane opens before the look at the <see cref="Fallback"/>, so that an empty fallback takes no further message for this client.</summary>
+    private LanePeer? FindClient(NodeInstance client)
+    {
+        if (!_peers.TryGetValue(client.Id, out var peer) || peer.Instance != client)
+        {
+            peer = host.ClientDirectory.Supports(client, NodeFeatures.Lanes) ? GetOrAdmitPeer(client) : null;
+        }
+
+        // A lane could overtake the messages that began before the client's features arrived.
+        return Fallback?.HasMessagesTo(client) == true ? null : peer;
     }
 
     private bool TryMakeRoomForNonMember()
