@@ -4,11 +4,22 @@ using Microsoft.Extensions.Hosting;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Stops the node after its silo or client. If the whole host is stopping, the node first serves the remaining hosted services.</summary>
-internal sealed class NodeStop : IHostedLifecycleService
+internal sealed class NodeStop(IHostApplicationLifetime? host = null) : IHostedLifecycleService
 {
     private readonly Lock _gate = new();
     private bool _isHostStopping;
     private GossipNode? _deferred;
+    private CancellationToken _nodeToken;
+
+    /// <summary>
+    /// Gets the token for the node's stop, when the host's stop begins. As in a host without Orleans, the node has its own <c>StopTimeout</c>, because other
+    /// services may use up the host's time. Only a stop that is cancelled from its beginning, as by <c>KillSiloAsync</c>, ends the node at once.
+    /// </summary>
+    public CancellationToken GetNodeToken(CancellationToken hostToken)
+    {
+        var wasAskedToStop = host is { ApplicationStopping.IsCancellationRequested: true };
+        return new CancellationToken(hostToken.IsCancellationRequested && !wasAskedToStop);
+    }
 
     public Task RequestAsync(GossipNode node, CancellationToken cancellationToken)
     {
@@ -35,6 +46,7 @@ internal sealed class NodeStop : IHostedLifecycleService
         lock (_gate)
         {
             _isHostStopping = true;
+            _nodeToken = GetNodeToken(cancellationToken);
         }
 
         return Task.CompletedTask;
@@ -49,6 +61,6 @@ internal sealed class NodeStop : IHostedLifecycleService
             _isHostStopping = false;
         }
 
-        return _deferred?.StopAsync(cancellationToken) ?? Task.CompletedTask;
+        return _deferred?.StopAsync(_nodeToken) ?? Task.CompletedTask;
     }
 }

@@ -46,6 +46,7 @@ internal sealed class GossipHostedService : IHostedLifecycleService
     private readonly IServiceProvider _services;
     private readonly ExternalLifecycle? _externalLifecycle;
     private readonly GossipNode? _node;
+    private bool _isKilled;
 
     public GossipHostedService(IServiceProvider services)
     {
@@ -73,11 +74,26 @@ internal sealed class GossipHostedService : IHostedLifecycleService
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppingAsync(CancellationToken cancellationToken) =>
-        !StopsFirst ? _handedOver.CancelAsync() : _externalLifecycle?.StopAsync(_services, cancellationToken) ?? _node!.StopAsync(cancellationToken);
+    public Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        var wasAskedToStop = _services.GetService<IHostApplicationLifetime>() is { ApplicationStopping.IsCancellationRequested: true };
+        _isKilled = cancellationToken.IsCancellationRequested && !wasAskedToStop;
+        if (!StopsFirst)
+        {
+            return _handedOver.CancelAsync();
+        }
+
+        return _externalLifecycle?.StopAsync(_services, cancellationToken) ?? StopNodeAsync();
+    }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Stops the node last, because any hosted service may use it while it stops.</summary>
-    public Task StoppedAsync(CancellationToken cancellationToken) => _node?.StopAsync(cancellationToken) ?? Task.CompletedTask;
+    public Task StoppedAsync(CancellationToken cancellationToken) => StopNodeAsync();
+
+    /// <summary>
+    /// The node has its own <see cref="GossipOptions.StopTimeout"/>, because other services may have used up the host's time, and a voter that just ends can
+    /// cost the majority. Only a stop that is cancelled from its beginning, with which tests kill a host, ends the node at once.
+    /// </summary>
+    private Task StopNodeAsync() => _node?.StopAsync(new CancellationToken(_isKilled)) ?? Task.CompletedTask;
 }

@@ -42,8 +42,9 @@ public static class GossipSiloBuilderExtensions
             static (provider, cancellationToken) => provider.GetRequiredService<SiloNode>().StartAsync(cancellationToken),
             static async (provider, cancellationToken) =>
             {
+                var nodeToken = provider.GetRequiredService<NodeStop>().GetNodeToken(cancellationToken);
                 await provider.GetRequiredService<Silo>().StopAsync(cancellationToken).ConfigureAwait(false);
-                await provider.GetRequiredService<GossipNode>().StopAsync(cancellationToken).ConfigureAwait(false); // the web server waits for its links
+                await provider.GetRequiredService<GossipNode>().StopAsync(nodeToken).ConfigureAwait(false); // the web server waits for its links
             });
         services.AddSingleton<SiloNode>().AddSingleton<SiloSeeds>().AddSingleton<SplitGuard>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<SiloNode>());

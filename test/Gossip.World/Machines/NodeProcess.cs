@@ -37,6 +37,7 @@ internal sealed class NodeProcess : IHostLifetime
             (_transport.StreamOnly, _transport.Listens) = (options.TcpOnly || options.Client, !options.Client);
         });
         builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan); // it counts real time
+        builder.Services.AddHostedService(services => new CrashableStop(services.GetRequiredService<GossipNode>()));
         builder.Services.AddHealthChecks().RequireGossipQuorum();
         addServices?.Invoke(builder.Services);
         _host = builder.Build();
