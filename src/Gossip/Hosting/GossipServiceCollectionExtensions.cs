@@ -196,9 +196,10 @@ public static class GossipServiceCollectionExtensions
                 ?? provider.GetRequiredService<HostedStart>().RunAsync(CancellationToken.None).WaitAsync(cancellationToken),
             StopHost = provider.GetService<IHostApplicationLifetime>() is { } host ? host.StopApplication : null,
         };
-        if (node.Options.Network is null && TemporaryHost.IsTemporary(services, Assembly.GetEntryAssembly()?.GetName()))
+        var environment = provider.GetService<IHostEnvironment>();
+        if (node.Options.Network is null && TemporaryHost.IsTemporary(services, Assembly.GetEntryAssembly()?.GetName(), environment?.ApplicationName))
         {
-            TemporaryHost.Isolate(node.Options, provider.GetService<IHostEnvironment>(), node.Logger);
+            TemporaryHost.Isolate(node.Options, environment, node.Logger);
         }
 
         provider.GetRequiredService<SiloHost>().Warn(node);

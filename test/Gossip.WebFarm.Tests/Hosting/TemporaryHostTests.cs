@@ -2,6 +2,8 @@ using System.Reflection;
 using Gossip.Hosting;
 using Gossip.Tests.Node;
 using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -38,6 +40,28 @@ public sealed class TemporaryHostTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Factory_is_recognised_with_either_server(bool usesKestrel)
+    {
+        await using var factory = new SiteFactory();
+        if (usesKestrel)
+        {
+            factory.UseKestrel();
+        }
+
+        factory.StartServer();
+
+        Assert.True(factory.Services.GetRequiredService<GossipNode>().Options is { IsIsolated: true, IgnoresDataDirectory: true });
+    }
+
+    [Theory]
+    [InlineData("Gossip.WebFarm.Tests")]
+    [InlineData("Shop")]
+    public void Program_that_only_loads_the_factory_is_no_test(string application) =>
+        Assert.False(TemporaryHost.IsTemporary(new ServiceCollection(), typeof(SiteFactory).Assembly.GetName(), application));
+
+    [Theory]
     [InlineData("GetDocument.Insider", true)]
     [InlineData("Shop", false)]
     public void OpenApi_generator_is_recognised(string program, bool expected) =>
@@ -51,5 +75,10 @@ public sealed class TemporaryHostTests
         TemporaryHost.Isolate(options, environment: null, NullLogger.Instance);
 
         Assert.True(options is { IsIsolated: false, BindAddress: null, IgnoresDataDirectory: true });
+    }
+
+    private sealed class SiteFactory : WebApplicationFactory<App.Site>
+    {
+        protected override void ConfigureWebHost(IWebHostBuilder builder) => builder.UseUrls("http://127.0.0.1:0");
     }
 }

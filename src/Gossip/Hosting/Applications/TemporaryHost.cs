@@ -9,9 +9,9 @@ namespace Gossip.Hosting;
 /// <summary>Keeps an application that an integration test or a build runs away from other processes, and from the project's folder.</summary>
 internal static partial class TemporaryHost
 {
-    /// <summary>Whether the host belongs to ASP.NET Core's test server or to its OpenAPI generator. Names decide, because neither is referenced.</summary>
-    public static bool IsTemporary(IServiceCollection services, AssemblyName? program) => program?.Name == "GetDocument.Insider"
-        || services.Any(static service => !service.IsKeyedService && service.ImplementationType?.Namespace == "Microsoft.AspNetCore.TestHost");
+    /// <summary>Whether the host belongs to ASP.NET Core's tests or to its OpenAPI generator. Names decide, because neither is referenced.</summary>
+    public static bool IsTemporary(IServiceCollection services, AssemblyName? program, string? application = null) =>
+        program?.Name == "GetDocument.Insider" || services.Any(IsTestServer) || IsRunByFactory(program, application);
 
     public static void Isolate(GossipOptions options, IHostEnvironment? environment, ILogger logger)
     {
@@ -27,6 +27,18 @@ internal static partial class TemporaryHost
             InMemory(logger, path);
         }
     }
+
+    private static bool IsTestServer(ServiceDescriptor service) =>
+        !service.IsKeyedService && service.ImplementationType?.Namespace == "Microsoft.AspNetCore.TestHost";
+
+    /// <summary>
+    /// With Kestrel, a <c>WebApplicationFactory</c> adds no service of its own. It shows by running another program's host in the test's process. Its library
+    /// alone proves nothing, because an application may ship and load it.
+    /// </summary>
+    private static bool IsRunByFactory(AssemblyName? program, string? application) =>
+        application != program?.Name && FindLoaded("Microsoft.AspNetCore.Mvc.Testing") is not null && FindLoaded(application)?.EntryPoint is not null;
+
+    private static Assembly? FindLoaded(string? name) => Array.Find(AppDomain.CurrentDomain.GetAssemblies(), assembly => assembly.GetName().Name == name);
 
     private static bool IsInside(string path, string? folder) => !string.IsNullOrEmpty(folder)
         && Path.GetRelativePath(folder, path) is var relative && !Path.IsPathRooted(relative) && relative.Split(Path.DirectorySeparatorChar)[0] != "..";
