@@ -26,11 +26,12 @@ internal static class BackupFiles
             T result;
             await using (file.ConfigureAwait(false))
             {
+                AbandonedFiles.RemoveBeside(path, now: File.GetLastWriteTimeUtc(file.SafeFileHandle));
                 result = await write(file).ConfigureAwait(false);
                 DiskFlush.FlushFile(file.SafeFileHandle);
+                File.Move(temporary, path, overwrite: true); // while it is open, or it would look abandoned
             }
 
-            File.Move(temporary, path, overwrite: true);
             DiskFlush.FlushRename(path);
             return result;
         }
@@ -49,7 +50,8 @@ internal static class BackupFiles
         return file;
     }
 
-    private static string GetTemporaryName(string path) => $"{path}.{RandomNumberGenerator.GetHexString(RandomNameLength, lowercase: true)}.tmp";
+    private static string GetTemporaryName(string path) =>
+        $"{path}.{RandomNumberGenerator.GetHexString(RandomNameLength, lowercase: true)}{AbandonedFiles.Suffix}";
 
     /// <summary>The file has no buffer, because frames are large, and so that a flush of its handle covers all writes.</summary>
     private static FileStream Create(string path)
