@@ -38,6 +38,7 @@ internal static class Scripts
         ["site-outlives-seed"] = On(new(1, Seeds: 1), ReplaceAllBesideSiteAsync),
         ["site-outlives-cluster"] = On(new(3, Seeds: 0), ReplaceAllBesideSiteAsync),
         ["site-outlives-pods"] = On(Pods.Of(3), ReplaceAllBesideSiteAsync),
+        ["site-remembers-cut-off-voters"] = On(new(3, Seeds: 0), ReplaceCutOffBesideSiteAsync),
         ["recovery-on-new-node"] = On(new(2, Seeds: 0, Directories.All), RecoverOnNewNodeAsync),
         ["advice-on-new-node"] = AdviseNewNodeAsync,
         ["cache-through-rolling-update"] = On(new(3, Seeds: 3), RollWithCacheAsync, static services => services.AddGossipCache()),
@@ -198,6 +199,30 @@ internal static class Scripts
         await Task.WhenAll(cluster.Instances.Select(cluster.CrashAsync));
         cluster.Instances.ForEach(cluster.Replace);
         await Task.WhenAll(cluster.ScaleAsync(3), pause);
+    }
+
+    /// <summary>To a front end, silos that are cut off look like crashed ones. Only its memory keeps their replacements from a second table.</summary>
+    private static async Task ReplaceCutOffBesideSiteAsync(Deployment cluster)
+    {
+        var site = cluster.StartSite();
+        await cluster.World.PassAsync(3);
+        var old = cluster.Wanted;
+        var cut = cluster.Faults.CutAsync([1, 2, 3], [site.Machine, 5, 6, 7], seconds: 60);
+        await cluster.World.PassAsync(20);
+        old.ForEach(cluster.DeleteByForce);
+        await cluster.World.PassAsync(0.5);
+        await site.Node.JoinAsync([$"{cluster.World.Network.AddressOf(cluster[0].Machine)}"]); // its next poll of the seeds may come too late
+        await cut;
+        await cluster.World.PassAsync(40);
+
+        var first = await old[0].Node.GetTableStatusAsync();
+        var latest = await cluster[0].Node.GetTableStatusAsync();
+        if (latest.Incarnation != first.Incarnation)
+        {
+            throw new ViolationException("one-table", "new silos have a table of their own beside voters that still run");
+        }
+
+        await Task.WhenAll([site.StopAsync(), .. old.Select(cluster.StopAsync)]);
     }
 
     /// <summary>A front end outlives all silos, and must then use the table of the new ones.</summary>
