@@ -16,7 +16,7 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     private readonly OutboundPipeline _middleware = messaging.Outbound;
     private readonly TimeProvider _time = messaging.Time;
     private readonly HostedMessages _hosted = messaging.Hosted;
-    private readonly MessageHostLink _hostLink = messaging.HostLink;
+    private readonly MessageSender _sender = messaging.Sender;
     private readonly PayloadReaders _readers = messaging.Sender.Readers;
 
     /// <summary>Starts a call. All errors are reported through the returned task.</summary>
@@ -26,7 +26,7 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
         var running = _middleware.IsEmpty ? SendAsync(call, ref measurement, cancellationToken) : RunMiddlewareAsync(call, cancellationToken);
         if (measurement.Series is null)
         {
-            return running;
+            return running; // no metrics are collected, or Start has taken over the measurement
         }
 
         if (running.IsCompletedSuccessfully && !measurement.IsSampled)
@@ -102,7 +102,7 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
 
         try
         {
-            _hostLink.ThrowIfSilosAreUnknown(call.Target, call.Type);
+            _sender.ThrowIfSilosAreUnknown(call.Target, call.Type);
             return _hosted.CaptureContext(call.Type) is { } context
                 ? StartTracedAsync(AddContext(call, context), ref measurement, cancellationToken)
                 : StartTracedAsync(call, ref measurement, cancellationToken);

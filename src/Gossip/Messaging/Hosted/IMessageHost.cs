@@ -1,0 +1,41 @@
+using System.ComponentModel;
+using System.Diagnostics;
+
+namespace Gossip;
+
+/// <summary>
+/// A framework in which the application's handlers run, such as an Orleans silo. A node from dependency injection uses the one that is registered there.
+/// Applications use middleware instead. Inline handlers, streams and the messages of libraries (numbers below 127) do not pass the host.
+/// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public interface IMessageHost
+{
+    /// <summary>The metadata key that a host sets while it runs no handlers. Senders then prefer the other members.</summary>
+    /// <remarks>The value <c>stopping</c> says that the node is about to stop.</remarks>
+    const string PausedKey = Silos.SiloMetadata.PausedKey;
+
+    /// <summary>The key of the header for the caller's context. Its value can have 128 KiB, beside the limits of the other headers.</summary>
+    const string ContextKey = Messaging.ContextHeader.Key;
+
+    /// <summary>The source of the host's own spans. Its listeners get the spans of handlers while the source <c>Gossip</c> has none. Read once.</summary>
+    ActivitySource? TraceSource => null;
+
+    /// <summary>The timeout of the messages, requests and publications whose options set none. Null for the library's 5 s. Read once.</summary>
+    TimeSpan? DefaultTimeout => null;
+
+    /// <summary>Gets a header with the caller's ambient context, for a message that is being sent. Null if there is none.</summary>
+    KeyValuePair<string, string>? CaptureContext();
+
+    /// <summary>Makes the sender's context the ambient one for the middleware. Called before <see cref="RunAsync"/>, if the node has middleware.</summary>
+    /// <param name="context">The message.</param>
+    void EnterMiddleware(MessageContext context)
+    {
+    }
+
+    /// <summary>Runs a handler as soon as the host can serve it.</summary>
+    /// <param name="context">The message.</param>
+    /// <param name="handler">The handler.</param>
+    /// <param name="cancellationToken">The handler's token.</param>
+    /// <returns>The handler's result. Null if the host is stopping and did not call the handler: the sender gets <see cref="SendOutcome.Refused"/>.</returns>
+    ValueTask<MessagePayload?> RunAsync(MessageContext context, MessageNext handler, CancellationToken cancellationToken);
+}

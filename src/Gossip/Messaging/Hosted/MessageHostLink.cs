@@ -1,0 +1,82 @@
+using System.ComponentModel;
+using Gossip.Messaging;
+using Gossip.Runtime;
+using Gossip.Silos;
+
+namespace Gossip;
+
+/// <summary>Lets an <see cref="IMessageHost"/> decide which silos get the application's messages. For the Orleans provider, and not for applications.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class MessageHostLink
+{
+    private readonly SiloRoster _roster;
+    private readonly SiloSignals _signals;
+    private readonly Func<CancellationToken, Task>? _beforeServing;
+    private TaskCompletionSource _deathNotice = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary><paramref name="beforeServing"/> starts the subscriptions that must exist when the silo begins to serve.</summary>
+    internal MessageHostLink(INodeContext node, MessagingService messaging, ISubscriptionExchange subscriptions, Func<CancellationToken, Task>? beforeServing)
+    {
+        _roster = messaging.Silos;
+        _beforeServing = beforeServing;
+        var requests = new NoticeRequests(node, messaging);
+        var notices = new SiloNotices(node, _roster, subscriptions, requests.SendAsync);
+        requests.Serve(notices);
+        _signals = new SiloSignals(node, notices);
+    }
+
+    /// <summary>The members whose silos have neither left nor been declared dead by Orleans. It is the same object until they change.</summary>
+    public IReadOnlyList<ClusterMember> Silos => _roster.Audience.LivingSilos;
+
+    /// <inheritdoc cref="Audience.ListUnreached"/>
+    internal IReadOnlyList<string> Unreached => _roster.Audience.ListUnreached();
+
+    /// <summary>Gets all forms of a payload as bytes, so that a grain call can carry them. Null if the payload has only the form that it shows.</summary>
+    public static byte[]? Pack(MessagePayload payload) => payload.Bundle is { } bundle ? BundleFormat.Encode(bundle).ToArray() : null;
+
+    /// <summary>Reverses <see cref="Pack"/>.</summary>
+    public static MessagePayload Unpack(byte[] packed) => BundleFormat.Open(BundleFormat.Kind, packed);
+
+    /// <summary>Creates a target for one silo, which can be the sender's own.</summary>
+    /// <param name="address">The value of the silo's metadata key <c>orleans.silo</c>.</param>
+    public static Target TargetOf(string address)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(address);
+        return new SingleSilo(address);
+    }
+
+    /// <summary>Sets the node's copy of Orleans' membership.</summary>
+    /// <param name="states">The state of each silo, by the value of its metadata key <c>orleans.silo</c>. Do not change it afterwards.</param>
+    public void Follow(IReadOnlyDictionary<string, MessageHostState> states)
+    {
+        ArgumentNullException.ThrowIfNull(states);
+        _roster.TakeMembership(states);
+    }
+
+    /// <summary>Records why Orleans' membership cannot be read, until the next <see cref="Follow"/>.</summary>
+    /// <param name="cause">The text of the <see cref="MemberUnreachableException"/> that the application's calls throw while the node knows no silo.</param>
+    public void ReportMembershipFailure(string cause)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(cause);
+        _roster.TakeMembershipFailure(cause);
+    }
+
+    /// <summary>Waits until another silo says that Orleans has declared this silo dead. It repeats that while this silo runs.</summary>
+    public Task WaitForDeathNoticeAsync(CancellationToken cancellationToken) => Volatile.Read(ref _deathNotice).Task.WaitAsync(cancellationToken);
+
+    /// <summary>Makes all senders wait for this node from now on. Call it just before the silo becomes active. It waits for a silent node for 2 s.</summary>
+    public async Task BeginServingAsync(CancellationToken cancellationToken)
+    {
+        if (_beforeServing is not null)
+        {
+            await _beforeServing(cancellationToken).ConfigureAwait(false);
+        }
+
+        await _signals.AnnounceServingAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Makes all senders go on without this node. Call it before the handlers close. It waits for a silent node for 2 s.</summary>
+    public Task EndServingAsync(CancellationToken cancellationToken) => _signals.AnnounceStoppingAsync(cancellationToken);
+
+    internal void OnDeathNotice() => Interlocked.Exchange(ref _deathNotice, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+}

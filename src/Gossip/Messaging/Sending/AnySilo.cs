@@ -1,0 +1,98 @@
+using Gossip.Primitives;
+using Gossip.Runtime;
+using Gossip.Silos;
+
+namespace Gossip.Messaging;
+
+/// <summary>Sends a message or request to any one member. If a silo refuses it unhandled, another member gets it within the same timeout.</summary>
+/// <remarks>A full silo refuses it while another one is left to try. At the last one it waits.</remarks>
+internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath sends, OutboundCalls calls)
+{
+    public async ValueTask<SendResult> SendAsync(OutboundCall<SendOptions> call, CancellationToken cancellationToken)
+    {
+        var deadline = host.TimeProvider.GetTicks() + call.Options.Timeout.Ticks;
+        call = call with { Payload = call.Payload.Copy() }; // the caller may reuse its memory before a second attempt
+        while (true)
+        {
+            call = call with { Options = call.Options with { MovesOn = HasChoice(call.Target, call.Type) } };
+            var result = await sends.RunAsync(call, cancellationToken).ConfigureAwait(false);
+            if (result.Targets is not [{ Outcome: SendOutcome.Refused } refused] || !Refusal.IsBeforeHandling(refused.Error))
+            {
+                return result;
+            }
+
+            var others = call.Target.Without(refused.Target.Id);
+            var left = TimeLeft(deadline);
+            if (left <= TimeSpan.Zero || !IsSilo(refused.Target, call.Type) || !HasRecipient(others, call.Type))
+            {
+                return result;
+            }
+
+            call = call with { Target = others, Options = call.Options with { Timeout = left } };
+        }
+    }
+
+    public async Task<MessagePayload> RequestAsync(Target among, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
+    {
+        var deadline = host.TimeProvider.GetTicks() + options.Timeout.Ticks;
+        while (true)
+        {
+            var chosen = calls.ChooseOne(among, type);
+
+            // An idempotent request that cannot move on is repeated at the same node.
+            var mayMoveOn = options.IsIdempotent && IsSilo(chosen.Instance, type) && HasRecipient(among.Without(chosen.Instance.Id), type);
+            var attempt = options with { IsIdempotent = options.IsIdempotent && !mayMoveOn, MovesOn = HasChoice(among, type) };
+            try
+            {
+                return await calls.RequestCoreAsync(chosen.ToTarget(), type, payload, attempt, cancellationToken).ConfigureAwait(false);
+            }
+            catch (RequestException e) when (MayRepeat(e, mayMoveOn))
+            {
+                var wasSilo = chosen.Standing.IsSilo || IsSilo(chosen.Instance, type);
+                var others = among.Without(chosen.Instance.Id);
+                var left = TimeLeft(deadline);
+                if (left <= TimeSpan.Zero || !wasSilo || !HasRecipient(others, type))
+                {
+                    throw;
+                }
+
+                among = others;
+                options = options with { Timeout = left };
+            }
+        }
+    }
+
+    private static bool MayRepeat(RequestException error, bool isIdempotent) => error switch
+    {
+        RequestRefusedException refused when Refusal.IsBeforeHandling(refused.Reason) => true,
+        UnknownEncodingException => false,
+        RequestRefusedException or MemberUnreachableException => isIdempotent,
+        _ => false,
+    };
+
+    /// <summary>Whether several silos of a target could answer now.</summary>
+    private bool HasChoice(Target target, int type)
+    {
+        var ready = 0;
+        foreach (var recipient in sender.Resolve(target is OneOf oneOf ? oneOf.Among : target, type))
+        {
+            if (recipient.Preference == Preference.Ready)
+            {
+                ready++;
+            }
+
+            if (ready > 1)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private bool IsSilo(NodeInstance node, int type) => sender.AudienceFor(type).StandingOf(node).IsSilo;
+
+    private bool HasRecipient(Target target, int type) => sender.Resolve(target, type).Any(static recipient => recipient.IsPresent);
+
+    private TimeSpan TimeLeft(long deadline) => TimeSpan.FromTicks(deadline - host.TimeProvider.GetTicks());
+}

@@ -1,0 +1,70 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Silos;
+
+/// <summary>Remembers the node of each silo until Orleans declares the silo dead, because a client forgets all members while none answers.</summary>
+internal sealed class SiloMemory
+{
+    private Dictionary<string, ClusterMember> _byAddress = [];
+
+    /// <summary>Records the silos of a view.</summary>
+    /// <returns>The view's members with the silos that it has forgotten, and the active silos that no view has had. Both are ordered by id.</returns>
+    public (List<ClusterMember> Members, ImmutableArray<UnfoundSilo> Unfound) Update(ClusterView view, IReadOnlyDictionary<string, MessageHostState> membership)
+    {
+        var forgotten = RecordAndFindForgotten(view, membership);
+        var unfound = membership.Where(row => row.Value == MessageHostState.Active && !_byAddress.ContainsKey(row.Key))
+            .Select(static row => new UnfoundSilo(row.Key, IsActive: true))
+            .OrderBy(static silo => silo.Instance.Id);
+        return (Merge(view, forgotten), [.. unfound]);
+    }
+
+    private static List<ClusterMember> Merge(ClusterView view, List<ClusterMember> forgotten)
+    {
+        if (forgotten.Count == 0)
+        {
+            return [.. view.Members];
+        }
+
+        var byId = view.Members.ToDictionary(static member => member.Id);
+        foreach (var silo in forgotten.OrderBy(static silo => silo.Instance.Generation))
+        {
+            // Any other member with this id has restarted, so the forgotten silo has ended.
+            if (view.Find(silo.Id) is not { } member || IsReturning(member, silo))
+            {
+                byId[silo.Id] = silo;
+            }
+        }
+
+        return [.. byId.Values.OrderBy(static member => member.Id)];
+    }
+
+    /// <summary>Whether a client has found a forgotten silo again, but not yet its tags. Until then, the remembered ones count.</summary>
+    private static bool IsReturning(ClusterMember member, ClusterMember remembered) =>
+        member is { IsPresent: true, AwaitsFacts: true } && member.Instance == remembered.Instance;
+
+    private List<ClusterMember> RecordAndFindForgotten(ClusterView view, IReadOnlyDictionary<string, MessageHostState> membership)
+    {
+        var before = _byAddress;
+        _byAddress = new(StringComparer.Ordinal);
+        foreach (var member in view.Members)
+        {
+            if (SiloMetadata.AddressOf(member) is { } address)
+            {
+                _byAddress[address] = member;
+            }
+        }
+
+        List<ClusterMember> forgotten = [];
+        foreach (var (address, state) in membership)
+        {
+            if (state != MessageHostState.Dead && !_byAddress.ContainsKey(address) && before.TryGetValue(address, out var last))
+            {
+                var silo = last.State == MemberState.Left ? last : last with { State = MemberState.Dead };
+                _byAddress[address] = silo;
+                forgotten.Add(silo);
+            }
+        }
+
+        return forgotten;
+    }
+}

@@ -1,0 +1,201 @@
+using System.Diagnostics.CodeAnalysis;
+using Gossip;
+using Gossip.Silos;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>
+/// Ties the gossip node to the silo's lifetime. The node starts before the silo listens, and stops after the silo has marked itself dead in the
+/// table. The node is started on first use, either by the silo's lifecycle or by a tool that uses the table without a silo. The service container disposes the
+/// node, even if the silo never started.
+/// </summary>
+internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IHealthCheckParticipant
+{
+    /// <summary>
+    /// The lifecycle stage of the node, which is also that of Orleans' listeners. This stage starts before the silo needs the table. The silo's last write to
+    /// the table happens while the next higher stage stops. Stages stop in reverse order, so the node is still running then.
+    /// </summary>
+    private const int Stage = ServiceLifecycleStage.RuntimeInitialize - 1;
+
+    /// <summary>The stage at which the node starts beside another provider. Orleans has then read its table, and listed this silo as joining.</summary>
+    private const int BesideStage = ServiceLifecycleStage.AfterRuntimeGrainServices + 1;
+
+    /// <summary>
+    /// How long this silo waits for gossip to detect that a killed silo at the same address is dead, as a fraction of <c>InitializationTimeout</c>. By default
+    /// that is 45 s, which is longer than the detection takes.
+    /// </summary>
+    private const double AddressWaitFraction = 0.25;
+
+    private readonly IServiceProvider _services;
+    private readonly GossipClusteringOptions _options;
+    private readonly NodeStart _start;
+    private readonly NodeStop _stop;
+    private readonly TableChoice _table;
+    private readonly ILogger _logger;
+    private volatile bool _isListed;
+    private volatile bool _isStopping;
+
+    public SiloNode(GossipNode node, NodeStop stop, IOptions<GossipClusteringOptions> options, IServiceProvider services, ILogger<SiloNode> logger)
+    {
+        Node = node;
+        _stop = stop;
+        _options = options.Value;
+        _services = services;
+        _logger = logger;
+        _table = services.GetRequiredService<TableChoice>();
+        _start = new NodeStart(node, StartNodeAsync);
+        var host = services.GetService<IHostApplicationLifetime>();
+        Stopping = host?.ApplicationStopping ?? CancellationToken.None;
+        Supersession = new TableSupersession(host, logger);
+    }
+
+    public GossipNode Node { get; }
+
+    /// <summary>Tracks whether the other members have replaced this silo's table with a successor table.</summary>
+    public TableSupersession Supersession { get; }
+
+    /// <summary>The silo of this process, or null in a tool that only uses the table.</summary>
+    public SiloAddress? Silo { get; private set; }
+
+    /// <summary>The first lifecycle stage at which the node is running.</summary>
+    public int RunningStage => (_table.IsBeside ? BesideStage : Stage) + 1;
+
+    /// <summary>Whether the node has no seeds but the rows of another provider's table.</summary>
+    public bool IsFoundThroughOrleans => _options.SeedProviders.OfType<SiloSeeds>().Any();
+
+    /// <summary>Whether nodes that start at the same time can find this one yet.</summary>
+    public bool CanBeFound => _isListed || !IsFoundThroughOrleans;
+
+    /// <summary>Fires when the host begins to stop.</summary>
+    public CancellationToken Stopping { get; }
+
+    public bool IsStopping => _isStopping || Stopping.IsCancellationRequested;
+
+    /// <summary>Whether no other silo can be reached.</summary>
+    public bool IsAlone =>
+        Node.State != GossipNodeState.Running || Node.View.Present.All(member => member.IsLocal || SiloAddressMetadata.SiloOf(member) is null);
+
+    /// <summary>Whether the table can be read within a timeout. A successful read proves that a majority of the table's voters is reachable.</summary>
+    public async Task<bool> HasMajorityAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(timeout);
+        try
+        {
+            await Node.Table.ReadAllAsync(timeoutSource.Token).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
+    /// <inheritdoc cref="NodeStart.WaitAsync"/>
+    public Task StartAsync(CancellationToken cancellationToken) => _start.WaitAsync(cancellationToken);
+
+    /// <summary>
+    /// Waits until gossip shows no other live silo at this silo's address. If this silo joined without waiting, Orleans would declare the other silo dead,
+    /// because it treats the newest silo at an address as a restart.
+    /// </summary>
+    /// <exception cref="GossipClusteringException">Another silo still has the address after the wait, so it is running.</exception>
+    public async Task WaitUntilAddressIsFreeAsync(CancellationToken cancellationToken)
+    {
+        if (FindOtherSiloAtSameAddress() is null)
+        {
+            return;
+        }
+
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(_options.InitializationTimeout * AddressWaitFraction);
+        try
+        {
+            await foreach (var _ in Node.WatchAsync(timeoutSource.Token).ConfigureAwait(false))
+            {
+                if (FindOtherSiloAtSameAddress() is null)
+                {
+                    return;
+                }
+            }
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new GossipClusteringException(
+                $"Another silo runs at this silo's address, {Silo!.Endpoint}. Its gossip node is at {FindOtherSiloAtSameAddress()?.Address}. "
+                + "Give each silo its own address, with ConfigureEndpoints(advertisedIP, siloPort, gatewayPort) or in section Orleans:Endpoints.");
+        }
+    }
+
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        lifecycle.Subscribe(nameof(SiloNode), Stage, new Observer(static _ => Task.CompletedTask, StopAsync));
+        lifecycle.Subscribe(nameof(SiloNode), RunningStage - 1, _table.IsBeside ? StartBesideAsync : StartAsync);
+        lifecycle.Subscribe(nameof(SiloNode), ServiceLifecycleStage.Last, new Observer(static _ => Task.CompletedTask, BeginStop));
+    }
+
+    public bool CheckHealth(DateTime lastCheckTime, [NotNullWhen(false)] out string? reason)
+    {
+        var isHealthy = Node.State == GossipNodeState.Running || IsStopping || _table.IsBeside;
+        reason = isHealthy ? null : $"The gossip node of this silo is {Node.State}.";
+        return reason is null;
+    }
+
+    private global::Gossip.ClusterMember? FindOtherSiloAtSameAddress() =>
+        Silo is null
+            ? null
+            : Node.View.Present.FirstOrDefault(member =>
+                !member.IsLocal && SiloAddressMetadata.SiloOf(member) is { } other && other.Endpoint.Equals(Silo.Endpoint));
+
+    private async Task StartBesideAsync(CancellationToken cancellationToken)
+    {
+        _isListed = true;
+        await StartAsync(cancellationToken).ConfigureAwait(false);
+        await _services.GetRequiredService<SplitGuard>().CheckMembersAsync(Node, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task StartNodeAsync()
+    {
+        Silo = _services.GetService<ILocalSiloDetails>()?.SiloAddress;
+        if (Silo is not null)
+        {
+            _options.Metadata[SiloMetadata.AddressKey] = SiloRow.KeyOf(Silo);
+            _options.Metadata[SiloMetadata.PausedKey] = SiloMetadata.Starting; // until HandlerLifecycle deletes it
+        }
+
+        if (Silo is not null && _table.ReplacesAnother)
+        {
+            await _services.GetRequiredService<SplitGuard>().CheckReplacedAsync(Silo, Stopping).ConfigureAwait(false);
+        }
+
+        if (!CanBeFound && _options.Table is { InitialNodes: > 1 })
+        {
+            LogUsedEarly();
+        }
+
+        await Node.StartAsync(Stopping).ConfigureAwait(false);
+    }
+
+    [LoggerMessage(EventId = 71, Level = LogLevel.Warning,
+        Message = "The store or a lock is used before Orleans has listed this silo, and the voters find each other by that list. A call that holds up the "
+            + "silo's start can fail. Make it in AddStartupTask at the default stage, or in a hosted service after UseOrleans. Or set Gossip:Seeds.")]
+    private partial void LogUsedEarly();
+
+    private Task BeginStop(CancellationToken cancellationToken)
+    {
+        _isStopping = true;
+        return Task.CompletedTask;
+    }
+
+    private Task StopAsync(CancellationToken cancellationToken) => _stop.RequestAsync(Node, cancellationToken);
+
+    private sealed class Observer(Func<CancellationToken, Task> start, Func<CancellationToken, Task> stop) : ILifecycleObserver
+    {
+        public Task OnStart(CancellationToken cancellationToken = default) => start(cancellationToken);
+
+        public Task OnStop(CancellationToken cancellationToken = default) => stop(cancellationToken);
+    }
+}
