@@ -14,6 +14,8 @@ namespace Orleans.Clustering.Gossip.Tests;
 [Real]
 public sealed class ShutdownTimeoutTests
 {
+    private const int LastWrites = 200;
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -34,6 +36,7 @@ public sealed class ShutdownTimeoutTests
             options.Table = new TableOptions { Founding = TableFounding.Never };
         });
         await heir.Store.IncrementAsync("count", cancellationToken: Token);
+        var work = FinishWorkAsync(voter, await voter.Locks.AcquireAsync("work", cancellationToken: Token));
 
         if (isSignalled)
         {
@@ -42,8 +45,9 @@ public sealed class ShutdownTimeoutTests
 
         await host.StopAsync(Token);
 
+        await work.InTime();
         await Awaiting.UntilAsync(async () => await heir.GetTableStatusAsync(Token) is { IsVoter: true, IsAvailable: true });
-        Assert.Equal(3, await heir.Store.IncrementAsync("count", cancellationToken: Token));
+        Assert.Equal(LastWrites + 3, await heir.Store.IncrementAsync("count", cancellationToken: Token));
     }
 
     [Theory]
@@ -60,6 +64,19 @@ public sealed class ShutdownTimeoutTests
         await host.StopAsync(new CancellationToken(canceled: true)).InTime();
 
         Assert.Equal(GossipNodeState.Stopped, node.State);
+    }
+
+    /// <summary>On loopback, the hand-over alone can win the race against a stop that does not wait.</summary>
+    private static async Task FinishWorkAsync(GossipNode node, GossipLock held)
+    {
+        await using (held)
+        {
+            await Task.Delay(Timeout.Infinite, held.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            for (var i = 0; i < LastWrites; i++)
+            {
+                await node.Store.IncrementAsync("count", cancellationToken: Token);
+            }
+        }
     }
 
     private static IHost Build(LocalCluster cluster, bool isSilo, SlowService service)
