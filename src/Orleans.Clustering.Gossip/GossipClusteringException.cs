@@ -3,8 +3,8 @@ using Gossip;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// Thrown when a silo cannot use the cluster's membership table or store, or when another silo runs at the same address. The message names the cause and the
-/// nodes involved.
+/// Thrown when a silo cannot use the cluster's membership table or store, when another silo runs at the same address, or when an order to a silo
+/// fails. The message names the cause and the nodes involved.
 /// </summary>
 public sealed class GossipClusteringException : GossipException
 {

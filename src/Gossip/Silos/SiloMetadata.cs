@@ -15,6 +15,9 @@ internal static class SiloMetadata
     public const string Starting = "starting";
     public const string Stopping = "stopping";
 
+    /// <summary>Exists while the silo is cordoned. Its text is for operators: <c>cordoned</c>, <c>draining</c> or <c>drained</c>.</summary>
+    public const string CordonKey = "orleans.cordon";
+
     /// <summary>Gets the address of a member's silo, or null if it has none.</summary>
     public static string? AddressOf(ClusterMember member) => TextOf(member, AddressKey);
 
@@ -23,6 +26,10 @@ internal static class SiloMetadata
     public static bool IsStarting(ClusterMember member) => TextOf(member, PausedKey) == Starting;
 
     public static bool IsStopping(ClusterMember member) => member.State == MemberState.Leaving || TextOf(member, PausedKey) == Stopping;
+
+    public static bool IsCordoned(ClusterMember member) => member.Metadata.ContainsKey(CordonKey);
+
+    public static string? CordonOf(ClusterMember member) => TextOf(member, CordonKey);
 
     private static string? TextOf(ClusterMember member, string key) => member.Metadata.TryGet(key, out string? text) ? text : null;
 }

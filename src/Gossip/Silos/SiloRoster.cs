@@ -107,7 +107,7 @@ internal sealed class SiloRoster(INodeContext node)
         {
             if (SiloSignals.Read(member, _notices.GetValueOrDefault(member.Instance)) is { } announced)
             {
-                silos[member.Id] = new Standing(SiloRule.Decide(announced, FindInOrleans(member)));
+                silos[member.Id] = new Standing(SiloRule.Decide(announced, FindInOrleans(member)), SiloMetadata.IsCordoned(member));
             }
         }
 

@@ -5,6 +5,9 @@ internal enum Preference
 {
     Ready,
 
+    /// <summary>It would answer at once, but an operator wants no new work there.</summary>
+    Cordoned,
+
     /// <summary>Its handlers are closed, so the message would wait.</summary>
     Paused,
 
@@ -16,7 +19,7 @@ internal enum Preference
 }
 
 /// <summary>What the state of a member's silo means to a sender. The default value is that of a member without a silo.</summary>
-internal readonly struct Standing(SiloState? state)
+internal readonly struct Standing(SiloState? state, bool isCordoned)
 {
     /// <summary>Also true for an Orleans client that is a member, because its handlers open and close as those of a silo do.</summary>
     public bool IsSilo => state is not null;
@@ -29,6 +32,8 @@ internal readonly struct Standing(SiloState? state)
 
     /// <summary>Whether a message to a group succeeds although it has not reached the member's handler.</summary>
     public bool IsExcused => state == SiloState.Stopping;
+
+    public bool IsCordoned => isCordoned;
 
     public bool IsGone => state == SiloState.Gone;
 
@@ -45,6 +50,11 @@ internal readonly struct Standing(SiloState? state)
             return Preference.Doubtful;
         }
 
-        return SiloMetadata.IsPaused(member) ? Preference.Paused : Preference.Ready;
+        if (SiloMetadata.IsPaused(member))
+        {
+            return Preference.Paused;
+        }
+
+        return isCordoned ? Preference.Cordoned : Preference.Ready;
     }
 }

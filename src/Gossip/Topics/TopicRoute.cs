@@ -87,26 +87,44 @@ internal sealed class TopicRoute
         new([.. sent.Targets.RemoveAll(Excuses).Select(static result => new PublishedTarget(result.Target, QueueGroup: null, result.Outcome, result.Error))]);
 }
 
-/// <summary>The nodes of a queue group. They take turns, and suspected ones are tried last, as are silos that start or stop.</summary>
-internal sealed class QueueGroupRoute(string name, ClusterMember[] members, Audience audience)
+/// <summary>The nodes of a queue group, which take turns. Cordoned silos come after the others. Last are suspects, and silos that start or stop.</summary>
+internal sealed class QueueGroupRoute
 {
-    private readonly NodeInstance[] _alive = [.. members.Where(member => IsReady(member, audience)).Select(static member => member.Instance)];
-    private readonly NodeInstance[] _suspected = [.. members.Where(member => !IsReady(member, audience)).Select(static member => member.Instance)];
+    private readonly NodeInstance[] _ready;
+    private readonly NodeInstance[] _cordoned;
+    private readonly NodeInstance[] _doubtful;
 
-    public string Name => name;
+    public QueueGroupRoute(string name, ClusterMember[] members, Audience audience)
+    {
+        Name = name;
+        var ready = Array.FindAll(members, member => IsReady(member, audience));
+        _ready = [.. ready.Where(member => !audience.StandingOf(member).IsCordoned).Select(static member => member.Instance)];
+        _cordoned = [.. ready.Where(member => audience.StandingOf(member).IsCordoned).Select(static member => member.Instance)];
+        _doubtful = [.. members.Where(member => !IsReady(member, audience)).Select(static member => member.Instance)];
+    }
 
-    public int Count => _alive.Length + _suspected.Length;
+    public string Name { get; }
+
+    public int Count => _ready.Length + _cordoned.Length + _doubtful.Length;
 
     /// <summary>Whether an outcome shows that no subscription began to handle the message, so that the group's next node may get it.</summary>
     public static bool AllowsFailover(SendOutcome outcome) => outcome is SendOutcome.Unreachable or SendOutcome.NoHandler or SendOutcome.Refused;
 
     /// <summary>Whether a later attempt has a node that is likely to answer. Otherwise a call had better wait at a full one.</summary>
-    public bool HasReadyAfter(int attempt) => attempt + 1 < _alive.Length;
+    public bool HasReadyAfter(int attempt) => attempt + 1 < _ready.Length;
 
     /// <summary>Gets the node for an attempt, from 0 to <see cref="Count"/> - 1. <paramref name="turn"/> rises with each publication.</summary>
-    public NodeInstance Candidate(int turn, int attempt) => attempt < _alive.Length
-        ? _alive[((uint)turn + attempt) % _alive.Length]
-        : _suspected[((uint)turn + attempt - _alive.Length) % _suspected.Length];
+    public NodeInstance Candidate(int turn, int attempt)
+    {
+        var position = (uint)turn + attempt;
+        if (attempt < _ready.Length)
+        {
+            return _ready[position % _ready.Length];
+        }
+
+        var others = attempt < _ready.Length + _cordoned.Length ? _cordoned : _doubtful;
+        return others[(position - _ready.Length) % others.Length];
+    }
 
     public static bool IsReady(ClusterMember member, Audience audience) => member.State != MemberState.Suspect && !audience.StandingOf(member).IsBystander;
 }

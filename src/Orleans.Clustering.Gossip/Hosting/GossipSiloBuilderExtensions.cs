@@ -75,6 +75,7 @@ public static class GossipSiloBuilderExtensions
         services.AddSingleton<IPostConfigureOptions<GossipClusteringOptions>>(static provider => provider.GetRequiredService<KubernetesPod>());
         services.PostConfigure<GossipClusteringOptions>(options => KeepVersionsRising(options, services));
         services.AddPlacementFilter<RequireTagStrategy, RequireTagDirector>(ServiceLifetime.Transient); // each grain class has its own tags
+        services.AddSingleton<IConfigureGrainContextProvider, IgnoredRuleWarning>();
         return GossipProviderBuilder.UsesLeases(builder.Configuration) ? builder.UseGossipLeases() : builder;
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip;
+using Gossip.Silos;
 
 namespace Orleans.Clustering.Gossip;
 
@@ -7,12 +8,21 @@ namespace Orleans.Clustering.Gossip;
 /// Maps Orleans silos to their gossip nodes and back, and looks up the tags of silos. It answers from this process's current view of the cluster,
 /// without a network call. It can be injected into grains, grain services and clients. A silo is dead when Orleans has declared it so.
 /// </summary>
+/// <remarks>It also cordons and drains the silos that call <c>AddGossipPlacement</c>.</remarks>
 public sealed class GossipSilos
 {
     private readonly GossipNode _node;
+    private readonly SiloOperator _operator;
     private volatile Index? _index;
 
-    internal GossipSilos(GossipNode node) => _node = node;
+    internal GossipSilos(GossipNode node, IServiceProvider services)
+    {
+        _node = node;
+        _operator = new SiloOperator(node, services);
+    }
+
+    /// <summary>The cordoned silos. Do not change the set.</summary>
+    internal HashSet<SiloAddress> Cordoned => GetIndex().Cordoned;
 
     /// <summary>
     /// Gets the gossip node of a silo, for example to pass to <see cref="Target.Node"/>. A restarted silo has a new <see cref="SiloAddress"/>, so its
@@ -50,15 +60,82 @@ public sealed class GossipSilos
     public IEnumerable<SiloAddress> WithTag(string tag) =>
         _node.Messages.HostLink.Silos.Where(member => member.HasTag(tag)).Select(SiloAddressMetadata.SiloOf).OfType<SiloAddress>();
 
-    private global::Gossip.ClusterMember? Find(SiloAddress silo)
+    /// <summary>Gets whether a silo is cordoned. That includes a silo that drains or is drained.</summary>
+    /// <param name="silo">The silo.</param>
+    /// <returns>False if the silo has no cordon, or is unknown.</returns>
+    public bool IsCordoned(SiloAddress silo)
     {
-        var (silos, index) = (_node.Messages.HostLink.Silos, _index);
+        ArgumentNullException.ThrowIfNull(silo);
+        return Cordoned.Contains(silo);
+    }
+
+    /// <summary>
+    /// Keeps new grains, and requests to any one silo, away from a silo, unless only cordoned silos qualify. The silo keeps its grains, and gets each message
+    /// to its tags. A restart ends the cordon.
+    /// </summary>
+    /// <param name="silo">The silo, which can be this one.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>A task that completes when the other silos know the cordon. It waits 2 s for a silent one.</returns>
+    /// <exception cref="GossipClusteringException">
+    /// The silo is unknown, does not answer, or lacks <c>AddGossipPlacement</c>. Or it is another silo, and lacks <c>AllowLeaveRequests</c>.
+    /// </exception>
+    public Task CordonAsync(SiloAddress silo, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(silo);
+        return _operator.SetCordonAsync(silo, isCordoned: true, cancellationToken);
+    }
+
+    /// <summary>Lifts the cordon of a silo, and cancels its drain. Grains that have moved do not return.</summary>
+    /// <param name="silo">The silo, which can be this one.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>A task that completes when the other silos know the change. It waits 2 s for a silent one.</returns>
+    /// <exception cref="GossipClusteringException">
+    /// The silo is unknown, does not answer, or lacks <c>AddGossipPlacement</c>. Or it is another silo, and lacks <c>AllowLeaveRequests</c>.
+    /// </exception>
+    public Task UncordonAsync(SiloAddress silo, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(silo);
+        return _operator.SetCordonAsync(silo, isCordoned: false, cancellationToken);
+    }
+
+    /// <summary>Cordons a silo, and migrates its grains with their state to other silos. If the silo is draining already, this follows that drain.</summary>
+    /// <param name="silo">The silo, which can be this one.</param>
+    /// <param name="progress">Gets a report about five times a second, and the result.</param>
+    /// <param name="cancellationToken">Ends the drain. The silo stays cordoned.</param>
+    /// <returns>The number of grains that have moved, and the grains that stayed, with their reasons.</returns>
+    /// <exception cref="GossipClusteringException">
+    /// The silo is unknown, does not answer, or lacks <c>AddGossipPlacement</c>. Or it is another silo, and lacks <c>AllowLeaveRequests</c>. Or another order
+    /// has cancelled the drain.
+    /// </exception>
+    public Task<MigrationReport> DrainAsync(SiloAddress silo, IProgress<MigrationReport>? progress = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(silo);
+        return _operator.DrainAsync(silo, progress, cancellationToken);
+    }
+
+    /// <summary>
+    /// Migrates all grains of the cluster whose silo lacks their tag, which <see cref="RequireTagAttribute"/> or <see cref="RequireTagFromAttribute{TRule}"/>
+    /// names. Call it after you have moved a tag to other silos.
+    /// </summary>
+    /// <param name="cancellationToken">Ends the migration.</param>
+    /// <returns>The number of grains that have moved, and the grains that stayed, with their reasons.</returns>
+    /// <exception cref="GossipClusteringException">A silo does not answer, or lacks <c>AddGossipPlacement</c>. The other silos have finished.</exception>
+    public Task<MigrationReport> MigrateMisplacedGrainsAsync(CancellationToken cancellationToken = default) =>
+        _operator.MigrateMisplacedAsync(cancellationToken);
+
+    private global::Gossip.ClusterMember? Find(SiloAddress silo) => GetIndex().Members.GetValueOrDefault(silo);
+
+    private Index GetIndex()
+    {
+        var silos = _node.Messages.HostLink.Silos;
+        var index = _index;
         if (index?.Silos != silos)
         {
-            _index = index = new Index(silos);
+            index = new Index(silos);
+            _index = index;
         }
 
-        return index.Members.GetValueOrDefault(silo);
+        return index;
     }
 
     /// <summary>
@@ -68,6 +145,8 @@ public sealed class GossipSilos
     private sealed class Index(IReadOnlyList<global::Gossip.ClusterMember> silos)
     {
         public IReadOnlyList<global::Gossip.ClusterMember> Silos { get; } = silos;
+
+        public HashSet<SiloAddress> Cordoned { get; } = [.. silos.Where(SiloMetadata.IsCordoned).Select(SiloAddressMetadata.SiloOf).OfType<SiloAddress>()];
 
         public Dictionary<SiloAddress, global::Gossip.ClusterMember> Members { get; } = silos
             .Select(static member => (Silo: SiloAddressMetadata.SiloOf(member), Member: member))

@@ -5,7 +5,7 @@ namespace Gossip;
 /// <summary>The ranges of message type numbers.</summary>
 public static class MessageTypeNumber
 {
-    /// <summary>The first number for other libraries that build on this library: 64. Lower numbers are reserved. Our own packages use 120 to 126.</summary>
+    /// <summary>The first number for other libraries that build on this library: 64. Lower numbers are reserved. Our own packages use 119 to 126.</summary>
     public const int FirstLibrary = 64;
 
     /// <summary>The number of a publication whose type is not registered: 127. Do not give it to a type of your own.</summary>

@@ -118,7 +118,7 @@ public abstract class Target
     /// Creates a target that picks one random member of another target for each message. Combine it with <see cref="Tag"/> to spread work over all
     /// members with a tag.
     /// </summary>
-    /// <remarks>A suspected or leaving member, or a silo that starts or stops, is picked only if no other is available.</remarks>
+    /// <remarks>A suspected or leaving member, or a silo that starts, stops or is cordoned, is picked only if no other is available.</remarks>
     /// <param name="among">The members to choose from.</param>
     /// <returns>The target. If there is no member to pick, a send returns an empty result.</returns>
     public static Target Random(Target among)

@@ -237,7 +237,7 @@ public class GossipOptions
 
     /// <summary>
     /// Whether other nodes may make this node leave the cluster, by using <see cref="IGossipMembers.RequestLeaveAsync"/> or <c>gossip leave</c>. A node in a
-    /// host then stops that host. If true, every member and client can do so. Default: false.
+    /// host then stops that host. It also allows orders to cordon or drain a silo. If true, every member and client can do so. Default: false.
     /// </summary>
     public bool AllowLeaveRequests { get; set; }
 

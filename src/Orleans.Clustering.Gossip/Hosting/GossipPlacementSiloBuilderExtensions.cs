@@ -1,0 +1,65 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
+using Orleans.Clustering.Gossip;
+using Orleans.Runtime.Placement;
+
+namespace Orleans.Hosting;
+
+/// <summary>Turns on cordons, drains, and tags that grains compute.</summary>
+public static class GossipPlacementSiloBuilderExtensions
+{
+    /// <summary>
+    /// Lets this silo be cordoned and drained (see <see cref="GossipSilos"/>), and makes it respect cordons and <see cref="RequireTagFromAttribute{TRule}"/>
+    /// when it places grains. The silo must also call <c>AddGossip</c> or <c>UseGossipClustering</c>. A rolling update can add or remove this call.
+    /// </summary>
+    /// <param name="builder">The silo builder.</param>
+    /// <param name="configure">Sets the options, or null for the defaults.</param>
+    /// <returns>The silo builder.</returns>
+    public static ISiloBuilder AddGossipPlacement(this ISiloBuilder builder, Action<GossipPlacementOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        var services = builder.Services;
+        if (configure is not null)
+        {
+            services.Configure(configure);
+        }
+
+        if (services.Any(static service => service.ServiceType == typeof(GrainMover)))
+        {
+            return builder;
+        }
+
+        services.AddSingleton(provider => new Placer(RequireSilos(provider), provider));
+        services.Replace(ServiceDescriptor.Singleton(static provider => new PlacementDirectorResolver(new NarrowedDirectors(provider))));
+        services.AddSingleton(provider => new OrleansActivations(services, provider));
+        services.AddSingleton<LocalGrains>().AddSingleton<IActivationWorkingSetObserver>(static provider => provider.GetRequiredService<LocalGrains>());
+        services.AddSingleton<TagRules>();
+        services.AddSingleton<GrainTags>().AddSingleton<IConfigureGrainContextProvider>(static provider => provider.GetRequiredService<GrainTags>());
+        services.AddSingleton(static provider => new MovePace(RequireRate(provider), TimeProvider.System));
+        services.AddSingleton(static provider => ActivatorUtilities.CreateInstance<GrainMover>(provider, RequireSilos(provider)));
+        services.AddParticipant<SiloDrain>().AddParticipant<MisplacedGrains>().AddParticipant<SiloOrderDesk>();
+        services.AddParticipant<StrayGrains>().AddParticipant<RebalancerPause>().AddParticipant<DrainOnStop>();
+        return builder;
+    }
+
+    private static IServiceCollection AddParticipant<T>(this IServiceCollection services)
+        where T : class, ILifecycleParticipant<ISiloLifecycle>
+    {
+        services.AddSingleton(static provider =>
+        {
+            RequireSilos(provider);
+            return ActivatorUtilities.CreateInstance<T>(provider);
+        });
+        return services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<T>());
+    }
+
+    private static GossipSilos RequireSilos(IServiceProvider provider) => provider.GetService<GossipSilos>() ?? throw new OrleansConfigurationException(
+        "AddGossipPlacement() needs the silo's gossip node. Also call silo.AddGossip() or silo.UseGossipClustering().");
+
+    private static int RequireRate(IServiceProvider provider)
+    {
+        var rate = provider.GetRequiredService<IOptions<GossipPlacementOptions>>().Value.MaxMovesPerSecond;
+        return rate > 0 ? rate : throw new OrleansConfigurationException($"GossipPlacementOptions.MaxMovesPerSecond is {rate}. Set it to 1 or more.");
+    }
+}

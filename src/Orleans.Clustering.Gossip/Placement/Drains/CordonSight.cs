@@ -1,0 +1,33 @@
+using Gossip;
+using Gossip.Silos;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Waits until gossip has spread a cordon or its end, so that the next placement after an order obeys it.</summary>
+internal static class CordonSight
+{
+    /// <summary>A silent node must not hold up an order or a stop for longer.</summary>
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(2);
+
+    /// <summary>Waits until this node sees a silo's state. Returns false if the time is up first.</summary>
+    public static async Task<bool> WaitAsync(GossipNode node, NodeId silo, bool isCordoned, CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(Limit);
+        Task seeing = node.WaitForViewAsync(view => view.Find(silo) is { } member && SiloMetadata.IsCordoned(member) == isCordoned, limit.Token);
+        await seeing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return seeing.IsCompletedSuccessfully;
+    }
+
+    /// <summary>Waits until the other silos see the state of this one. Returns the addresses of those that have not confirmed it. Never throws.</summary>
+    public static async Task<List<string>> FindUnawareAsync(GossipNode node, bool isCordoned, CancellationToken cancellationToken)
+    {
+        var others = node.Messages.HostLink.Silos
+            .Where(static member => !member.IsLocal && SiloMetadata.AddressOf(member) is not null && !SiloMetadata.IsStopping(member))
+            .ToList();
+        var kind = isCordoned ? OrderKind.SeeCordon : OrderKind.SeeNoCordon;
+        var questions = others.ConvertAll<Task>(silo => new SiloOrders(node, silo) { Timeout = Limit }.GiveAsync(kind, cancellationToken));
+        await Task.WhenAll(questions).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return [.. others.Where((_, index) => !questions[index].IsCompletedSuccessfully).Select(static silo => SiloMetadata.AddressOf(silo)!)];
+    }
+}

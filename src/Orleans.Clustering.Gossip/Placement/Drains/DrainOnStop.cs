@@ -1,0 +1,70 @@
+using Gossip;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Drains a stopping silo while it is still active, if <see cref="GossipPlacementOptions.DrainOnStop"/> is set.</summary>
+internal sealed partial class DrainOnStop(
+    SiloDrain drain, IOptions<GossipPlacementOptions> options, IOptions<HostOptions> host, IServiceProvider services, ILogger<DrainOnStop> logger)
+    : ILifecycleParticipant<ISiloLifecycle>
+{
+    private long? _hostStoppingAt;
+
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        if (options.Value.DrainOnStop)
+        {
+            services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(() => _hostStoppingAt = TimeProvider.System.GetTimestamp());
+            lifecycle.Subscribe(nameof(DrainOnStop), ServiceLifecycleStage.Active + 1, static _ => Task.CompletedTask, OnStopAsync);
+        }
+    }
+
+    private async Task OnStopAsync(CancellationToken cancellationToken)
+    {
+        // A silo that was declared dead has outdated state, which must not travel.
+        if (cancellationToken.IsCancellationRequested || services.GetRequiredService<ISiloStatusOracle>().CurrentStatus != SiloStatus.Active)
+        {
+            return;
+        }
+
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(GetTimeLeft());
+        try
+        {
+            await drain.StartAsync(limit.Token).ConfigureAwait(false);
+            await drain.Job!.Result.WaitAsync(limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            LogOutOfTime(drain.Job?.Progress.Moved ?? 0);
+        }
+        catch (GossipException e)
+        {
+            LogFailed(e);
+        }
+    }
+
+    /// <summary>The second half of the host's time is for Orleans and the node. Other hosted services may have used some of the first.</summary>
+    private TimeSpan GetTimeLeft()
+    {
+        var timeout = host.Value.ShutdownTimeout;
+        if (timeout == Timeout.InfiniteTimeSpan)
+        {
+            return timeout;
+        }
+
+        var used = _hostStoppingAt is { } since ? TimeProvider.System.GetElapsedTime(since) : TimeSpan.Zero;
+        var left = (timeout / 2) - used;
+        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
+    }
+
+    [LoggerMessage(87, LogLevel.Warning, "The drain before the stop has run out of time after {Moved} grains, so Orleans deactivates the others. "
+        + "Raise HostOptions.ShutdownTimeout or GossipPlacementOptions.MaxMovesPerSecond.")]
+    private partial void LogOutOfTime(int moved);
+
+    [LoggerMessage(88, LogLevel.Warning, "This silo stops without a drain, because it could not announce its cordon.")]
+    private partial void LogFailed(Exception error);
+}

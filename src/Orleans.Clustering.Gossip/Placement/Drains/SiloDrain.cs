@@ -1,0 +1,112 @@
+using System.Diagnostics.CodeAnalysis;
+using Gossip;
+using Gossip.Silos;
+using Microsoft.Extensions.Logging;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Cordons and drains this silo. The state is the node's metadata, so a restart ends it. Thread-safe.</summary>
+[SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release.")]
+internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, GrainMover mover, ILogger<SiloDrain> logger)
+    : ILifecycleParticipant<ISiloLifecycle>
+{
+    private const string Cordoned = "cordoned";
+    private const string Draining = "draining";
+    private const string Drained = "drained";
+
+    private readonly SemaphoreSlim _gate = new(1, 1);
+
+    /// <summary>The latest drain, or null.</summary>
+    public MoveJob? Job { get; private set; }
+
+    public void Participate(ISiloLifecycle lifecycle) =>
+        lifecycle.Subscribe(nameof(SiloDrain), ServiceLifecycleStage.Active, static _ => Task.CompletedTask, _ => CancelJobAsync());
+
+    public Task CordonAsync(CancellationToken cancellationToken) => InTurnAsync(
+        async () =>
+        {
+            if (!SiloMetadata.IsCordoned(node.View.Local))
+            {
+                await SetStateAsync(Cordoned).ConfigureAwait(false);
+            }
+
+            await ConfirmAsync(isCordoned: true, cancellationToken).ConfigureAwait(false);
+        },
+        cancellationToken);
+
+    public Task UncordonAsync(CancellationToken cancellationToken) => InTurnAsync(
+        async () =>
+        {
+            await CancelJobAsync().ConfigureAwait(false);
+            await node.DeleteMetadataAsync(SiloMetadata.CordonKey, CancellationToken.None).ConfigureAwait(false);
+            LogState("open to new grains");
+            await ConfirmAsync(isCordoned: false, cancellationToken).ConfigureAwait(false);
+        },
+        cancellationToken);
+
+    /// <summary>Starts a <see cref="Job"/>, unless one is running.</summary>
+    public Task StartAsync(CancellationToken cancellationToken) => InTurnAsync(
+        async () =>
+        {
+            if (Job is not { IsRunning: true })
+            {
+                await SetStateAsync(Draining).ConfigureAwait(false);
+                await ConfirmAsync(isCordoned: true, cancellationToken).ConfigureAwait(false);
+                Job = new MoveJob(new MoveRun(mover, grains.All, StayReason.Busy), OnEndedAsync);
+            }
+        },
+        cancellationToken);
+
+    /// <summary>Ends the drain, also one that is just starting. The cordon stays.</summary>
+    public Task CancelAsync(CancellationToken cancellationToken) => InTurnAsync(CancelJobAsync, cancellationToken);
+
+    private Task CancelJobAsync() => Job?.CancelAsync() ?? Task.CompletedTask;
+
+    private async Task InTurnAsync(Func<Task> change, CancellationToken cancellationToken)
+    {
+        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await change().ConfigureAwait(false);
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
+    private async Task SetStateAsync(string state)
+    {
+        await node.SetMetadataAsync(SiloMetadata.CordonKey, state, CancellationToken.None).ConfigureAwait(false);
+        LogState(state);
+    }
+
+    private async Task ConfirmAsync(bool isCordoned, CancellationToken cancellationToken)
+    {
+        var unaware = await CordonSight.FindUnawareAsync(node, isCordoned, cancellationToken).ConfigureAwait(false);
+        if (isCordoned && unaware.Count > 0)
+        {
+            LogUnaware(unaware);
+        }
+    }
+
+    private Task OnEndedAsync(MigrationReport? result)
+    {
+        if (result is not null)
+        {
+            LogEnded(result);
+        }
+
+        return SetStateAsync(result is { Stayed.Count: 0 } ? Drained : Cordoned);
+    }
+
+    [LoggerMessage(84, LogLevel.Information, "This silo is {State}.")]
+    private partial void LogState(string state);
+
+    [LoggerMessage(85, LogLevel.Warning, "The silos {Silos} have not confirmed the cordon of this silo, so they may still place grains here. "
+        + "Check that they call AddGossipPlacement(), and that gossip reaches them.")]
+    private partial void LogUnaware(List<string> silos);
+
+    [LoggerMessage(86, LogLevel.Information, "The drain of this silo has ended: {Result}.")]
+    private partial void LogEnded(MigrationReport result);
+}

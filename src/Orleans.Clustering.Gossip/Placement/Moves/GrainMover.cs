@@ -1,0 +1,127 @@
+using Orleans.Placement;
+using Orleans.Runtime.Placement;
+using Orleans.Storage;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>The outcome of one attempt to move a grain.</summary>
+internal abstract record MoveOutcome
+{
+    public sealed record Moved : MoveOutcome;
+
+    /// <summary>The grain has deactivated or migrated for another reason.</summary>
+    public sealed record AlreadyGone : MoveOutcome;
+
+    public sealed record Stayed(StayReason Reason, string Explanation) : MoveOutcome;
+}
+
+/// <summary>Migrates one grain of this silo, if that fails none of its calls. Thread-safe.</summary>
+internal sealed class GrainMover(
+    GossipSilos silos, LocalGrains grains, GrainTags tags, OrleansActivations orleans, PlacementDirectorResolver directors, MovePace pace)
+{
+    /// <summary>The number of grains that one task has under way. Their calls wait if the receiving silo hangs.</summary>
+    public const int AtOnce = 64;
+
+    private static readonly MoveOutcome.Stayed Busy = new(StayReason.Busy, "it was never without a call");
+
+    private SiloAddress Self => orleans.PlacementContext.LocalSilo;
+
+    /// <summary>Whether this silo lacks a tag that a grain requires.</summary>
+    public bool IsMisplaced(IGrainContext grain) => tags.RequiredBy(grain) is [_, ..] required && !silos.TagsOf(Self).IsSupersetOf(required);
+
+    public async Task<MoveOutcome> TryMoveAsync(IGrainContext grain, CancellationToken cancellationToken)
+    {
+        // Grains that cannot move must not use up the rate.
+        var plan = await PlanAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (plan.Obstacle is not null)
+        {
+            return plan.Obstacle;
+        }
+
+        await pace.WaitAsync(cancellationToken).ConfigureAwait(false);
+        plan = await PlanAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false);
+        var outcome = plan.Obstacle ?? BeginMigration(grain, plan.Destination!);
+        if (outcome is MoveOutcome.Moved)
+        {
+            await grain.Deactivated.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        return outcome;
+    }
+
+    /// <summary>Finds the destination beforehand, because Orleans deactivates a migrating grain for which it finds none.</summary>
+    private async Task<Plan> PlanAsync(IGrainContext grain)
+    {
+        if (FindObstacle(grain) is { } obstacle)
+        {
+            return new Plan(Destination: null, obstacle);
+        }
+
+        try
+        {
+            var strategy = OrleansActivations.StrategyOf(grain)!;
+            var target = new PlacementTarget(grain.GrainId, [], interfaceType: default, interfaceVersion: 0);
+            var chosen = await directors.GetPlacementDirector(strategy).OnAddActivation(strategy, target, orleans.PlacementContext).ConfigureAwait(false);
+            return IsBetter(chosen, grain) ? new Plan(chosen, Obstacle: null) : Plan.NoSilo("no other silo without a cordon can host it");
+        }
+        catch (Exception e)
+        {
+            return Plan.NoSilo($"its placement has failed: {e.Message}");
+        }
+    }
+
+    private MoveOutcome? FindObstacle(IGrainContext grain)
+    {
+        if (!grains.Contains(grain) || grain.GrainInstance is not { } instance)
+        {
+            return new MoveOutcome.AlreadyGone();
+        }
+
+        if (instance is IMemoryStorageGrain)
+        {
+            return new MoveOutcome.Stayed(StayReason.Immovable, "a move would lose the data of the memory storage");
+        }
+
+        if (instance.GetType().IsDefined(typeof(ImmovableAttribute), inherit: true))
+        {
+            return new MoveOutcome.Stayed(StayReason.Immovable, "its class is [Immovable]");
+        }
+
+        var required = tags.RequiredBy(grain);
+        if (required is [var first, ..] && !silos.WithTag(first).Any(silo => !silo.Equals(Self) && silos.TagsOf(silo).IsSupersetOf(required)))
+        {
+            return new MoveOutcome.Stayed(StayReason.MissingTag, $"no other silo has the tag '{string.Join("' and '", required)}'");
+        }
+
+        return null;
+    }
+
+    /// <summary>A cordoned silo is better only for a grain that needs its tag. So silos that all drain pass no grains around.</summary>
+    private bool IsBetter(SiloAddress other, IGrainContext grain) => !other.Equals(Self) && (!silos.IsCordoned(other) || IsMisplaced(grain));
+
+    private MoveOutcome BeginMigration(IGrainContext grain, SiloAddress destination)
+    {
+        lock (OrleansActivations.GateOf(grain))
+        {
+            // A grain may deactivate because its state is outdated, and that state must not travel.
+            if (!grains.Contains(grain))
+            {
+                return new MoveOutcome.AlreadyGone();
+            }
+
+            // A migrating grain starts no further call. A running call that waits for one would time out.
+            if (!orleans.IsIdle(grain))
+            {
+                return Busy;
+            }
+
+            grain.Migrate(new(StringComparer.Ordinal) { [IPlacementDirector.PlacementHintKey] = destination }, CancellationToken.None);
+            return new MoveOutcome.Moved();
+        }
+    }
+
+    private sealed record Plan(SiloAddress? Destination, MoveOutcome? Obstacle)
+    {
+        public static Plan NoSilo(string explanation) => new(Destination: null, new MoveOutcome.Stayed(StayReason.NoOtherSilo, explanation));
+    }
+}

@@ -1,0 +1,52 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>A <see cref="MoveRun"/> in the background, which callers follow. It outlasts a caller that loses its connection. Thread-safe.</summary>
+[SuppressMessage("Reliability", "CA1001", Justification = "The source has no timer, so there is nothing to release.")]
+internal sealed class MoveJob
+{
+    private readonly CancellationTokenSource _cancellation = new();
+    private readonly MoveRun _run;
+
+    /// <param name="run">The run.</param>
+    /// <param name="afterwards">Gets the result before any caller does, or null if the run was cancelled.</param>
+    public MoveJob(MoveRun run, Func<MigrationReport?, Task> afterwards)
+    {
+        _run = run;
+        using (ExecutionContext.SuppressFlow()) // the caller's RequestContext is not meant for the grains
+        {
+            Result = Task.Run(() => RunAsync(afterwards), CancellationToken.None);
+        }
+    }
+
+    /// <summary>The result, which is null if the job was cancelled.</summary>
+    public Task<MigrationReport?> Result { get; }
+
+    public MigrationReport Progress => _run.Progress;
+
+    public bool IsRunning => !Result.IsCompleted;
+
+    /// <summary>Completes when the job begins no further migration.</summary>
+    public async Task CancelAsync()
+    {
+        await _cancellation.CancelAsync().ConfigureAwait(false);
+        await ((Task)Result).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task<MigrationReport?> RunAsync(Func<MigrationReport?, Task> afterwards)
+    {
+        MigrationReport? result;
+        try
+        {
+            result = await _run.RunAsync(_cancellation.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            result = null;
+        }
+
+        await afterwards(result).ConfigureAwait(false);
+        return result;
+    }
+}

@@ -1,0 +1,33 @@
+using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Runtime.Placement;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>The three things that a safe migration needs of Orleans, and that its public API does not promise.</summary>
+internal sealed class OrleansActivations(IServiceCollection registrations, IServiceProvider services)
+{
+    private static readonly Type? Activation = typeof(Silo).Assembly.GetType("Orleans.Runtime.ActivationData");
+
+    private readonly PropertyInfo _isInactive = Activation?.GetProperty("IsInactive") ?? throw Unsupported("ActivationData.IsInactive");
+
+    private readonly Type _placementService = registrations.Select(static service => service.ServiceType)
+        .FirstOrDefault(static type => type.IsAssignableTo(typeof(IPlacementContext))) ?? throw Unsupported("service for IPlacementContext");
+
+    /// <summary>Orleans' own list of the silos that can host a grain.</summary>
+    public IPlacementContext PlacementContext => field ??= (IPlacementContext)services.GetRequiredService(_placementService);
+
+    /// <summary>Whether a grain has one activation in the cluster, unlike a stateless worker.</summary>
+    public static bool IsSingle(IGrainContext grain) => grain.GetType() == Activation && StrategyOf(grain) is { IsUsingGrainDirectory: true };
+
+    public static PlacementStrategy? StrategyOf(IGrainContext grain) => grain.GetComponent<PlacementStrategy>();
+
+    /// <summary>Gets the object that Orleans locks while it queues or starts a call, or changes the state of an activation.</summary>
+    public static object GateOf(IGrainContext grain) => grain;
+
+    /// <summary>Whether no call runs or waits. That lasts only while the gate is locked.</summary>
+    public bool IsIdle(IGrainContext grain) => _isInactive.GetValue(grain) is true;
+
+    private static OrleansConfigurationException Unsupported(string part) =>
+        new($"AddGossipPlacement() does not support this version of Orleans, which has no {part}. Update Orleans.Gossip.Clustering, or remove that call.");
+}

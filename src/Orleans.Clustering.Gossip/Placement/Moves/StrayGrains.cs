@@ -1,0 +1,78 @@
+using System.Collections.Concurrent;
+using Gossip;
+using Gossip.Silos;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>
+/// Moves on the grains that are activated here despite a cordon or a missing tag. Orleans skips placement if a caller remembers an earlier address, and a
+/// silo without <c>AddGossipPlacement</c> knows neither rule. Refusing such an activation could fail its call, because Orleans forwards a call only twice.
+/// </summary>
+internal sealed class StrayGrains(GossipNode node, LocalGrains grains, GrainMover mover, IClusterMembershipService membership) : SiloTask
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentQueue<IGrainContext> _strays = new();
+
+    private bool IsCordoned => SiloMetadata.IsCordoned(node.View.Local);
+
+    public override void Participate(ISiloLifecycle lifecycle)
+    {
+        grains.Activated += (_, grain) => Consider(grain);
+        base.Participate(lifecycle);
+    }
+
+    protected override async Task RunAsync()
+    {
+        var options = new ParallelOptions { MaxDegreeOfParallelism = GrainMover.AtOnce, CancellationToken = Stopping };
+        while (true)
+        {
+            await Task.Delay(Interval, TimeProvider.System, Stopping).ConfigureAwait(false);
+            var strays = TakeStrays();
+            if (strays.Count > 0 && HearsAllSilos())
+            {
+                await Parallel.ForEachAsync(strays, options, TryMoveAsync).ConfigureAwait(false);
+            }
+            else
+            {
+                strays.ForEach(Consider);
+            }
+        }
+    }
+
+    private bool IsStray(IGrainContext grain) => (IsCordoned || mover.IsMisplaced(grain)) && grains.Contains(grain);
+
+    private void Consider(IGrainContext grain)
+    {
+        if (IsStray(grain))
+        {
+            _strays.Enqueue(grain);
+        }
+    }
+
+    private List<IGrainContext> TakeStrays()
+    {
+        List<IGrainContext> strays = [];
+        while (_strays.TryDequeue(out var grain))
+        {
+            strays.Add(grain);
+        }
+
+        return strays;
+    }
+
+    /// <summary>Two cordoned silos that do not hear each other would pass their strays back and forth without end.</summary>
+    private bool HearsAllSilos()
+    {
+        var heard = node.View.InState(MemberState.Alive).Select(SiloAddressMetadata.SiloOf).ToHashSet();
+        return membership.CurrentSnapshot.Members.Values.All(silo => silo.Status != SiloStatus.Active || heard.Contains(silo.SiloAddress));
+    }
+
+    private async ValueTask TryMoveAsync(IGrainContext grain, CancellationToken cancellationToken)
+    {
+        if (IsStray(grain) && await mover.TryMoveAsync(grain, cancellationToken).ConfigureAwait(false) is MoveOutcome.Stayed { Reason: StayReason.Busy })
+        {
+            Consider(grain);
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using Gossip;
+using Gossip.Silos;
+using Microsoft.Extensions.DependencyInjection;
+using Member = Gossip.ClusterMember;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Turns the calls of <see cref="GossipSilos"/> into orders, and their replies into public results and exceptions.</summary>
+internal sealed class SiloOperator(GossipNode node, IServiceProvider services)
+{
+    public async Task SetCordonAsync(SiloAddress silo, bool isCordoned, CancellationToken cancellationToken)
+    {
+        var member = Find(silo);
+        try
+        {
+            await OrdersFor(member).GiveAsync(isCordoned ? OrderKind.Cordon : OrderKind.Uncordon, cancellationToken).ConfigureAwait(false);
+        }
+        catch (SiloOrderException e)
+        {
+            throw new GossipClusteringException(e.Message, e.InnerException);
+        }
+
+        await CordonSight.WaitAsync(node, member.Id, isCordoned, cancellationToken).ConfigureAwait(false); // the silo waits for silos, and not for clients
+    }
+
+    public async Task<MigrationReport> DrainAsync(SiloAddress silo, IProgress<MigrationReport>? progress, CancellationToken cancellationToken)
+    {
+        var member = Find(silo);
+        var result = await RunAsync(member, JobKind.Drain, reply => progress?.Report(ToReport(reply)), cancellationToken).ConfigureAwait(false);
+        await CordonSight.WaitAsync(node, member.Id, isCordoned: true, cancellationToken).ConfigureAwait(false);
+        progress?.Report(result);
+        return result;
+    }
+
+    public async Task<MigrationReport> MigrateMisplacedAsync(CancellationToken cancellationToken)
+    {
+        var silos = node.Messages.HostLink.Silos.Where(static member => SiloMetadata.AddressOf(member) is not null && !SiloMetadata.IsStopping(member));
+        var results = await Task.WhenAll(silos.Select(silo => RunAsync(silo, JobKind.MisplacedGrains, null, cancellationToken))).ConfigureAwait(false);
+        if (results.Length == 0)
+        {
+            throw new GossipClusteringException("No grains were migrated, because gossip has found no silo. The health check says why.");
+        }
+
+        return new MigrationReport(results.Sum(static result => result.Moved), Waiting: 0, results.SelectMany(static result => result.Stayed).ToArray());
+    }
+
+    private static MigrationReport ToReport(OrderReply reply) => new(reply.Moved, reply.Waiting, Array.ConvertAll(reply.Stayed ?? [], ToStayed));
+
+    private static StayedGrains ToStayed(StayedRow row) =>
+        new(row.GrainClass, row.Count, row.Example, Enum.TryParse<StayReason>(row.Reason, out var reason) ? reason : StayReason.NoOtherSilo, row.Explanation);
+
+    private async Task<MigrationReport> RunAsync(Member silo, JobKind job, Action<OrderReply>? onProgress, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return ToReport(await OrdersFor(silo).RunAsync(job, onProgress, cancellationToken).ConfigureAwait(false));
+        }
+        catch (SiloOrderException e)
+        {
+            throw new GossipClusteringException(e.Message, e.InnerException);
+        }
+    }
+
+    private SiloOrders OrdersFor(Member silo) => silo.IsLocal && services.GetService<SiloOrderDesk>() is { } desk
+        ? new SiloOrders(node, silo) { OwnDesk = desk.CarryOutAsync }
+        : new SiloOrders(node, silo);
+
+    private Member Find(SiloAddress silo) => node.Messages.HostLink.Silos.FirstOrDefault(member => silo.Equals(SiloAddressMetadata.SiloOf(member)))
+        ?? throw new GossipClusteringException(
+            $"This node knows no silo {SiloRow.KeyOf(silo)}. Check that it is active and runs gossip. A restarted silo has a new address.");
+}

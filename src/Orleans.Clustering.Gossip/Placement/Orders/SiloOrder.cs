@@ -1,0 +1,44 @@
+using System.Text.Json.Serialization;
+
+namespace Gossip.Silos;
+
+/// <summary>What a silo is asked to do. The numbers are on the wire.</summary>
+internal enum OrderKind
+{
+    Cordon = 1,
+    Uncordon = 2,
+
+    /// <summary>The silo answers when its view shows the sender as cordoned.</summary>
+    SeeCordon = 3,
+    SeeNoCordon = 4,
+
+    /// <summary>The silo starts a job, unless that is running.</summary>
+    Start = 5,
+
+    /// <summary>The silo answers at the job's end, or after a moment with its progress.</summary>
+    Follow = 6,
+    Cancel = 7,
+}
+
+internal enum JobKind
+{
+    None = 0,
+    Drain = 1,
+    MisplacedGrains = 2,
+}
+
+/// <summary>A request to a silo, as JSON. The tool compiles this file too.</summary>
+/// <param name="Silo">The silo's address, so that a restarted silo refuses an order for its predecessor.</param>
+/// <param name="Kind">The order. A silo refuses one that it does not know.</param>
+/// <param name="Job">The job to start, follow or cancel.</param>
+internal sealed record SiloOrder(string? Silo, OrderKind Kind, JobKind Job);
+
+/// <summary>A silo's reply: either a refusal, or the state of the job, if the order names one.</summary>
+internal sealed record OrderReply(string? Refusal = null, bool IsRunning = false, int Moved = 0, int Waiting = 0, StayedRow[]? Stayed = null);
+
+/// <summary>The provider's <c>StayedGrains</c>, with the name of its reason.</summary>
+internal sealed record StayedRow(string GrainClass, int Count, string Example, string Reason, string Explanation);
+
+[JsonSerializable(typeof(SiloOrder))]
+[JsonSerializable(typeof(OrderReply))]
+internal sealed partial class OrderJson : JsonSerializerContext;

@@ -1,0 +1,127 @@
+using System.Text.Json;
+using Gossip;
+using Gossip.Silos;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Takes the orders for this silo. Those of other nodes need <see cref="GossipOptions.AllowLeaveRequests"/> if they concern the cordon.</summary>
+internal sealed partial class SiloOrderDesk(
+    GossipNode node, SiloDrain drain, MisplacedGrains misplaced, IOptions<GossipClusteringOptions> options, ILogger<SiloOrderDesk> logger)
+    : ILifecycleParticipant<ISiloLifecycle>
+{
+    /// <summary>Orders wait for each other when many silos are cordoned at once.</summary>
+    private const int OrdersAtOnce = 64;
+
+    private const int MaxOrderBytes = 4096;
+
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly OrderReply Done = new();
+    private static readonly OrderReply NotUnderstood = new("does not understand the order. Use the same version on both nodes.");
+
+    public void Participate(ISiloLifecycle lifecycle) =>
+        node.Messages.HandleRequest(SiloOrders.MessageType, OnRequestAsync, new() { MaxConcurrency = OrdersAtOnce }); // for as long as the node runs
+
+    /// <summary>Carries out an order that is allowed.</summary>
+    public async Task<OrderReply> CarryOutAsync(SiloOrder order, CancellationToken cancellationToken)
+    {
+        switch (order.Kind, order.Job)
+        {
+            case (OrderKind.Cordon, JobKind.None):
+                await drain.CordonAsync(cancellationToken).ConfigureAwait(false);
+                return Done;
+            case (OrderKind.Uncordon, JobKind.None):
+                await drain.UncordonAsync(cancellationToken).ConfigureAwait(false);
+                return Done;
+            case (OrderKind.Start, JobKind.Drain):
+                await drain.StartAsync(cancellationToken).ConfigureAwait(false);
+                return await FollowAsync(drain.Job, cancellationToken).ConfigureAwait(false);
+            case (OrderKind.Follow, JobKind.Drain):
+                return await FollowAsync(drain.Job, cancellationToken).ConfigureAwait(false);
+            case (OrderKind.Cancel, JobKind.Drain):
+                await drain.CancelAsync(cancellationToken).ConfigureAwait(false);
+                return Done;
+            case (OrderKind.Start, JobKind.MisplacedGrains):
+                return await FollowAsync(misplaced.StartOrJoin(), cancellationToken).ConfigureAwait(false);
+            case (OrderKind.Follow, JobKind.MisplacedGrains):
+                return await FollowAsync(misplaced.Job, cancellationToken).ConfigureAwait(false);
+            case (OrderKind.Cancel, JobKind.MisplacedGrains):
+                await (misplaced.Job?.CancelAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+                return Done;
+            default:
+                return NotUnderstood;
+        }
+    }
+
+    private static async Task<OrderReply> FollowAsync(MoveJob? job, CancellationToken cancellationToken)
+    {
+        if (job is null)
+        {
+            return NotUnderstood;
+        }
+
+        await ((Task)job.Result).WaitAsync(ProgressInterval, TimeProvider.System, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (job.IsRunning)
+        {
+            return new OrderReply(IsRunning: true, Moved: job.Progress.Moved, Waiting: job.Progress.Waiting);
+        }
+
+        if (await job.Result.ConfigureAwait(false) is not { } result)
+        {
+            return new OrderReply($"has ended the migration after {job.Progress.Moved} grains, because it stops or another order has cancelled it.");
+        }
+
+        var stayed = result.Stayed.Select(static each => new StayedRow(each.GrainClass, each.Count, each.Example, $"{each.Reason}", each.Explanation));
+        return new OrderReply(Moved: result.Moved, Stayed: [.. stayed]);
+    }
+
+    private static SiloOrder? Read(MessagePayload payload)
+    {
+        try
+        {
+            return payload.Size <= MaxOrderBytes ? JsonSerializer.Deserialize(payload.Encoded.Span, OrderJson.Default.SiloOrder) : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private async ValueTask<MessagePayload> OnRequestAsync(MessageContext context, CancellationToken cancellationToken)
+    {
+        var reply = Read(context.Payload) is { } order ? await AnswerAsync(order, context.Sender, cancellationToken).ConfigureAwait(false) : NotUnderstood;
+        return MessagePayload.FromBytes(JsonSerializer.SerializeToUtf8Bytes(reply, OrderJson.Default.OrderReply));
+    }
+
+    private async Task<OrderReply> AnswerAsync(SiloOrder order, NodeInstance sender, CancellationToken cancellationToken)
+    {
+        if (order.Silo != SiloMetadata.AddressOf(node.View.Local))
+        {
+            return new OrderReply("has restarted, which ends a cordon and a drain.");
+        }
+
+        if (order.Kind is OrderKind.SeeCordon or OrderKind.SeeNoCordon)
+        {
+            var isSeen = await CordonSight.WaitAsync(node, sender.Id, order.Kind == OrderKind.SeeCordon, cancellationToken).ConfigureAwait(false);
+            return isSeen ? Done : new OrderReply("has not received the change by gossip.");
+        }
+
+        // Misplaced grains only go where the application itself wants them.
+        if (order.Job != JobKind.MisplacedGrains && !options.Value.AllowLeaveRequests)
+        {
+            return new OrderReply("lets no other node cordon or drain it. Set its GossipOptions.AllowLeaveRequests.");
+        }
+
+        if (order.Kind != OrderKind.Follow)
+        {
+            var text = order.Job == JobKind.None ? $"{order.Kind}" : $"{order.Kind} {order.Job}";
+            LogOrder(sender, text);
+        }
+
+        return await CarryOutAsync(order, cancellationToken).ConfigureAwait(false);
+    }
+
+    [LoggerMessage(90, LogLevel.Information, "The node {Sender} gives this silo the order: {Order}.")]
+    private partial void LogOrder(NodeInstance sender, string order);
+}

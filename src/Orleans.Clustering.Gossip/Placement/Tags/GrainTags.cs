@@ -1,0 +1,119 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using Microsoft.Extensions.Logging;
+using Orleans.Metadata;
+using Orleans.Runtime.Placement;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>
+/// Knows the tags that grains require. An activation keeps its computed tag, also when it migrates, because a migration lacks the
+/// <see cref="RequestContext"/> of the first call. Thread-safe.
+/// </summary>
+internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logger) : IConfigureGrainContextProvider, IConfigureGrainContext
+{
+    private readonly ConcurrentDictionary<GrainId, KeptTag> _ofActivations = new();
+    private readonly ConcurrentDictionary<Type, string[]> _ofClasses = new();
+
+    /// <summary>Gets the tag for a placement, or null. An exception of the rule fails the call.</summary>
+    public string? FindComputed(PlacementTarget target)
+    {
+        if (rules.Find(target.GrainIdentity.Type) is not { } rule)
+        {
+            return null;
+        }
+
+        if (_ofActivations.TryGetValue(target.GrainIdentity, out var kept) && kept.IsActive)
+        {
+            return kept.Tag;
+        }
+
+        IReadOnlyDictionary<string, object>? context = target.RequestContextData;
+        return rule(target.GrainIdentity, context ?? ImmutableDictionary<string, object>.Empty);
+    }
+
+    /// <summary>Gets the tags that a grain of this silo requires: those of <see cref="RequireTagAttribute"/>, and the computed one.</summary>
+    public string[] RequiredBy(IGrainContext grain)
+    {
+        var declared = grain.GrainInstance is { } instance ? _ofClasses.GetOrAdd(instance.GetType(), ReadAttributes) : [];
+        return _ofActivations.GetValueOrDefault(grain.GrainId) is { Tag: { } computed } ? [.. declared, computed] : declared;
+    }
+
+    public bool TryGetConfigurator(GrainType grainType, GrainProperties properties, [NotNullWhen(true)] out IConfigureGrainContext? configurator)
+    {
+        configurator = rules.Find(grainType) is null ? null : this;
+        return configurator is not null;
+    }
+
+    public void Configure(IGrainContext context)
+    {
+        if (!OrleansActivations.IsSingle(context))
+        {
+            return;
+        }
+
+        var kept = new KeptTag(context);
+        lock (OrleansActivations.GateOf(context)) // the grain's constructor may be subscribing on another thread
+        {
+            context.ObservableLifecycle.AddMigrationParticipant(kept);
+            context.ObservableLifecycle.Subscribe(nameof(GrainTags), GrainLifecycleStage.First, token =>
+            {
+                _ = KeepWhileActiveAsync(context, kept);
+                return Task.CompletedTask;
+            });
+        }
+    }
+
+    private static string[] ReadAttributes(Type grainClass) =>
+        [.. grainClass.GetCustomAttributes<RequireTagAttribute>(inherit: true).Select(static attribute => attribute.Tag)];
+
+    private async Task KeepWhileActiveAsync(IGrainContext grain, KeptTag kept)
+    {
+        if (!kept.HasMigrated)
+        {
+            kept.Tag = ComputeForCurrentCall(grain.GrainId);
+        }
+
+        _ofActivations[grain.GrainId] = kept;
+        await grain.Deactivated.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _ofActivations.TryRemove(KeyValuePair.Create(grain.GrainId, kept));
+    }
+
+    private string? ComputeForCurrentCall(GrainId grain)
+    {
+        try
+        {
+            return rules.Find(grain.Type)?.Invoke(grain, RequestContext.Entries.ToDictionary(StringComparer.Ordinal));
+        }
+        catch (Exception e)
+        {
+            LogRuleFailed(grain, e);
+            return null;
+        }
+    }
+
+    [LoggerMessage(82, LogLevel.Warning, "The grain {Grain} may move to any silo, because its tag rule has failed. Make the rule accept each context.")]
+    private partial void LogRuleFailed(GrainId grain, Exception error);
+
+    private sealed class KeptTag(IGrainContext grain) : IGrainMigrationParticipant
+    {
+        /// <summary>Has the tag, or an empty text for none.</summary>
+        private const string Key = "gossip.tag";
+
+        public string? Tag { get; set; }
+
+        public bool HasMigrated { get; private set; }
+
+        public bool IsActive => !grain.Deactivated.IsCompleted;
+
+        public void OnDehydrate(IDehydrationContext dehydrationContext) => dehydrationContext.TryAddValue(Key, Tag ?? "");
+
+        public void OnRehydrate(IRehydrationContext rehydrationContext)
+        {
+            HasMigrated = rehydrationContext.TryGetValue(Key, out string? tag);
+            Tag = tag is "" ? null : tag;
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using Microsoft.Extensions.Logging;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Migrates the grains that require a tag which this silo has lost. Thread-safe.</summary>
+internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mover, ILogger<MisplacedGrains> logger) : ILifecycleParticipant<ISiloLifecycle>
+{
+    private readonly Lock _gate = new();
+
+    /// <summary>The latest job, or null.</summary>
+    public MoveJob? Job { get; private set; }
+
+    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(
+        nameof(MisplacedGrains), ServiceLifecycleStage.Active, static _ => Task.CompletedTask, _ => Job?.CancelAsync() ?? Task.CompletedTask);
+
+    public MoveJob StartOrJoin()
+    {
+        lock (_gate)
+        {
+            if (Job is not { IsRunning: true })
+            {
+                // The tag may have gone to another silo a moment ago, and gossip is still bringing that.
+                Job = new MoveJob(new MoveRun(mover, grains.All.Where(mover.IsMisplaced), StayReason.Busy, StayReason.MissingTag), OnEndedAsync);
+            }
+
+            return Job;
+        }
+    }
+
+    private Task OnEndedAsync(MigrationReport? result)
+    {
+        if (result is { Moved: > 0 } or { Stayed.Count: > 0 })
+        {
+            LogEnded(result);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    [LoggerMessage(83, LogLevel.Information, "This silo has migrated the grains whose tags it lacks: {Result}.")]
+    private partial void LogEnded(MigrationReport result);
+}

@@ -1,0 +1,171 @@
+using Gossip.Tests.Transport;
+using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
+using Orleans.Placement.Rebalancing;
+using Orleans.Runtime.Placement;
+using Orleans.Serialization;
+using Orleans.Storage;
+using Xunit;
+
+namespace Orleans.Clustering.Gossip.Tests;
+
+[Real]
+public sealed class DrainTests : IAsyncDisposable
+{
+    private readonly PlacementCluster _cluster = new();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private GossipSilos Silos => _cluster[0].Get<GossipSilos>();
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    [Fact(Timeout = 180_000)]
+    public async Task Drain_moves_the_state_and_names_what_stayed()
+    {
+        await _cluster.StartAsync(2, static silo => silo.AddMemoryGrainStorage("memory"));
+        await _cluster.TagAsync(1, "gpu");
+        var grains = await _cluster.FillAsync<PlainTally>(1, 300);
+        List<ITallyGrain> staying = [.. await _cluster.FillAsync<FixedTally>(1, 2), .. await _cluster.FillAsync<GpuTally>(1, 3), .. await _cluster.FillAsync<LocalTally>(1, 1)];
+        RequestContext.Set(IPlacementDirector.PlacementHintKey, _cluster[1].Address());
+        await _cluster[0].Get<IGrainFactory>().GetGrain<IMemoryStorageGrain>(1).WriteStateAsync("key", new GrainState<string>("value"));
+        RequestContext.Clear();
+        var waiting = staying[^1].WaitForReleaseAsync();
+        await Awaiting.UntilAsync(staying[^1].IsWaitingAsync);
+        var reads = _cluster.Storage.Reads;
+        List<MigrationReport> reports = [];
+
+        var result = await Silos.DrainAsync(_cluster[1].Address(), new Reports(reports.Add), Token);
+
+        Assert.Equal(300, result.Moved);
+        Assert.Equal(
+            ["FixedTally 2 Immovable", "GpuTally 3 MissingTag", "LocalTally 1 Busy", "MemoryStorageGrain 1 Immovable"],
+            result.Stayed.Select(static each => $"{each.GrainClass} {each.Count} {each.Reason}"));
+        Assert.Contains("'gpu'", result.Stayed[1].Explanation, StringComparison.Ordinal);
+        Assert.Contains(reports, static report => report.Waiting > 0);
+        Assert.Equal($"{result}", $"{_cluster[0].Get<Serializer>().Deserialize<MigrationReport>(_cluster[0].Get<Serializer>().SerializeToArray(result))}");
+        await Task.WhenAll(staying[^1].ReleaseAsync(), waiting);
+        Assert.Equal([0], await _cluster.FindAsync(grains, expectedCount: 2));
+        Assert.Equal([1], await _cluster.FindAsync(staying, expectedCount: 2));
+        Assert.Equal((reads, "cordoned"), (_cluster.Storage.Reads, _cluster.StateOf(1)));
+    }
+
+    [Fact(Timeout = 180_000)]
+    public async Task Drain_keeps_its_rate_and_ends_at_a_cancellation_or_an_uncordon()
+    {
+        await _cluster.StartAsync(2, static silo => silo.AddGossipPlacement(static options => options.MaxMovesPerSecond = 10));
+        var grains = await _cluster.FillAsync<PlainTally>(1, 500);
+        using var cancellation = new CancellationTokenSource();
+        var since = TimeProvider.System.GetTimestamp();
+
+        var drain = Silos.DrainAsync(_cluster[1].Address(), null, cancellation.Token);
+        await Awaiting.UntilAsync(() => _cluster.CountOn(0) >= 10);
+        Assert.Equal("draining", _cluster.StateOf(1));
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => drain);
+
+        Assert.InRange(500 - _cluster.CountOn(1), 10, 2 + (10 * TimeProvider.System.GetElapsedTime(since).TotalSeconds));
+        Assert.Equal(("cordoned", false), (_cluster.StateOf(1), _cluster[1].Get<SiloDrain>().Job!.IsRunning));
+
+        drain = _cluster.DrainAsync(1);
+        await Awaiting.UntilAsync(() => _cluster.StateOf(1) == "draining");
+        await Silos.UncordonAsync(_cluster[1].Address(), Token);
+        await Assert.ThrowsAsync<GossipClusteringException>(() => drain);
+        Assert.Equal("", _cluster.StateOf(1));
+        Assert.Equal([0, 1], await _cluster.FindAsync(grains, expectedCount: 2));
+    }
+
+    [Theory(Timeout = 180_000)]
+    [InlineData(1, 1)]
+    [InlineData(1, 2)]
+    [InlineData(0, 1, 2)]
+    public async Task Drains_at_once_fail_no_call_and_lose_no_state(params int[] drained)
+    {
+        await _cluster.StartAsync(3);
+        var groups = Enumerable.Range(0, 12).Select(group => _cluster.New<PlainTally>(50, caller: group % 3)).ToList();
+        await _cluster.FindAsync(groups.SelectMany(static group => group));
+
+        var drains = Task.WhenAll(drained.Select(_cluster.DrainAsync));
+        await Task.WhenAll(groups.Select(CallAsync)).WaitAsync(Token);
+
+        Assert.Equal(600, _cluster.Storage.Reads);
+        var stayed = (await drains).SelectMany(static result => result.Stayed).Select(static each => each.Reason).Distinct();
+        Assert.Equal(drained.Length == 3 ? [StayReason.NoOtherSilo] : [], stayed);
+        Assert.NotEmpty(await _cluster.FindAsync(_cluster.New<PlainTally>(20)));
+        if (drained.Length < 3)
+        {
+            await Awaiting.UntilAsync(() => drained.Sum(_cluster.CountOn) == 0);
+            Assert.All(drained, silo => Assert.Equal("drained", _cluster.StateOf(silo)));
+        }
+
+        async Task CallAsync(List<ITallyGrain> grains)
+        {
+            var isLastRound = false;
+            for (var count = 2; !isLastRound; count++)
+            {
+                isLastRound = drains.IsCompleted;
+                foreach (var grain in grains)
+                {
+                    Assert.Equal(count, (await grain.AddAsync()).Count);
+                }
+            }
+        }
+    }
+
+    [Fact(Timeout = 180_000)]
+    public async Task Rebalancer_moves_nothing_back_until_the_cordon_is_lifted()
+    {
+#pragma warning disable ORLEANSEXP002 // the rebalancer is experimental
+        await _cluster.StartAsync(2, static silo => silo.AddActivationRebalancer()
+            .Configure<DeploymentLoadPublisherOptions>(static options => options.DeploymentLoadPublisherRefreshTime = TimeSpan.FromMilliseconds(200))
+            .Configure<ActivationRebalancerOptions>(static options => options.RebalancerDueTime = options.SessionCyclePeriod = TimeSpan.FromMilliseconds(500)));
+#pragma warning restore ORLEANSEXP002
+        var rebalancer = _cluster[0].Get<IActivationRebalancer>();
+        await _cluster.DrainAsync(1);
+        await Awaiting.UntilAsync(async () => (await rebalancer.GetRebalancingReport(force: true)).SuspensionDuration > TimeSpan.FromSeconds(10));
+        var grains = await _cluster.FillAsync<PlainTally>(0, 500);
+
+        await Task.Delay(TimeSpan.FromSeconds(3), TimeProvider.System, Token); // six cycles
+        Assert.Equal([0], await _cluster.FindAsync(grains, expectedCount: 2));
+
+        await Silos.UncordonAsync(_cluster[1].Address(), Token);
+        await rebalancer.ResumeRebalancing();
+        await Awaiting.UntilAsync(() => _cluster.CountOn(1) > 0);
+    }
+
+    [Theory(Timeout = 180_000)]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Stopping_silo_hands_over_its_grains_only_with_the_option(bool drains)
+    {
+#pragma warning disable ORLEANSEXP003 // Orleans' default directory deactivates the grains whose entries a stopping silo has
+        await _cluster.StartAsync(2, silo => silo.AddDistributedGrainDirectory().AddGossipPlacement(options => options.DrainOnStop = drains));
+#pragma warning restore ORLEANSEXP003
+        var grains = await _cluster.FillAsync<PlainTally>(1, 100);
+
+        await _cluster.StopAsync(1).WaitAsync(Token);
+
+        Assert.Equal([0], await _cluster.FindAsync(grains, expectedCount: drains ? 2 : 1));
+    }
+
+    [Fact(Timeout = 180_000)]
+    public async Task Slow_drain_leaves_the_silo_time_to_stop()
+    {
+        await _cluster.StartAsync(2, static silo => silo
+            .Configure<HostOptions>(static options => options.ShutdownTimeout = TimeSpan.FromSeconds(16))
+            .AddGossipPlacement(static options => (options.DrainOnStop, options.MaxMovesPerSecond) = (true, 1)));
+        var grains = await _cluster.FillAsync<PlainTally>(1, 100);
+        var stopping = _cluster[1].Address();
+
+        await _cluster.StopAsync(1).WaitAsync(Token);
+
+        Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("run out of time", StringComparison.Ordinal));
+        await Awaiting.UntilAsync(() => _cluster[0].Membership().GetSiloStatus(stopping) == SiloStatus.Dead);
+        Assert.Equal([0], await _cluster.FindAsync(grains));
+    }
+
+    private sealed class Reports(Action<MigrationReport> take) : IProgress<MigrationReport>
+    {
+        public void Report(MigrationReport value) => take(value);
+    }
+}

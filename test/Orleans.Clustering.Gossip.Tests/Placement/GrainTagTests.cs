@@ -1,0 +1,61 @@
+using Gossip;
+using Orleans.Configuration;
+using Xunit;
+
+namespace Orleans.Clustering.Gossip.Tests;
+
+[Real]
+public sealed class GrainTagTests : IAsyncDisposable
+{
+    private readonly PlacementCluster _cluster = new();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private GossipSilos Silos => _cluster[0].Get<GossipSilos>();
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    [Fact(Timeout = 180_000)]
+    public async Task Tag_follows_the_key_and_one_call_migrates_the_misplaced()
+    {
+        await _cluster.StartAsync(1, static silo => silo.Configure<GrainTypeOptions>(static options => options.Classes.Remove(typeof(RegionTally))));
+        await _cluster.StartAsync(2, static silo => silo.AddGossip(static options => options.AllowLeaveRequests = false));
+        await Task.WhenAll(_cluster.TagAsync(1, "region-eu"), _cluster.TagAsync(1, "gpu"), _cluster.TagAsync(2, "region-us"));
+        List<ITallyGrain> tagged = [.. _cluster.New<RegionTally>(30, prefix: "eu/"), .. _cluster.New<GpuTally>(5)];
+        var others = await _cluster.FillAsync<PlainTally>(1, 5);
+
+        Assert.Equal([1], await _cluster.FindAsync(tagged));
+        Assert.Equal([2], await _cluster.FindAsync(_cluster.New<RegionTally>(30, caller: 1, "us/")));
+        var error = await Assert.ThrowsAnyAsync<OrleansException>(() => _cluster.New<RegionTally>(1, prefix: "mars/")[0].AddAsync());
+        Assert.Contains("'region-mars'", error.Message, StringComparison.Ordinal);
+
+        await _cluster[1].Get<GossipNode>().UpdateAsync(static update => update.RemoveTag("region-eu").RemoveTag("gpu"), Token);
+        await _cluster[2].Get<GossipNode>().UpdateAsync(static update => update.AddTag("region-eu").AddTag("gpu"), Token);
+        var result = await Silos.MigrateMisplacedGrainsAsync(Token);
+
+        Assert.Equal("35 moved", $"{result}");
+        Assert.Equal([2], await _cluster.FindAsync(tagged, expectedCount: 2));
+        Assert.Equal([1], await _cluster.FindAsync(others, expectedCount: 2));
+    }
+
+    [Fact(Timeout = 180_000)]
+    public async Task Tag_from_the_context_travels_with_the_grain()
+    {
+        await _cluster.StartAsync(3);
+        await Task.WhenAll(_cluster.TagAsync(0, "default"), _cluster.TagAsync(1, "acme"));
+        var grains = _cluster.New<TenantTally>(30);
+        RequestContext.Set("tenant", "acme");
+        Assert.Equal([1], await _cluster.FindAsync(grains));
+        RequestContext.Clear();
+        Assert.Equal([0], await _cluster.FindAsync(_cluster.New<TenantTally>(5)));
+
+        Assert.Contains("'acme'", Assert.Single((await _cluster.DrainAsync(1)).Stayed).Explanation, StringComparison.Ordinal);
+        await _cluster.TagAsync(2, "acme");
+        await _cluster.DrainAsync(1);
+        Assert.Equal([2], await _cluster.FindAsync(grains, expectedCount: 2));
+
+        await Silos.UncordonAsync(_cluster[1].Address(), Token);
+        await _cluster.DrainAsync(2);
+        Assert.Equal([1], await _cluster.FindAsync(grains, expectedCount: 3));
+    }
+}

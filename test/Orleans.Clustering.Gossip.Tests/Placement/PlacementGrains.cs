@@ -1,0 +1,97 @@
+using System.Collections.Concurrent;
+using Orleans.Concurrency;
+using Orleans.Placement;
+using Orleans.Storage;
+
+namespace Orleans.Clustering.Gossip.Tests;
+
+public interface ITallyGrain : IGrainWithStringKey
+{
+    /// <summary>Adds one to the state without writing it, so the count survives only a migration.</summary>
+    Task<(SiloAddress Silo, int Count)> AddAsync();
+
+    Task WaitForReleaseAsync();
+
+    [AlwaysInterleave]
+    Task<bool> IsWaitingAsync();
+
+    [AlwaysInterleave]
+    Task ReleaseAsync();
+
+    Task DeactivateAsync();
+}
+
+[GenerateSerializer]
+public sealed class TallyState
+{
+    [Id(0)]
+    public int Count { get; set; }
+}
+
+public abstract class Tally : Grain<TallyState>, ITallyGrain
+{
+    private TaskCompletionSource? _release;
+
+    public Task<(SiloAddress Silo, int Count)> AddAsync() => Task.FromResult((GrainContext.Address.SiloAddress!, ++State.Count));
+
+    public Task WaitForReleaseAsync() => (_release = new()).Task;
+
+    public Task<bool> IsWaitingAsync() => Task.FromResult(_release is not null);
+
+    public Task ReleaseAsync() => Task.FromResult(_release!.TrySetResult());
+
+    public Task DeactivateAsync()
+    {
+        DeactivateOnIdle();
+        return Task.CompletedTask;
+    }
+}
+
+[RandomPlacement]
+public sealed class PlainTally : Tally;
+
+public sealed class DefaultTally : Tally;
+
+[PreferLocalPlacement]
+public sealed class LocalTally : Tally;
+
+[StatelessWorker]
+public sealed class WorkerTally : Tally;
+
+[Immovable]
+public sealed class FixedTally : Tally;
+
+[RequireTag("gpu")]
+public sealed class GpuTally : Tally;
+
+[RequireTagFrom<RegionTally>]
+public sealed class RegionTally : Tally, IGrainTagRule
+{
+    public static string? TagOf(GrainId grain, IReadOnlyDictionary<string, object> requestContext) => $"region-{grain.Key.ToString().Split('/')[0]}";
+}
+
+[RequireTagFrom<TenantRule>]
+public sealed class TenantTally : Tally;
+
+public sealed class TenantRule : IGrainTagRule
+{
+    public static string? TagOf(GrainId grain, IReadOnlyDictionary<string, object> requestContext) => (string)requestContext.GetValueOrDefault("tenant", "default");
+}
+
+/// <summary>A storage without data, which counts its reads.</summary>
+internal sealed class ReadCounter : IGrainStorage
+{
+    private readonly ConcurrentQueue<GrainId> _reads = new();
+
+    public int Reads => _reads.Count;
+
+    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    {
+        _reads.Enqueue(grainId);
+        return Task.CompletedTask;
+    }
+
+    public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => throw new NotSupportedException();
+
+    public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => throw new NotSupportedException();
+}
