@@ -36,6 +36,27 @@ internal static class OrleansFields
 
     public static bool AreAllCarried(Type type) => Array.TrueForAll(Of(type), static field => field.Role == FieldRole.Carried);
 
+    /// <summary>Finds a public member without <c>[Id]</c> in a type, or in the declared types of its content.</summary>
+    public static OrleansField? FindWithoutId(Type root)
+    {
+        const int MaxTypes = 1000; // a generic type can contain ever deeper versions of itself
+        List<Type> types = [root];
+        for (var i = 0; i < Math.Min(types.Count, MaxTypes); i++)
+        {
+            var fields = Of(types[i]);
+            if (Array.Find(fields, static field => field.Role == FieldRole.WithoutId) is { } found)
+            {
+                return found;
+            }
+
+            var elements = types[i].IsArray ? [types[i].GetElementType()!] : types[i].GenericTypeArguments;
+            var carried = fields.Where(static field => field.Role == FieldRole.Carried).Select(static field => field.Info.FieldType);
+            types = [.. types.Union(elements).Union(carried)];
+        }
+
+        return null;
+    }
+
     /// <summary>Gets the properties of a record's parameters that Orleans numbers by their position, in that order.</summary>
     public static PropertyInfo[] PositionalOf(Type type)
     {

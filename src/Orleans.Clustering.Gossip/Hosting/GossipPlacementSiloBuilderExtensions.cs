@@ -30,32 +30,27 @@ public static class GossipPlacementSiloBuilderExtensions
             return builder;
         }
 
-        services.AddSingleton(provider => new Placer(RequireSilos(provider), provider));
+        services.AddSingleton(Create<Placer>);
         services.Replace(ServiceDescriptor.Singleton(static provider => new PlacementDirectorResolver(new NarrowedDirectors(provider))));
         services.AddSingleton(provider => new OrleansActivations(services, provider));
         services.AddSingleton<LocalGrains>().AddSingleton<IActivationWorkingSetObserver>(static provider => provider.GetRequiredService<LocalGrains>());
-        services.AddSingleton<TagRules>();
+        services.AddSingleton<TagRules>().AddSingleton<GrainClasses>();
         services.AddSingleton<GrainTags>().AddSingleton<IConfigureGrainContextProvider>(static provider => provider.GetRequiredService<GrainTags>());
         services.AddSingleton(static provider => new MovePace(RequireRate(provider), TimeProvider.System));
-        services.AddSingleton(static provider => ActivatorUtilities.CreateInstance<GrainMover>(provider, RequireSilos(provider)));
+        services.AddSingleton(Create<GrainMover>);
         services.AddParticipant<SiloDrain>().AddParticipant<MisplacedGrains>().AddParticipant<SiloOrderDesk>();
         services.AddParticipant<StrayGrains>().AddParticipant<RebalancerPause>().AddParticipant<DrainOnStop>();
         return builder;
     }
 
     private static IServiceCollection AddParticipant<T>(this IServiceCollection services)
-        where T : class, ILifecycleParticipant<ISiloLifecycle>
-    {
-        services.AddSingleton(static provider =>
-        {
-            RequireSilos(provider);
-            return ActivatorUtilities.CreateInstance<T>(provider);
-        });
-        return services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<T>());
-    }
+        where T : class, ILifecycleParticipant<ISiloLifecycle> =>
+        services.AddSingleton(Create<T>).AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<T>());
 
-    private static GossipSilos RequireSilos(IServiceProvider provider) => provider.GetService<GossipSilos>() ?? throw new OrleansConfigurationException(
-        "AddGossipPlacement() needs the silo's gossip node. Also call silo.AddGossip() or silo.UseGossipClustering().");
+    /// <summary>Creates a service that needs the node. The container's own error would name an internal type, and no remedy.</summary>
+    private static T Create<T>(IServiceProvider provider) => provider.GetService<GossipSilos>() is null
+        ? throw new OrleansConfigurationException("AddGossipPlacement() needs a gossip node. Also call silo.AddGossip() or silo.UseGossipClustering().")
+        : ActivatorUtilities.CreateInstance<T>(provider);
 
     private static int RequireRate(IServiceProvider provider)
     {

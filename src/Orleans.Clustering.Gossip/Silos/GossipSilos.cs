@@ -24,6 +24,9 @@ public sealed class GossipSilos
     /// <summary>The cordoned silos. Do not change the set.</summary>
     internal HashSet<SiloAddress> Cordoned => GetIndex().Cordoned;
 
+    /// <summary>The silos that are suspected, or that start or stop. Do not change the set.</summary>
+    internal HashSet<SiloAddress> Doubtful => GetIndex().Doubtful;
+
     /// <summary>
     /// Gets the gossip node of a silo, for example to pass to <see cref="Target.Node"/>. A restarted silo has a new <see cref="SiloAddress"/>, so its
     /// old address does not find the node.
@@ -147,6 +150,9 @@ public sealed class GossipSilos
         public IReadOnlyList<global::Gossip.ClusterMember> Silos { get; } = silos;
 
         public HashSet<SiloAddress> Cordoned { get; } = [.. silos.Where(SiloMetadata.IsCordoned).Select(SiloAddressMetadata.SiloOf).OfType<SiloAddress>()];
+
+        public HashSet<SiloAddress> Doubtful => field ??=
+            [.. Members.Where(static silo => silo.Value.State != MemberState.Alive || SiloMetadata.IsPaused(silo.Value)).Select(static silo => silo.Key)];
 
         public Dictionary<SiloAddress, global::Gossip.ClusterMember> Members { get; } = silos
             .Select(static member => (Silo: SiloAddressMetadata.SiloOf(member), Member: member))

@@ -1,6 +1,8 @@
 using Gossip.Tests.Transport;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
+using Orleans.Metadata;
 using Orleans.Placement.Rebalancing;
 using Orleans.Runtime.Placement;
 using Orleans.Serialization;
@@ -48,6 +50,30 @@ public sealed class DrainTests : IAsyncDisposable
         Assert.Equal([0], await _cluster.FindAsync(grains, expectedCount: 2));
         Assert.Equal([1], await _cluster.FindAsync(staying, expectedCount: 2));
         Assert.Equal((reads, "cordoned"), (_cluster.Storage.Reads, _cluster.StateOf(1)));
+    }
+
+    [Fact(Timeout = 180_000)]
+    public async Task Drain_leaves_the_grains_that_a_move_would_harm()
+    {
+        await _cluster.StartAsync(1, static silo => silo.UseTransactions().Services.AddSingleton<IGrainInterfacePropertiesProvider, OlderVersion>());
+        await _cluster.StartAsync(1, static silo => silo.UseTransactions());
+        await Task.WhenAll(_cluster.FillAsync<TransactionTally>(1, 1), _cluster.FillAsync<LossyTally>(1, 1), _cluster.FillAsync<VersionedTally>(1, 1));
+        var withJson = await _cluster.FillAsync<JsonTally>(1, 1);
+        var listing = await _cluster.FillAsync<PlainTally>(1, 2);
+        Assert.Equal(1000, await listing[0].ListAsync().CountAsync(Token));
+        await using var items = listing[1].ListAsync().WithBatchSize(1).GetAsyncEnumerator(Token);
+        Assert.True(await items.MoveNextAsync());
+        var reads = _cluster.Storage.Reads;
+
+        var result = await _cluster.DrainAsync(1);
+
+        Assert.Equal(
+            ["LossyTally 1 Immovable", "PlainTally 1 Busy", "TransactionTally 1 Immovable", "VersionedTally 1 NoOtherSilo"],
+            result.Stayed.Select(static each => $"{each.GrainClass} {each.Count} {each.Reason}"));
+        Assert.Contains("PartlyNumbered.Note", result.Stayed[0].Explanation, StringComparison.Ordinal);
+        Assert.True(await items.MoveNextAsync());
+        Assert.Equal([0], await _cluster.FindAsync(withJson));
+        Assert.True(_cluster.Storage.Reads > reads, "State that Orleans cannot send must be read again.");
     }
 
     [Fact(Timeout = 180_000)]
@@ -121,7 +147,7 @@ public sealed class DrainTests : IAsyncDisposable
             .Configure<ActivationRebalancerOptions>(static options => options.RebalancerDueTime = options.SessionCyclePeriod = TimeSpan.FromMilliseconds(500)));
 #pragma warning restore ORLEANSEXP002
         var rebalancer = _cluster[0].Get<IActivationRebalancer>();
-        await _cluster.DrainAsync(1);
+        Assert.Empty((await _cluster.DrainAsync(1)).Stayed);
         await Awaiting.UntilAsync(async () => (await rebalancer.GetRebalancingReport(force: true)).SuspensionDuration > TimeSpan.FromSeconds(10));
         var grains = await _cluster.FillAsync<PlainTally>(0, 500);
 
@@ -162,6 +188,17 @@ public sealed class DrainTests : IAsyncDisposable
         Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("run out of time", StringComparison.Ordinal));
         await Awaiting.UntilAsync(() => _cluster[0].Membership().GetSiloStatus(stopping) == SiloStatus.Dead);
         Assert.Equal([0], await _cluster.FindAsync(grains));
+    }
+
+    private sealed class OlderVersion : IGrainInterfacePropertiesProvider
+    {
+        public void Populate(Type interfaceType, GrainInterfaceType grainInterfaceType, Dictionary<string, string> properties)
+        {
+            if (interfaceType == typeof(IVersionedGrain))
+            {
+                properties[WellKnownGrainInterfaceProperties.Version] = "1";
+            }
+        }
     }
 
     private sealed class Reports(Action<MigrationReport> take) : IProgress<MigrationReport>

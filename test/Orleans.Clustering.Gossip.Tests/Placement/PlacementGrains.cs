@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using Orleans.CodeGeneration;
 using Orleans.Concurrency;
 using Orleans.Placement;
 using Orleans.Storage;
+using Orleans.Transactions.Abstractions;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
@@ -19,6 +21,8 @@ public interface ITallyGrain : IGrainWithStringKey
     Task ReleaseAsync();
 
     Task DeactivateAsync();
+
+    IAsyncEnumerable<int> ListAsync();
 }
 
 [GenerateSerializer]
@@ -40,6 +44,8 @@ public abstract class Tally : Grain<TallyState>, ITallyGrain
 
     public Task ReleaseAsync() => Task.FromResult(_release!.TrySetResult());
 
+    public IAsyncEnumerable<int> ListAsync() => AsyncEnumerable.Range(0, 1000);
+
     public Task DeactivateAsync()
     {
         DeactivateOnIdle();
@@ -60,6 +66,40 @@ public sealed class WorkerTally : Tally;
 
 [Immovable]
 public sealed class FixedTally : Tally;
+
+public sealed class TransactionTally([TransactionalState("account")] ITransactionalState<TallyState> account) : Tally
+{
+    public ITransactionalState<TallyState> Account => account;
+}
+
+[GenerateSerializer]
+public sealed class PartlyNumbered
+{
+    [Id(0)]
+    public int Number { get; set; }
+
+    public string? Note { get; set; }
+}
+
+public sealed class LossyTally([PersistentState("notes")] IPersistentState<List<PartlyNumbered>> notes) : Tally
+{
+    public IPersistentState<List<PartlyNumbered>> Notes => notes;
+}
+
+public sealed class JsonOnly
+{
+    public string? Note { get; set; }
+}
+
+public sealed class JsonTally([PersistentState("note")] IPersistentState<JsonOnly> note) : Tally
+{
+    public IPersistentState<JsonOnly> Note => note;
+}
+
+[Version(2)]
+public interface IVersionedGrain : IGrainWithStringKey;
+
+public sealed class VersionedTally : Tally, IVersionedGrain;
 
 [RequireTag("gpu")]
 public sealed class GpuTally : Tally;

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Gossip.Codecs;
 using Gossip.Messaging;
 using Gossip.Runtime;
 using Gossip.Silos;
@@ -36,6 +37,13 @@ public sealed class MessageHostLink
 
     /// <summary>Reverses <see cref="Pack"/>.</summary>
     public static MessagePayload Unpack(byte[] packed) => BundleFormat.Open(BundleFormat.Kind, packed);
+
+    /// <summary>Names a public member that Orleans' serializer would leave out of a value of a type, or returns null.</summary>
+    public static string? FindMemberWithoutId(Type type)
+    {
+        ArgumentNullException.ThrowIfNull(type);
+        return OrleansFields.FindWithoutId(type) is { } found ? $"{found.Info.DeclaringType!.Name}.{found.Name}" : null;
+    }
 
     /// <summary>Creates a target for one silo, which can be the sender's own.</summary>
     /// <param name="address">The value of the silo's metadata key <c>orleans.silo</c>.</param>

@@ -24,7 +24,6 @@ internal sealed partial class DrainOnStop(
 
     private async Task OnStopAsync(CancellationToken cancellationToken)
     {
-        // A silo that was declared dead has outdated state, which must not travel.
         if (cancellationToken.IsCancellationRequested || services.GetRequiredService<ISiloStatusOracle>().CurrentStatus != SiloStatus.Active)
         {
             return;

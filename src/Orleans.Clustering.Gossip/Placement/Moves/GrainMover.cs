@@ -1,6 +1,4 @@
-using Orleans.Placement;
 using Orleans.Runtime.Placement;
-using Orleans.Storage;
 
 namespace Orleans.Clustering.Gossip;
 
@@ -17,7 +15,7 @@ internal abstract record MoveOutcome
 
 /// <summary>Migrates one grain of this silo, if that fails none of its calls. Thread-safe.</summary>
 internal sealed class GrainMover(
-    GossipSilos silos, LocalGrains grains, GrainTags tags, OrleansActivations orleans, PlacementDirectorResolver directors, MovePace pace)
+    GossipSilos silos, LocalGrains grains, GrainTags tags, GrainClasses classes, OrleansActivations orleans, PlacementDirectorResolver directors, MovePace pace)
 {
     /// <summary>The number of grains that one task has under way. Their calls wait if the receiving silo hangs.</summary>
     public const int AtOnce = 64;
@@ -33,9 +31,9 @@ internal sealed class GrainMover(
     {
         // Grains that cannot move must not use up the rate.
         var plan = await PlanAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (plan.Obstacle is not null)
+        if ((plan.Obstacle ?? FindWhyNotNow(grain)) is { } obstacle)
         {
-            return plan.Obstacle;
+            return obstacle;
         }
 
         await pace.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -52,17 +50,23 @@ internal sealed class GrainMover(
     /// <summary>Finds the destination beforehand, because Orleans deactivates a migrating grain for which it finds none.</summary>
     private async Task<Plan> PlanAsync(IGrainContext grain)
     {
-        if (FindObstacle(grain) is { } obstacle)
+        if (!grains.Contains(grain) || grain.GrainInstance is not { } instance)
+        {
+            return new Plan(Destination: null, new MoveOutcome.AlreadyGone());
+        }
+
+        var grainClass = classes.Of(instance);
+        if (FindObstacle(grain, grainClass) is { } obstacle)
         {
             return new Plan(Destination: null, obstacle);
         }
 
         try
         {
-            var strategy = OrleansActivations.StrategyOf(grain)!;
-            var target = new PlacementTarget(grain.GrainId, [], interfaceType: default, interfaceVersion: 0);
-            var chosen = await directors.GetPlacementDirector(strategy).OnAddActivation(strategy, target, orleans.PlacementContext).ConfigureAwait(false);
-            return IsBetter(chosen, grain) ? new Plan(chosen, Obstacle: null) : Plan.NoSilo("no other silo without a cordon can host it");
+            // A suspect is the last choice, because calls wait for a migration to a silo that has crashed. Only its gossip may be blocked, though.
+            var chosen = await ChooseAsync(grain, grainClass, new PreferredSilos(orleans.PlacementContext, silos.Doubtful)).ConfigureAwait(false);
+            chosen ??= await ChooseAsync(grain, grainClass, orleans.PlacementContext).ConfigureAwait(false);
+            return chosen is null ? Plan.NoSilo("no other silo without a cordon can host it") : new Plan(chosen, Obstacle: null);
         }
         catch (Exception e)
         {
@@ -70,21 +74,25 @@ internal sealed class GrainMover(
         }
     }
 
-    private MoveOutcome? FindObstacle(IGrainContext grain)
+    private async Task<SiloAddress?> ChooseAsync(IGrainContext grain, GrainClass grainClass, IPlacementContext candidates)
     {
-        if (!grains.Contains(grain) || grain.GrainInstance is not { } instance)
+        var strategy = OrleansActivations.StrategyOf(grain)!;
+        var target = new PlacementTarget(grain.GrainId, [], grainClass.Interface, grainClass.Version);
+        var chosen = await directors.GetPlacementDirector(strategy).OnAddActivation(strategy, target, candidates).ConfigureAwait(false);
+        return IsBetter(chosen, grain) ? chosen : null;
+    }
+
+    private MoveOutcome.Stayed? FindObstacle(IGrainContext grain, GrainClass grainClass)
+    {
+        // A silo that was declared dead has outdated state, which must not travel.
+        if (orleans.PlacementContext.LocalSiloStatus != SiloStatus.Active)
         {
-            return new MoveOutcome.AlreadyGone();
+            return new MoveOutcome.Stayed(StayReason.NoOtherSilo, "its silo is not active");
         }
 
-        if (instance is IMemoryStorageGrain)
+        if (grainClass.WhyImmovable is { } explanation)
         {
-            return new MoveOutcome.Stayed(StayReason.Immovable, "a move would lose the data of the memory storage");
-        }
-
-        if (instance.GetType().IsDefined(typeof(ImmovableAttribute), inherit: true))
-        {
-            return new MoveOutcome.Stayed(StayReason.Immovable, "its class is [Immovable]");
+            return new MoveOutcome.Stayed(StayReason.Immovable, explanation);
         }
 
         var required = tags.RequiredBy(grain);
@@ -99,7 +107,7 @@ internal sealed class GrainMover(
     /// <summary>A cordoned silo is better only for a grain that needs its tag. So silos that all drain pass no grains around.</summary>
     private bool IsBetter(SiloAddress other, IGrainContext grain) => !other.Equals(Self) && (!silos.IsCordoned(other) || IsMisplaced(grain));
 
-    private MoveOutcome BeginMigration(IGrainContext grain, SiloAddress destination)
+    private MoveOutcome? FindWhyNotNow(IGrainContext grain)
     {
         lock (OrleansActivations.GateOf(grain))
         {
@@ -110,9 +118,17 @@ internal sealed class GrainMover(
             }
 
             // A migrating grain starts no further call. A running call that waits for one would time out.
-            if (!orleans.IsIdle(grain))
+            return orleans.IsIdle(grain) ? null : Busy;
+        }
+    }
+
+    private MoveOutcome BeginMigration(IGrainContext grain, SiloAddress destination)
+    {
+        lock (OrleansActivations.GateOf(grain))
+        {
+            if (FindWhyNotNow(grain) is { } obstacle)
             {
-                return Busy;
+                return obstacle;
             }
 
             grain.Migrate(new(StringComparer.Ordinal) { [IPlacementDirector.PlacementHintKey] = destination }, CancellationToken.None);

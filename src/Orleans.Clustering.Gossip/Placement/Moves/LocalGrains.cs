@@ -18,7 +18,7 @@ internal sealed class LocalGrains : IActivationWorkingSetObserver
 
     public void OnAdded(IActivationWorkingSetMember member)
     {
-        if (member is IGrainContext grain && OrleansActivations.IsSingle(grain))
+        if (member is IGrainContext grain && OrleansActivations.IsSingle(grain) && !IsRebalancer(grain))
         {
             _grains[grain] = true;
             Activated?.Invoke(this, grain);
@@ -28,6 +28,9 @@ internal sealed class LocalGrains : IActivationWorkingSetObserver
     public void OnDeactivating(IActivationWorkingSetMember member) => Remove(member);
 
     public void OnDeactivated(IActivationWorkingSetMember member) => Remove(member);
+
+    /// <summary>That grain is <c>[Immovable]</c>, but leaves a stopping silo by itself. So it must not make a drain look incomplete.</summary>
+    private static bool IsRebalancer(IGrainContext grain) => grain.GrainInstance?.GetType().Name == "ActivationRebalancerWorker";
 
     private void Remove(IActivationWorkingSetMember member)
     {

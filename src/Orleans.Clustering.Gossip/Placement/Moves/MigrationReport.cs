@@ -32,7 +32,7 @@ public enum StayReason
     /// <summary>No other silo takes the grain: the others are cordoned, lack its class, or its placement strategy refuses them.</summary>
     NoOtherSilo = 0,
 
-    /// <summary>The class is <c>[Immovable]</c>, or the grain holds the data of Orleans' memory storage.</summary>
+    /// <summary>The class is <c>[Immovable]</c>, or a move could lose data or abort a transaction. The explanation says which.</summary>
     Immovable = 1,
 
     /// <summary>The grain had a running or waiting call at each attempt.</summary>

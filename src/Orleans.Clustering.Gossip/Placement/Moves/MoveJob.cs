@@ -36,17 +36,20 @@ internal sealed class MoveJob
 
     private async Task<MigrationReport?> RunAsync(Func<MigrationReport?, Task> afterwards)
     {
-        MigrationReport? result;
+        MigrationReport? result = null;
         try
         {
             result = await _run.RunAsync(_cancellation.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
-            result = null;
+            // The missing result says so.
+        }
+        finally
+        {
+            await afterwards(result).ConfigureAwait(false);
         }
 
-        await afterwards(result).ConfigureAwait(false);
         return result;
     }
 }

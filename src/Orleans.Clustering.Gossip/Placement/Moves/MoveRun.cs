@@ -13,6 +13,8 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<IGrainContext> due, 
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
+    private static readonly MoveOutcome.Stayed Late = new(StayReason.Busy, "it has just been activated on this silo");
+
     private readonly ConcurrentDictionary<IGrainContext, MoveOutcome.Stayed> _stayed = new(ReferenceEqualityComparer.Instance);
     private int _moved;
     private int _waiting;
@@ -63,10 +65,12 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<IGrainContext> due, 
 
     private StayedGrains[] ListStayed()
     {
-        var groups = due.Where(_stayed.ContainsKey)
-            .GroupBy(grain => (Class: grain.GrainInstance?.GetType().Name ?? $"{grain.GrainId.Type}", _stayed[grain].Reason))
-            .Select(group => new StayedGrains(
-                group.Key.Class, group.Count(), $"{group.First().GrainId}", group.Key.Reason, _stayed[group.First()].Explanation));
+        var groups =
+            from grain in due
+            let stayed = _stayed.GetValueOrDefault(grain, Late)
+            let row = new StayedGrains(grain.GrainInstance?.GetType().Name ?? $"{grain.GrainId.Type}", 1, $"{grain.GrainId}", stayed.Reason, stayed.Explanation)
+            group row by (row.GrainClass, row.Reason) into rows
+            select rows.First() with { Count = rows.Count() };
         return [.. groups.OrderBy(static group => group.GrainClass, StringComparer.Ordinal).ThenBy(static group => group.Reason)];
     }
 }

@@ -1,10 +1,11 @@
+using System.Collections;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Runtime.Placement;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>The three things that a safe migration needs of Orleans, and that its public API does not promise.</summary>
+/// <summary>The things that a safe migration needs of Orleans, and that its public API does not promise.</summary>
 internal sealed class OrleansActivations(IServiceCollection registrations, IServiceProvider services)
 {
     private static readonly Type? Activation = typeof(Silo).Assembly.GetType("Orleans.Runtime.ActivationData");
@@ -25,8 +26,20 @@ internal sealed class OrleansActivations(IServiceCollection registrations, IServ
     /// <summary>Gets the object that Orleans locks while it queues or starts a call, or changes the state of an activation.</summary>
     public static object GateOf(IGrainContext grain) => grain;
 
-    /// <summary>Whether no call runs or waits. That lasts only while the gate is locked.</summary>
-    public bool IsIdle(IGrainContext grain) => _isInactive.GetValue(grain) is true;
+    /// <summary>Whether no call runs or waits. Lock the gate, and ask only about an active grain.</summary>
+    public bool IsIdle(IGrainContext grain) => _isInactive.GetValue(grain) is true && !IsEnumerated(grain);
+
+    /// <summary>Whether a caller is between two items of an <see cref="IAsyncEnumerable{T}"/>. In doubt, it is.</summary>
+    private static bool IsEnumerated(IGrainContext grain)
+    {
+        if (grain.GetComponent<IAsyncEnumerableGrainExtension>() is not { } extension)
+        {
+            return false;
+        }
+
+        var enumerators = extension.GetType().GetField("_enumerators", BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(extension);
+        return enumerators is not ICollection { Count: 0 };
+    }
 
     private static OrleansConfigurationException Unsupported(string part) =>
         new($"AddGossipPlacement() does not support this version of Orleans, which has no {part}. Update Orleans.Gossip.Clustering, or remove that call.");

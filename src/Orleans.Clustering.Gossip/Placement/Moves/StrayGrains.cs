@@ -70,7 +70,14 @@ internal sealed class StrayGrains(GossipNode node, LocalGrains grains, GrainMove
 
     private async ValueTask TryMoveAsync(IGrainContext grain, CancellationToken cancellationToken)
     {
-        if (IsStray(grain) && await mover.TryMoveAsync(grain, cancellationToken).ConfigureAwait(false) is MoveOutcome.Stayed { Reason: StayReason.Busy })
+        if (!IsStray(grain))
+        {
+            return;
+        }
+
+        var outcome = await mover.TryMoveAsync(grain, cancellationToken).ConfigureAwait(false);
+        var awaitsTag = outcome is MoveOutcome.Stayed { Reason: StayReason.MissingTag } && mover.IsMisplaced(grain);
+        if (awaitsTag || outcome is MoveOutcome.Stayed { Reason: StayReason.Busy })
         {
             Consider(grain);
         }
