@@ -12,4 +12,4 @@ public static class SiloKeys
     public const string Backlog = "backlog";
 }
 
-public sealed record SiloInfo(string Name, string[] Tags, long? Backlog);
+public sealed record SiloInfo(string Name, string[] Tags, long? Backlog, bool IsCordoned);

@@ -18,6 +18,7 @@ builder.UseOrleans(silo =>
             throw new InvalidOperationException($"Shop:Table is '{other}'. Set it to Gossip or Redis.");
     }
 
+    silo.AddGossipPlacement(); // AllowLeaveRequests in appsettings.json lets the web client order a drain
     silo.AddGossipHandler<LocalPrices>()
         .AddGossipHandler<Packer>()
         .AddStartupTask<PriceLoader>();

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
+using System.Text.Json;
 using Shop.Contracts;
 using Xunit;
 
@@ -16,7 +17,7 @@ public sealed class ShopTests(ShopImages images) : IClassFixture<ShopImages>, ID
     [Theory]
     [InlineData("gossip", Traits = ["Table", "gossip"])]
     [InlineData("redis", Traits = ["Table", "redis"])]
-    public async Task Shop_refreshes_prices_steers_orders_and_survives_a_crash(string table)
+    public async Task Shop_refreshes_prices_steers_orders_and_survives_a_drain_and_a_crash(string table)
     {
         await using var shop = new ShopCluster(images, table);
         await shop.StartAsync(Token);
@@ -24,6 +25,7 @@ public sealed class ShopTests(ShopImages images) : IClassFixture<ShopImages>, ID
 
         await NewPriceReachesEachSiloAsync(shop);
         await OrdersAvoidTheBusySiloAsync(shop);
+        await DrainedSiloHandsOverItsBasketAsync(shop);
         await CrashedSiloReturnsWithThePricesAsync(shop);
     }
 
@@ -49,6 +51,25 @@ public sealed class ShopTests(ShopImages images) : IClassFixture<ShopImages>, ID
         }
     }
 
+    private async Task DrainedSiloHandsOverItsBasketAsync(ShopCluster shop)
+    {
+        var drained = (await PostAsync<Basket>(shop, "/baskets/eve/tea")).Silo;
+        var other = Assert.Single(["ben", "cy"], silo => silo != drained);
+
+        var report = await PostAsync<JsonElement>(shop, $"/silos/{drained}/drain");
+        Assert.Empty(report.GetProperty("stayed").EnumerateArray());
+
+        var basket = await PostAsync<Basket>(shop, "/baskets/eve/milk");
+        Assert.Equal(other, basket.Silo);
+        Assert.Equal(["tea", "milk"], basket.Products);
+        await WaitForSilosAsync(shop, silos => silos.Any(silo => silo.Name == drained && silo.IsCordoned));
+        Assert.Equal(other, (await OrderAsync(shop, "tea", 1)).Silo);
+
+        using var response = await shop.Web.PostAsync($"/silos/{drained}/uncordon", null, Token);
+        response.EnsureSuccessStatusCode();
+        await WaitForSilosAsync(shop, silos => !silos.Any(silo => silo.IsCordoned));
+    }
+
     private async Task CrashedSiloReturnsWithThePricesAsync(ShopCluster shop)
     {
         await shop.KillAsync("ben", Token);
@@ -69,10 +90,12 @@ public sealed class ShopTests(ShopImages images) : IClassFixture<ShopImages>, ID
         return response.StatusCode;
     }
 
-    private async Task<Receipt> OrderAsync(ShopCluster shop, string product, int count)
+    private Task<Receipt> OrderAsync(ShopCluster shop, string product, int count) => PostAsync<Receipt>(shop, $"/orders/{product}/{count}");
+
+    private async Task<T> PostAsync<T>(ShopCluster shop, string path)
     {
-        using var response = await shop.Web.PostAsync($"/orders/{product}/{count}", null, Token);
-        return (await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<Receipt>(Token))!;
+        using var response = await shop.Web.PostAsync(path, null, Token);
+        return (await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<T>(Token))!;
     }
 
     /// <summary>Tags and metadata spread in the background, so a test must wait for them.</summary>

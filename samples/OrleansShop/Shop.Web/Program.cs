@@ -1,4 +1,5 @@
 using Gossip;
+using Orleans.Clustering.Gossip;
 using Shop.Contracts;
 using Shop.Web;
 
@@ -31,6 +32,23 @@ app.MapHealthChecks("/live", new() { Predicate = check => check.Tags.Contains("l
 
 app.MapGet("/silos", (Dispatcher dispatcher) => dispatcher.Silos);
 
+app.MapPost("/silos/{name}/drain", async (string name, Dispatcher dispatcher, GossipSilos silos, CancellationToken cancellationToken) =>
+    dispatcher.FindSilo(name) is { } silo ? Results.Ok(await silos.DrainAsync(silo, progress: null, cancellationToken)) : UnknownSilo());
+
+app.MapPost("/silos/{name}/uncordon", async (string name, Dispatcher dispatcher, GossipSilos silos, CancellationToken cancellationToken) =>
+{
+    if (dispatcher.FindSilo(name) is not { } silo)
+    {
+        return UnknownSilo();
+    }
+
+    await silos.UncordonAsync(silo, cancellationToken);
+    return Results.NoContent();
+});
+
+app.MapPost("/baskets/{customer}/{product}", (string customer, string product, IGrainFactory grains) =>
+    grains.GetGrain<IBasketGrain>(customer).AddAsync(product));
+
 app.MapPut("/prices/{product}/{price:decimal}", async (string product, decimal price, IGrainFactory grains) =>
 {
     await grains.GetGrain<ICatalogGrain>(0).SetPriceAsync(product, price);
@@ -55,5 +73,7 @@ app.MapPost("/orders/{product}/{count:int:min(1)}", async (string product, int c
 });
 
 await app.RunAsync();
+
+static IResult UnknownSilo() => Results.NotFound("No silo has this name. /silos lists them.");
 
 static IResult Unavailable(string reason) => Results.Problem(reason, statusCode: StatusCodes.Status503ServiceUnavailable);

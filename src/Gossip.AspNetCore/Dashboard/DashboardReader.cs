@@ -61,7 +61,7 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
             AreLocksKnown = held is not null,
             AreSilosCurrent = !areSilosOfTable || await silos.ConfigureAwait(false),
             AreSilosOfGossip = !areSilosOfTable,
-            Silos = DashboardSilo.List(areSilosOfTable ? _silos : SiloMembers.List(node)),
+            Silos = DashboardSilo.List(SiloMembers.WithCordons(areSilosOfTable ? _silos : SiloMembers.List(node), node)),
             Topics = topics,
             HasMoreTopics = hasMoreTopics,
         };

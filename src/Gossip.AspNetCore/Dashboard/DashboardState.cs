@@ -102,14 +102,15 @@ internal sealed record DashboardLock(string Name, string Id, string Holder, stri
 }
 
 /// <summary>An Orleans silo. Its address has no generation, and a silo whose row is unreadable has an empty name.</summary>
-internal sealed record DashboardSilo(string Name, string Status, string Address)
+internal sealed record DashboardSilo(string Name, string Status, string Address, string? Cordon)
 {
     public static ImmutableArray<DashboardSilo> List(IEnumerable<SiloEntry> silos) =>
     [
         .. silos.Select(static silo => new DashboardSilo(
             DashboardJson.Shorten(silo.Name ?? "", DashboardJson.MaxValueLength),
             silo.Status,
-            DashboardJson.Shorten(SiloMembers.EndpointOf(silo.Address), DashboardJson.MaxValueLength))),
+            DashboardJson.Shorten(SiloMembers.EndpointOf(silo.Address), DashboardJson.MaxValueLength),
+            silo.Cordon is null ? null : DashboardJson.Shorten(silo.Cordon, DashboardJson.MaxValueLength))),
     ];
 }
 

@@ -71,7 +71,11 @@ internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKe
     /// Finds a member by its id, name or address, or the first characters of its id. A member chooses its own name, so a whole id counts first, and a name
     /// that is another member's address is ambiguous.
     /// </summary>
-    public ClusterMember FindMember(GossipNode node, string text)
+    public ClusterMember FindMember(GossipNode node, string text) => TryFindMember(node, text) ?? throw new ToolException(
+        ExitCode.Failed, $"No member is called '{text}'. Give its name, its address, or the first characters of its id; `gossip members` lists them.");
+
+    /// <summary>Works like <see cref="FindMember"/>, but returns null if no member fits.</summary>
+    public ClusterMember? TryFindMember(GossipNode node, string text)
     {
         var (named, derivedId) = (node.View.FindByName(text), text.Length > 0 ? NodeId.Derive(Nodes.ClusterName, text) : default);
         Func<ClusterMember, bool>[] rules =
@@ -83,8 +87,7 @@ internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKe
         return rules.Select(rule => MemberHelpers.Members(node).Where(rule).ToList()).FirstOrDefault(static found => found.Count > 0) switch
         {
             [var only] => only,
-            null => throw new ToolException(
-                ExitCode.Failed, $"No member is called '{text}'. Give its name, its address, or the first characters of its id; `gossip members` lists them."),
+            null => null,
             var found => throw new ToolException(
                 ExitCode.Failed,
                 $"'{text}' fits several members: {string.Join(", ", found.Select(static member => $"{member.Id} ({member.Name})"))}. Give one of these ids."),

@@ -59,6 +59,10 @@ internal sealed class Output(Terminal terminal, bool isJson)
         }
     }
 
+    /// <summary>Works like <see cref="TableIfText"/>, but truncates nothing. Use it for a result that the user cannot ask for again.</summary>
+    public void WholeTableIfText<T>(IReadOnlyCollection<T> items, params IReadOnlyList<Column<T>> columns) =>
+        new Output(terminal with { Width = null }, isJson).TableIfText(items, columns);
+
     /// <summary>Writes one result: a line of text, or a line of JSON.</summary>
     public void Line<T>(T result, string text)
     {

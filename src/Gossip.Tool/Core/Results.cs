@@ -1,5 +1,7 @@
 using System.Net;
 
+using Gossip.Silos;
+
 namespace Gossip.Tool;
 
 // What verbs print with --json, where the library has no type for it. Scripts read the names of the properties, so these stay.
@@ -35,6 +37,10 @@ internal sealed record KeyDeleted(string Key, bool Deleted);
 internal sealed record PrefixDeleted(string Prefix, int Deleted);
 
 internal sealed record KeyIncremented(string Key, long Value);
+
+internal sealed record SiloCordoned(string Address, bool IsCordoned);
+
+internal sealed record SiloDrained(string Address, int Moved, StayedRow[] Stayed);
 
 internal sealed record LockHeld(string Name, long Token);
 

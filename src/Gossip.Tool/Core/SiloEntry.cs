@@ -22,6 +22,9 @@ internal sealed partial record SiloEntry(string? Name, string Status, string Add
     /// <summary>The name of the silo's node, which all other commands show and accept. Null if gossip does not know the silo.</summary>
     public string? Node { get; init; }
 
+    /// <summary>The text <c>cordoned</c>, <c>draining</c> or <c>drained</c>. Null if the silo has no cordon, or is dead.</summary>
+    public string? Cordon { get; init; }
+
     [GeneratedRegex("^[^@]+:[0-9]+@-?[0-9]+$", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex AddressPattern { get; }
 

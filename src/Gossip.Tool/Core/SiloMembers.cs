@@ -35,6 +35,13 @@ internal static class SiloMembers
         }
     }
 
+    /// <summary>Adds the cordons of the living silos. A cordon is metadata, so no row of a table has it.</summary>
+    public static IEnumerable<SiloEntry> WithCordons(IEnumerable<SiloEntry> silos, GossipNode node)
+    {
+        var cordons = node.Messages.HostLink.Silos.ToLookup(SiloMetadata.AddressOf, SiloMetadata.CordonOf, StringComparer.Ordinal);
+        return silos.Select(silo => silo.Status == "Dead" ? silo : silo with { Cordon = cordons[silo.Address].FirstOrDefault() });
+    }
+
     /// <summary>Gets a silo's address without its generation.</summary>
     public static string EndpointOf(string address) => address.Split('@')[0];
 

@@ -36,6 +36,8 @@ namespace Gossip.Tool;
 [JsonSerializable(typeof(Received))]
 [JsonSerializable(typeof(RecoverVerb.Copy))]
 [JsonSerializable(typeof(RecoverVerb.Recovered))]
+[JsonSerializable(typeof(SiloCordoned))]
+[JsonSerializable(typeof(SiloDrained))]
 [JsonSerializable(typeof(SiloEntry))]
 [JsonSerializable(typeof(StoreBackup))]
 [JsonSerializable(typeof(StoreUsage))]

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Gossip.Silos;
 
 namespace Gossip.Tool;
 
@@ -8,7 +7,12 @@ namespace Gossip.Tool;
 internal static class SilosVerb
 {
     public static Command Create() =>
-        new Verb("silos", "List the Orleans silos with their names, statuses and addresses.", RunAsync, "gossip silos", "gossip silos --json");
+        new Verb("silos", "List the Orleans silos with their statuses and addresses, or cordon or drain one.", RunAsync, "gossip silos", "gossip silos --json")
+        {
+            CordonVerbs.Cordon(),
+            CordonVerbs.Uncordon(),
+            CordonVerbs.Drain(),
+        };
 
     private static async Task<int> RunAsync(Call call)
     {
@@ -16,7 +20,7 @@ internal static class SilosVerb
         var rows = await ReadRowsAsync(call, node);
         if (SiloMembers.IsMembership(rows, node.View))
         {
-            Print(call, rows);
+            Print(call, SiloMembers.WithCordons(rows, node));
         }
         else
         {
@@ -28,16 +32,9 @@ internal static class SilosVerb
 
     private static async Task<List<SiloEntry>> ReadRowsAsync(Call call, GossipNode node)
     {
-        if (await TableVerb.AreSilosWithoutStoreAsync(call, node))
-        {
-            return [];
-        }
-
         try
         {
-            var table = await node.Table.ReadAllAsync(call.Token);
-            var members = node.View.Members.ToLookup(SiloMetadata.AddressOf, StringComparer.Ordinal);
-            return [.. SiloEntry.ReadAll(table).Select(silo => silo with { Node = members[silo.Address].FirstOrDefault()?.Id.DisplayName })];
+            return await SiloFinder.ReadRowsAsync(call, node);
         }
         catch (TableUnavailableException) when (call.Nodes.IsBesideOtherProvider)
         {
@@ -54,18 +51,19 @@ internal static class SilosVerb
     private static void PrintMembers(Call call, GossipNode node)
     {
         var silos = SiloMembers.List(node).ToList();
-        Print(call, silos);
+        Print(call, SiloMembers.WithCordons(silos, node));
         call.Output.Hint(silos.Count == 0
             ? "The table lists no silos."
             : "These are the silos among `gossip members`. Orleans' membership table was not read, so silos without gossip are missing.");
     }
 
-    private static void Print(Call call, List<SiloEntry> silos) => call.Output.Table<SiloEntry>(
+    private static void Print(Call call, IEnumerable<SiloEntry> silos) => call.Output.Table<SiloEntry>(
         [.. silos.OrderBy(static silo => silo.Status == "Dead").ThenBy(static silo => silo.Name, StringComparer.Ordinal).ThenBy(static silo => silo.Started)],
         new("NAME", static silo => silo.Name),
         new("STATUS", static silo => silo.Status),
         new("ADDRESS", static silo => silo.Address),
         new("HOST", static silo => silo.Host),
         new("STARTED", static silo => silo.Started?.ToString("u", CultureInfo.InvariantCulture)),
-        new("NODE", static silo => silo.Node));
+        new("NODE", static silo => silo.Node),
+        new("CORDON", static silo => silo.Cordon));
 }

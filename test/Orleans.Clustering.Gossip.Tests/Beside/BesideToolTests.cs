@@ -19,7 +19,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 [Real]
 public sealed class BesideToolTests : IAsyncDisposable
 {
-    private static readonly string Tool = Path.Combine(
+    internal static readonly string Tool = Path.Combine(
         AppContext.BaseDirectory.Replace(Path.Combine("test", "Orleans.Clustering.Gossip.Tests"), Path.Combine("src", "Gossip.Tool"), StringComparison.Ordinal),
         "Gossip.Tool.dll");
 
@@ -117,12 +117,14 @@ public sealed class BesideToolTests : IAsyncDisposable
     }
 
     private static IEnumerable<string> Describe(JsonElement silos) =>
-        silos.EnumerateArray().Select(static silo => $"{silo.GetProperty("address")} {silo.GetProperty("status")}").Order(StringComparer.Ordinal);
+        silos.EnumerateArray().Select(static silo => $"{silo.GetProperty("address")} {silo.GetProperty("status")}{CordonOf(silo)}").Order(StringComparer.Ordinal);
+
+    private static string CordonOf(JsonElement silo) => silo.TryGetProperty("cordon", out var cordon) ? $" {cordon}" : "";
 
     private static Task UntilServingAsync(IHost[] silos) => Awaiting.UntilAsync(() => silos.All(silo => silos.Length == silo.Get<GossipNode>().View.Present
         .Count(static member => member.Metadata.ContainsKey("orleans.silo") && !member.Metadata.ContainsKey(IMessageHost.PausedKey))));
 
-    private static async Task<IEnumerable<string>> ReadDashboardAsync(IHost silo)
+    internal static async Task<IEnumerable<string>> ReadDashboardAsync(IHost silo)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();

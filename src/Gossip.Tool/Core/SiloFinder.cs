@@ -1,0 +1,79 @@
+using Gossip.Silos;
+
+namespace Gossip.Tool;
+
+/// <summary>Finds the node of a living silo by a name that <c>gossip silos</c> or <c>gossip members</c> shows.</summary>
+internal static class SiloFinder
+{
+    public static async Task<ClusterMember> FindAsync(Call call, GossipNode node, string text)
+    {
+        try
+        {
+            return Find(call, node, await ReadRowsAsync(call, node), text) ?? throw Unknown(text);
+        }
+        catch (TableUnavailableException) when (call.Nodes.IsBesideOtherProvider)
+        {
+            return Find(call, node, [], text) ?? throw Unknown(text);
+        }
+        catch (TableUnavailableException e)
+        {
+            // An order needs no majority. Only the names of the silos do.
+            return Find(call, node, [], text) ?? throw new ToolException(
+                ExitCode.Unavailable, $"The silo '{text}' was not found, because the table cannot be read. Give its address or its node. {e.Message}");
+        }
+    }
+
+    /// <summary>Reads the silos of the cluster's own table, with the names of their nodes.</summary>
+    /// <exception cref="TableUnavailableException">The voters do not answer.</exception>
+    public static async Task<List<SiloEntry>> ReadRowsAsync(Call call, GossipNode node)
+    {
+        if (await TableVerb.AreSilosWithoutStoreAsync(call, node))
+        {
+            return [];
+        }
+
+        var table = await node.Table.ReadAllAsync(call.Token);
+        var members = node.View.Members.ToLookup(SiloMetadata.AddressOf, StringComparer.Ordinal);
+        return [.. SiloEntry.ReadAll(table).Select(silo => silo with { Node = members[silo.Address].FirstOrDefault()?.Id.DisplayName })];
+    }
+
+    private static ClusterMember? Find(Call call, GossipNode node, List<SiloEntry> rows, string text)
+    {
+        var silos = SiloMembers.IsMembership(rows, node.View) ? rows : [.. SiloMembers.List(node)];
+        var named = silos.FindAll(silo => silo.Address == text); // first, because a silo could choose another one's address as its name
+        if (named.Count == 0)
+        {
+            named = silos.FindAll(silo => silo.Name == text || silo.Node == text || SiloMembers.EndpointOf(silo.Address) == text);
+        }
+
+        if (named.Count > 0)
+        {
+            return NodeOf(node, ChooseLiving(named, text).Address, text);
+        }
+
+        if (call.TryFindMember(node, text) is not { } member)
+        {
+            return null;
+        }
+
+        var address = SiloMetadata.AddressOf(member)
+            ?? throw new ToolException(ExitCode.Failed, $"The member {member.Name} is not a silo. `gossip silos` lists the silos.");
+        return NodeOf(node, address, text);
+    }
+
+    /// <summary>A restarted silo shares its name with its dead predecessors.</summary>
+    private static SiloEntry ChooseLiving(List<SiloEntry> named, string text) => named.FindAll(static silo => silo.Status != "Dead") switch
+    {
+        [var only] => only,
+        [] => throw new ToolException(ExitCode.Failed, $"The silo '{text}' is dead. `gossip silos` lists the living ones first."),
+        var found => throw new ToolException(
+            ExitCode.Failed, $"'{text}' fits several silos: {string.Join(", ", found.Select(static silo => silo.Address))}. Give one of these addresses."),
+    };
+
+    private static ClusterMember NodeOf(GossipNode node, string address, string text) =>
+        node.Messages.HostLink.Silos.FirstOrDefault(member => SiloMetadata.AddressOf(member) == address)
+        ?? throw new ToolException(ExitCode.Unavailable, $"Gossip does not reach the silo '{text}'. Check that it runs, and see `gossip doctor`.");
+
+    private static ToolException Unknown(string text) =>
+        new(ExitCode.Failed, $"No silo is called '{text}'. Give its name, its address or its node; `gossip silos` lists them.");
+}
