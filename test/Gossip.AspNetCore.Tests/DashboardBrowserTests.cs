@@ -181,11 +181,13 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
         var page = await OpenAsync(cluster.Hosts<WebApplication>()[0].Urls.First());
         await Expect(page, "#alive").ToHaveTextAsync("6 alive");
         await cluster.KillAsync(cluster[^1]);
+        await cluster.Hosts<WebApplication>()[0].Services.GetRequiredService<GossipNode>()
+            .SetMetadataAsync("orleans.cordon", "draining", TestContext.Current.CancellationToken);
 
         await Expect(page, "h1").ToHaveTextAsync("shop");
         await Expect(page, "#others").ToHaveTextAsync("1 dead");
         await Expect(page, "#silos li").ToHaveTextAsync([.. cluster.Hosts<WebApplication>().Select(static (host, index) =>
-            $"web-{index + 1} {host.Services.GetRequiredService<Orleans.Runtime.ILocalSiloDetails>().SiloAddress.Endpoint}Active")]);
+            $"web-{index + 1} {host.Services.GetRequiredService<Orleans.Runtime.ILocalSiloDetails>().SiloAddress.Endpoint}{(index == 0 ? " draining" : "")}Active")]);
         await Expect(page, "#topics li").ToHaveTextAsync(["prices.> web-1, web-2, web-3", "orders.*.created group billingworker-1, worker-2", "images.resize requestsworker-2"]);
         await Expect(page, "#fullest").ToHaveTextAsync("fullest share at 12 %");
         for (var update = 0; update < 6; update++) // the rates need traffic

@@ -1,5 +1,4 @@
 using System.Net;
-
 using Gossip.Silos;
 
 namespace Gossip.Tool;
