@@ -64,12 +64,12 @@ internal static class CordonVerbs
         var result = new SiloDrained(silo.Address, reply.Moved, reply.Stayed ?? []);
         if (result.Stayed.Length == 0)
         {
-            await WaitForGossipAsync(call, silo, static state => state == "drained");
+            await WaitForGossipAsync(call, silo, static state => state == SiloMetadata.Drained);
             call.Output.Line(result, string.Create(CultureInfo.InvariantCulture, $"{silo.Name} is drained: {result.Moved} moved."));
             return ExitCode.Success;
         }
 
-        await WaitForGossipAsync(call, silo, static state => state == "cordoned");
+        await WaitForGossipAsync(call, silo, static state => state == SiloMetadata.Cordoned);
         var stayed = result.Stayed.Sum(static row => (long)row.Count);
         var summary = string.Create(CultureInfo.InvariantCulture, $"{silo.Name} is cordoned, but not empty: {result.Moved} moved, {stayed} stayed.");
         call.Output.Line(result, summary);

@@ -15,8 +15,12 @@ internal static class SiloMetadata
     public const string Starting = "starting";
     public const string Stopping = "stopping";
 
-    /// <summary>Exists while the silo is cordoned. Its text is for operators: <c>cordoned</c>, <c>draining</c> or <c>drained</c>.</summary>
+    /// <summary>Exists while the silo is cordoned. It has one of the next three texts, which only operators need.</summary>
     public const string CordonKey = "orleans.cordon";
+
+    public const string Cordoned = "cordoned";
+    public const string Draining = "draining";
+    public const string Drained = "drained";
 
     /// <summary>Gets the address of a member's silo, or null if it has none.</summary>
     public static string? AddressOf(ClusterMember member) => TextOf(member, AddressKey);

@@ -1,4 +1,3 @@
-using Gossip;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -40,7 +39,7 @@ internal sealed partial class DrainOnStop(
         {
             LogOutOfTime(drain.Job?.Progress.Moved ?? 0);
         }
-        catch (GossipException e)
+        catch (Exception e)
         {
             LogFailed(e);
         }
@@ -64,6 +63,6 @@ internal sealed partial class DrainOnStop(
         + "Raise HostOptions.ShutdownTimeout or GossipPlacementOptions.MaxMovesPerSecond.")]
     private partial void LogOutOfTime(int moved);
 
-    [LoggerMessage(88, LogLevel.Warning, "This silo stops without a drain, because it could not announce its cordon.")]
+    [LoggerMessage(88, LogLevel.Warning, "The drain before the stop has failed, so Orleans deactivates the remaining grains.")]
     private partial void LogFailed(Exception error);
 }

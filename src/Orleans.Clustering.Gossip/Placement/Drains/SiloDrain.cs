@@ -10,10 +10,6 @@ namespace Orleans.Clustering.Gossip;
 internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, GrainMover mover, ILogger<SiloDrain> logger)
     : ILifecycleParticipant<ISiloLifecycle>
 {
-    private const string Cordoned = "cordoned";
-    private const string Draining = "draining";
-    private const string Drained = "drained";
-
     private readonly SemaphoreSlim _gate = new(1, 1);
 
     /// <summary>The latest drain, or null.</summary>
@@ -27,7 +23,7 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
         {
             if (!SiloMetadata.IsCordoned(node.View.Local))
             {
-                await SetStateAsync(Cordoned).ConfigureAwait(false);
+                await SetStateAsync(SiloMetadata.Cordoned).ConfigureAwait(false);
             }
 
             await ConfirmAsync(isCordoned: true, cancellationToken).ConfigureAwait(false);
@@ -50,7 +46,7 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
         {
             if (Job is not { IsRunning: true })
             {
-                await SetStateAsync(Draining).ConfigureAwait(false);
+                await SetStateAsync(SiloMetadata.Draining).ConfigureAwait(false);
                 await ConfirmAsync(isCordoned: true, cancellationToken).ConfigureAwait(false);
                 Job = new MoveJob(new MoveRun(mover, grains.All, StayReason.Busy), OnEndedAsync);
             }
@@ -97,7 +93,7 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
             LogEnded(result);
         }
 
-        return SetStateAsync(result is { Stayed.Count: 0 } ? Drained : Cordoned);
+        return SetStateAsync(result is { Stayed.Count: 0 } ? SiloMetadata.Drained : SiloMetadata.Cordoned);
     }
 
     [LoggerMessage(84, LogLevel.Information, "This silo is {State}.")]

@@ -8,9 +8,14 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>The things that a safe migration needs of Orleans, and that its public API does not promise.</summary>
 internal sealed class OrleansActivations(IServiceCollection registrations, IServiceProvider services)
 {
+    private const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
+
     private static readonly Type? Activation = typeof(Silo).Assembly.GetType("Orleans.Runtime.ActivationData");
 
     private readonly PropertyInfo _isInactive = Activation?.GetProperty("IsInactive") ?? throw Unsupported("ActivationData.IsInactive");
+
+    /// <summary><c>GetComponent</c> would create a missing extension.</summary>
+    private readonly FieldInfo _components = Activation.GetField("_extras", Hidden) ?? throw Unsupported("ActivationData._extras");
 
     private readonly Type _placementService = registrations.Select(static service => service.ServiceType)
         .FirstOrDefault(static type => type.IsAssignableTo(typeof(IPlacementContext))) ?? throw Unsupported("service for IPlacementContext");
@@ -30,14 +35,15 @@ internal sealed class OrleansActivations(IServiceCollection registrations, IServ
     public bool IsIdle(IGrainContext grain) => _isInactive.GetValue(grain) is true && !IsEnumerated(grain);
 
     /// <summary>Whether a caller is between two items of an <see cref="IAsyncEnumerable{T}"/>. In doubt, it is.</summary>
-    private static bool IsEnumerated(IGrainContext grain)
+    private bool IsEnumerated(IGrainContext grain)
     {
-        if (grain.GetComponent<IAsyncEnumerableGrainExtension>() is not { } extension)
+        var components = (IDictionary?)_components.GetValue(grain);
+        if (components?[typeof(IAsyncEnumerableGrainExtension)] is not { } extension)
         {
             return false;
         }
 
-        var enumerators = extension.GetType().GetField("_enumerators", BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(extension);
+        var enumerators = extension.GetType().GetField("_enumerators", Hidden)?.GetValue(extension);
         return enumerators is not ICollection { Count: 0 };
     }
 

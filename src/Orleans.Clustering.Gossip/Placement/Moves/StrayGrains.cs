@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip;
 using Gossip.Silos;
+using Microsoft.Extensions.Logging;
 
 namespace Orleans.Clustering.Gossip;
 
@@ -8,7 +9,8 @@ namespace Orleans.Clustering.Gossip;
 /// Moves on the grains that are activated here despite a cordon or a missing tag. Orleans skips placement if a caller remembers an earlier address, and a
 /// silo without <c>AddGossipPlacement</c> knows neither rule. Refusing such an activation could fail its call, because Orleans forwards a call only twice.
 /// </summary>
-internal sealed class StrayGrains(GossipNode node, LocalGrains grains, GrainMover mover, IClusterMembershipService membership) : SiloTask
+internal sealed partial class StrayGrains(
+    GossipNode node, LocalGrains grains, GrainMover mover, IClusterMembershipService membership, ILogger<StrayGrains> logger) : SiloTask
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -75,11 +77,21 @@ internal sealed class StrayGrains(GossipNode node, LocalGrains grains, GrainMove
             return;
         }
 
-        var outcome = await mover.TryMoveAsync(grain, cancellationToken).ConfigureAwait(false);
-        var awaitsTag = outcome is MoveOutcome.Stayed { Reason: StayReason.MissingTag } && mover.IsMisplaced(grain);
-        if (awaitsTag || outcome is MoveOutcome.Stayed { Reason: StayReason.Busy })
+        try
         {
-            Consider(grain);
+            var outcome = await mover.TryMoveAsync(grain, cancellationToken).ConfigureAwait(false);
+            var awaitsTag = outcome is MoveOutcome.Stayed { Reason: StayReason.MissingTag } && mover.IsMisplaced(grain);
+            if (awaitsTag || outcome is MoveOutcome.Stayed { Reason: StayReason.Busy })
+            {
+                Consider(grain);
+            }
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            LogFailed(grain.GrainId, e);
         }
     }
+
+    [LoggerMessage(91, LogLevel.Warning, "The grain {Grain} stays on this silo despite a cordon or a missing tag, because its move has failed.")]
+    private partial void LogFailed(GrainId grain, Exception error);
 }
