@@ -11,7 +11,7 @@ internal interface IFallbackSender
     /// <summary>
     /// Sends a message, unless the node has got a lane and no earlier message waits here. Then it returns null, and the message must take that lane.
     /// </summary>
-    Task<SendResult>? TrySendAsync(NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, Func<NodeInstance, bool> hasLane, CancellationToken token);
+    ValueTask<SendResult>? TrySend(NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, Func<NodeInstance, bool> hasLane, CancellationToken token);
 
     ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
         NodeInstance to, ReadOnlyMemory<byte> body, TimeSpan timeout, bool isLibraryRequest, CancellationToken cancellationToken);

@@ -13,7 +13,13 @@ namespace Gossip.Topics;
 /// </summary>
 [SuppressMessage("Usage", "MA0100", Justification = "A send has copied the borrowed buffer when it returns its task.")]
 internal sealed class TopicPublisher(
-    INodeContext host, SiloRoster silos, MessageSender sender, LocalSubscriptions local, TopicDelivery delivery, InterestTracker tracker, TopicCounters counters)
+    INodeContext host,
+    SiloRoster silos,
+    MessageSender sender,
+    LocalSubscriptions local,
+    TopicDelivery delivery,
+    InterestTracker tracker,
+    TopicCounters counters)
 {
     private readonly ResolutionCache<string, TopicRoute> _routes = new(StringComparer.Ordinal);
     private readonly ResolutionCache<string, TopicRoute> _libraryRoutes = new(StringComparer.Ordinal); // they have another audience

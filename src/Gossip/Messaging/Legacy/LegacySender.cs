@@ -49,7 +49,7 @@ internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transm
         }
     }
 
-    public Task<SendResult>? TrySendAsync(
+    public ValueTask<SendResult>? TrySend(
         NodeInstance to, ReadOnlyMemory<byte> body, SendOptions options, Func<NodeInstance, bool> hasLane, CancellationToken token)
     {
         var call = new LegacyCall(to, MessageMode.Reliable, body, options.Timeout, host.TimeProvider)
@@ -59,7 +59,7 @@ internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transm
         };
         var hasBegun = false;
         Change(() => hasBegun = TryBeginMessage(call, hasLane));
-        return hasBegun ? GetResultAsync() : null;
+        return hasBegun ? new ValueTask<SendResult>(GetResultAsync()) : null;
 
         async Task<SendResult> GetResultAsync() => (await WaitAsync(call, token).ConfigureAwait(false)).ToResult(to);
     }

@@ -237,9 +237,9 @@ internal sealed class MessageSender(
         {
             leg.Begin(peer, message, options, now);
         }
-        else if (TrySendWithoutLaneAsync(to, message, options, token) is { } sending)
+        else if (TrySendWithoutLane(to, message, options, token) is { } sending)
         {
-            _ = leg.FollowAsync(new(sending));
+            _ = leg.FollowAsync(sending);
         }
         else
         {
@@ -247,10 +247,10 @@ internal sealed class MessageSender(
         }
     }
 
-    private Task<SendResult>? TrySendWithoutLaneAsync(in Target.Recipient to, in LaneMessage message, SendOptions options, CancellationToken token) =>
+    private ValueTask<SendResult>? TrySendWithoutLane(in Target.Recipient to, in LaneMessage message, SendOptions options, CancellationToken token) =>
         !to.IsPresent && to.Refusal is { } refusal
-            ? Task.FromResult(refusal.ToResult(to.Instance))
-            : fallback.TrySendAsync(to.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, options, lanes.HasLane, token);
+            ? new ValueTask<SendResult>(refusal.ToResult(to.Instance))
+            : fallback.TrySend(to.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, options, lanes.HasLane, token);
 
     /// <summary>Gets the payload for recipients that read the same form.</summary>
     private MessagePayload ContentFor(ReadOnlySpan<Target.Recipient> to, in MessagePayload payload, bool mayCompress) =>
