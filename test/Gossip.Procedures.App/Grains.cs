@@ -1,4 +1,5 @@
 using Orleans.Clustering.Gossip;
+using Orleans.Placement;
 
 namespace Gossip.Procedures.App;
 
@@ -30,6 +31,19 @@ internal interface ISavedCart : IGrainWithIntegerKey
     Task<bool> HasItemsAsync();
 }
 
+internal interface ICounter : IGrainWithIntegerKey
+{
+    Task<int> IncrementAsync();
+
+    Task<int> GetAsync();
+}
+
+/// <summary>Its key is TAG/NAME, and the tag may be empty.</summary>
+internal interface IVisit : IGrainWithStringKey
+{
+    Task<string> LocateAsync();
+}
+
 internal sealed class Order : Grain, IOrder, IRemindable
 {
     private const string Reminder = "check";
@@ -54,7 +68,7 @@ internal sealed class Order : Grain, IOrder, IRemindable
     }
 }
 
-[RequireTag(Setup.Tag)]
+[RequireTag(ShopProtocol.Tag)]
 internal sealed class Tagged : Grain, ITagged
 {
     public Task<bool> PingAsync() => Task.FromResult(true);
@@ -85,4 +99,35 @@ internal sealed class SavedCart([PersistentState("items", ShopProtocol.DatabaseS
     }
 
     public Task<bool> HasItemsAsync() => Task.FromResult(state.State > 0);
+}
+
+[RandomPlacement]
+internal sealed class Counter([PersistentState("count", ShopProtocol.DatabaseStorage)] IPersistentState<int> state) : Grain, ICounter
+{
+    public async Task<int> IncrementAsync()
+    {
+        state.State++;
+        await state.WriteStateAsync();
+        return state.State;
+    }
+
+    public Task<int> GetAsync() => Task.FromResult(state.State);
+}
+
+#if !RELEASED
+internal sealed class TagOfKey : IGrainTagRule
+{
+    public static string? TagOf(GrainId grain, IReadOnlyDictionary<string, object> requestContext)
+    {
+        var tag = $"{grain.Key}".Split('/')[0];
+        return tag.Length > 0 ? tag : null;
+    }
+}
+
+[RequireTagFrom<TagOfKey>]
+#endif
+[RandomPlacement]
+internal sealed class Visit(ILocalSiloDetails silo) : Grain, IVisit
+{
+    public Task<string> LocateAsync() => Task.FromResult(silo.SiloAddress.Endpoint.Address.ToString());
 }

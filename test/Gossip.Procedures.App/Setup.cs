@@ -10,8 +10,6 @@ namespace Gossip.Procedures.App;
 /// <summary>Builds a host from the manual's calls. It sets no address and no timing.</summary>
 internal static class Setup
 {
-    public const string Tag = "web";
-
     private static string DataDirectory => Path.GetFullPath("data");
 
     public static IHost Build(ShopRole role, List<Call> calls)
@@ -50,12 +48,15 @@ internal static class Setup
             ShopProtocol.DatabaseStorage, options => options.ConfigurationOptions = ConfigurationOptions.Parse(database)),
         Call.GossipStorage => silo.AddGossipGrainStorage(ShopProtocol.StoreStorage),
         Call.AddGossip => silo.AddGossip(),
-        Call.TagAndHandler => silo.AddGossip(static options => options.Tags.Add(Tag)).AddGossipHandler<Prices>(),
         Call.StoreOptions => silo.AddGossip(static options =>
         {
             options.Table!.InitialNodes = 3;
             options.Table.DataDirectory = DataDirectory;
         }),
+#if !RELEASED
+        Call.TagAndHandler => silo.AddGossip(static options => options.Tags.Add(ShopProtocol.Tag)).AddGossipHandler<Prices>(),
+        Call.GossipPlacement => silo.AddGossipPlacement(options => silo.Configuration.Bind("Placement", options)),
+#endif
         _ => throw new ArgumentOutOfRangeException(nameof(call), call, "A silo has no such call."),
     };
 
@@ -72,8 +73,10 @@ internal static class Setup
     private static void AddVoter(HostApplicationBuilder voter) => voter.AddGossip(options =>
     {
         options.ClusterName = voter.Configuration["Orleans:ClusterId"]!;
+#if !RELEASED
         options.ServiceId = voter.Configuration["Orleans:ServiceId"]!;
         options.AllowClusterRename = true;
+#endif
         options.Table ??= new TableOptions();
         options.Table.DataDirectory = DataDirectory;
     });

@@ -6,7 +6,10 @@ internal static class ShopProtocol
     public const string Started = "@started";
     public const string Answer = "@answer ";
     public const string Tick = "@tick ";
+    public const string Moving = "@moving";
+    public const string Done = "Done";
     public const string Healthy = "Healthy";
+    public const string Tag = "web";
 
     /// <summary>The name of the connection string.</summary>
     public const string Database = "database";
@@ -16,7 +19,15 @@ internal static class ShopProtocol
 
     /// <summary>The number of grains of each kind.</summary>
     public const int Grains = 20;
+
+    public const int Counters = 600;
 }
+
+/// <summary>The outcome of steady calls, as JSON.</summary>
+/// <param name="Increments">The number of writes that counters have confirmed.</param>
+/// <param name="Setbacks">The answers in which a counter has lacked a confirmed write.</param>
+/// <param name="Failures">The type and the message of each exception.</param>
+internal sealed record CallReport(int Increments, string[] Setbacks, string[] Failures);
 
 internal enum ShopRole
 {
@@ -39,6 +50,7 @@ internal enum Call
     AddGossip,
     TagAndHandler,
     StoreOptions,
+    GossipPlacement,
 }
 
 internal enum Verb
@@ -59,4 +71,19 @@ internal enum Verb
     FillCarts,
     SaveCarts,
     CountSavedCarts,
+    StartCalls,
+
+    /// <summary>Waits for the running calls, and answers with a <see cref="CallReport"/>.</summary>
+    StopCalls,
+    IncrementCounters,
+    SumCounters,
+
+    /// <summary>Activates new grains, and answers with the addresses of their silos.</summary>
+    PlaceGrains,
+    PlaceGrainsByKey,
+    ListCordons,
+
+    /// <summary>The address of a silo follows this verb and the next one, after a space.</summary>
+    Cordon,
+    Drain,
 }

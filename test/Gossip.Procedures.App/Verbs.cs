@@ -1,26 +1,31 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+#if !RELEASED
 using Orleans.Clustering.Gossip;
+#endif
 
 namespace Gossip.Procedures.App;
 
 /// <summary>Does what the endpoints of an application would do. An exception is an answer too.</summary>
 internal sealed class Verbs(IServiceProvider services)
 {
+    private readonly Traffic _traffic = new(services);
+
     public void Serve()
     {
         while (Console.ReadLine() is { } line)
         {
-            _ = AnswerAsync(Enum.Parse<Verb>(line));
+            var words = line.Split(' ');
+            _ = AnswerAsync(Enum.Parse<Verb>(words[0]), words[1]);
         }
     }
 
-    private async Task AnswerAsync(Verb verb)
+    private async Task AnswerAsync(Verb verb, string argument)
     {
         object answer;
         try
         {
-            answer = await DoAsync(verb);
+            answer = await DoAsync(verb, argument);
         }
         catch (Exception error)
         {
@@ -30,20 +35,31 @@ internal sealed class Verbs(IServiceProvider services)
         Console.WriteLine($"{ShopProtocol.Answer}{answer}".ReplaceLineEndings(" "));
     }
 
-    private async Task<object> DoAsync(Verb verb) => verb switch
+    private async Task<object> DoAsync(Verb verb, string argument) => verb switch
     {
         Verb.Ready => await CheckReadinessAsync(),
         Verb.ListSilos => ListSilos(),
         Verb.NameMembershipTable => services.GetRequiredService<IMembershipTable>().GetType().Name,
         Verb.NameReminderTable => services.GetRequiredService<IReminderTable>().GetType().Name,
-        Verb.Send => await SendAsync(),
         Verb.CallTaggedGrains => await CountAsync<ITagged>(static grain => grain.PingAsync()),
         Verb.Increment => await services.GetRequiredService<IGossipStore>().IncrementAsync("visits"),
         Verb.RegisterReminders => await CountAsync<IOrder>(static order => order.RegisterAsync()),
         Verb.CountReminders => await CountAsync<IOrder>(static order => order.HasReminderAsync()),
         Verb.RemoveFirstReminder => await services.GetRequiredService<IGrainFactory>().GetGrain<IOrder>(0).RemoveAsync(),
+        Verb.StartCalls => _traffic.Start(),
+        Verb.StopCalls => await _traffic.StopAsync(),
+        Verb.IncrementCounters => await _traffic.IncrementAllAsync(),
+        Verb.SumCounters => await _traffic.SumAsync(),
+        Verb.PlaceGrains => await _traffic.PlaceAsync(tag: ""),
+        Verb.PlaceGrainsByKey => await _traffic.PlaceAsync(ShopProtocol.Tag),
+#if !RELEASED
+        Verb.Send => await SendAsync(),
+        Verb.ListCordons => new Cordons(services).List(),
+        Verb.Cordon => await new Cordons(services).CordonAsync(argument),
+        Verb.Drain => await new Cordons(services).DrainAsync(argument),
         Verb.CopyRemindersIn => await CopyRemindersAsync(ReminderHome.Database, ReminderHome.GossipStore),
         Verb.CopyRemindersOut => await CopyRemindersAsync(ReminderHome.GossipStore, ReminderHome.Database),
+#endif
         Verb.FillCarts => await CountAsync<ICart>(static cart => cart.FillAsync()),
         Verb.SaveCarts => await CountAsync<ICart>(static cart => cart.SaveAsync()),
         Verb.CountSavedCarts => await CountAsync<ISavedCart>(static cart => cart.HasItemsAsync()),
@@ -63,9 +79,10 @@ internal sealed class Verbs(IServiceProvider services)
         return string.Join(' ', silos.Select(static silo => silo.Endpoint.Address.ToString()).Order(StringComparer.Ordinal));
     }
 
+#if !RELEASED
     private async Task<object> SendAsync()
     {
-        var result = await services.GetRequiredService<IGossipMessaging>().SendAsync(Target.Silos(Setup.Tag), new Price(3));
+        var result = await services.GetRequiredService<IGossipMessaging>().SendAsync(Target.Silos(ShopProtocol.Tag), new Price(3));
         return result.Succeeded ? result.Targets.Length : $"Failed: {result}";
     }
 
@@ -75,6 +92,7 @@ internal sealed class Verbs(IServiceProvider services)
         await copy.RunAsync(mayRemove: copy.ToRemove);
         return copy.ToString();
     }
+#endif
 
     private async Task<int> CountAsync<TGrain>(Func<TGrain, Task<bool>> call)
         where TGrain : IGrainWithIntegerKey

@@ -4,32 +4,29 @@ using Xunit;
 
 namespace Gossip.Tests.Compatibility;
 
-/// <summary>The program of test/Gossip.Compatibility, built in the source of a released commit, which comes out of this repository's own history.</summary>
+/// <summary>A program of the folder test, built in the source of a released commit, which comes out of this repository's own history.</summary>
 internal sealed class ReleasedSource : IDisposable
 {
-    private const string Program = "Gossip.Compatibility";
-
+    private readonly string _project;
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-release-").FullName;
 
-    private ReleasedSource()
-    {
-    }
+    private ReleasedSource(string project) => _project = project;
 
-    public string Assembly => Path.Combine(_folder, "test", Program, "bin", "Debug", "net10.0", Program + ".dll");
+    public string Assembly => Path.Combine(_folder, "test", _project, "bin", "Debug", "net10.0", _project + ".dll");
 
     /// <summary>Skips the test where the history is not there.</summary>
-    public static async Task<ReleasedSource> BuildAsync(string commit)
+    public static async Task<ReleasedSource> BuildAsync(string commit, string project = "Gossip.Compatibility")
     {
         var root = RepositoryFile.Folder;
         var (exitCode, output) = await RunAsync("git", "-C", root, "cat-file", "-e", commit + "^{commit}");
         Skipping.Unless(exitCode == 0, $"This copy of the source has no commit {commit}: clone the repository with its history. {output}");
-        var source = new ReleasedSource();
+        var source = new ReleasedSource(project);
         try
         {
             await DemandAsync("git", "clone", "--quiet", "--shared", "--no-checkout", root, source._folder);
             await DemandAsync("git", "-C", source._folder, "checkout", "--quiet", commit);
-            var program = Directory.CreateDirectory(Path.Combine(source._folder, "test", Program)).FullName;
-            foreach (var file in new DirectoryInfo(Path.Combine(root, "test", Program)).EnumerateFiles())
+            var program = Directory.CreateDirectory(Path.Combine(source._folder, "test", project)).FullName;
+            foreach (var file in new DirectoryInfo(Path.Combine(root, "test", project)).EnumerateFiles())
             {
                 file.CopyTo(Path.Combine(program, file.Name), overwrite: true);
             }

@@ -14,6 +14,9 @@ internal sealed record Release(ChosenIn Chosen, ShopRole Role = ShopRole.Silo)
 {
     private const string Ours = "Gossip";
 
+    /// <summary>Gets the path of a build with a released library, or null for today's.</summary>
+    public string? Program { get; init; }
+
     public ImmutableList<Call> Calls { get; private init; } = [];
 
     public ImmutableDictionary<string, string> Settings { get; private init; } =

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Text.Json;
 using System.Threading.Channels;
 using Gossip.Tests;
@@ -26,7 +27,8 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
     {
         await File.WriteAllTextAsync(Path.Combine(folder, "appsettings.json"), JsonSerializer.Serialize(release.Settings));
         string[] arguments = [release.Role.ToString(), .. release.Calls.Select(static call => call.ToString())];
-        Process = await machine.StartAsync(release.Role.ToString(), CommandOf("test", "Gossip.Procedures.App", arguments), OnLine);
+        var program = release.Program ?? FindProgram("test", "Gossip.Procedures.App");
+        Process = await machine.StartAsync(release.Role.ToString(), CommandOf(program, arguments), OnLine);
     }
 
     public async Task StartAsync(Release release)
@@ -61,12 +63,23 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
     /// <summary>Gets a server with this disk on another machine.</summary>
     public ShopServer MoveTo(Machine other) => new(other, folder, environment);
 
-    public async Task<string> AskAsync(Verb verb)
+    public async Task<string> AskAsync(Verb verb, string argument = "")
     {
         await Process.WhenAsync(ShopProtocol.Started);
         Assert.False(Process.HasExited, $"{Address} has ended by itself:\n{Process.Output}");
-        await Process.WriteLineAsync(verb.ToString());
+        await Process.WriteLineAsync($"{verb} {argument}");
         return await _answers.Reader.ReadAsync().AsTask().WaitAsync(Polling.Patience, TestContext.Current.CancellationToken);
+    }
+
+    public async Task<CallReport> StopCallsAsync() => JsonSerializer.Deserialize<CallReport>(await AskAsync(Verb.StopCalls))!;
+
+    /// <summary>Checks that the counters have each confirmed write once. A call that has failed may have written too.</summary>
+    public async Task ExpectAllWritesAsync(IReadOnlyList<CallReport> reports)
+    {
+        Assert.Empty(reports.SelectMany(static report => report.Setbacks));
+        var confirmed = reports.Sum(static report => report.Increments);
+        var failed = reports.Sum(static report => report.Failures.Length);
+        Assert.InRange(int.Parse(await AskAsync(Verb.SumCounters), CultureInfo.InvariantCulture), confirmed, confirmed + failed);
     }
 
     /// <summary>Asks once.</summary>
@@ -82,14 +95,16 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
         Polling.UntilAsync($"readiness of {Address}", () => AskAsync(Verb.Ready), static answer => answer.Split(' ')[0] is ShopProtocol.Healthy or "Degraded");
 
     /// <summary>Runs the tool in the application's folder, with its environment. The tool must succeed.</summary>
-    public Task<string> RunToolAsync(params string[] arguments) => machine.RunAsync(CommandOf("src", "Gossip.Tool", arguments));
+    public Task<string> RunToolAsync(params string[] arguments) => machine.RunAsync(CommandOf(FindProgram("src", "Gossip.Tool"), arguments));
 
-    private string[] CommandOf(string parent, string project, string[] arguments)
+    private static string FindProgram(string parent, string project)
     {
         var program = Path.Combine(RepositoryFile.Folder, parent, project, "bin", "Debug", "net10.0", $"{project}.dll");
         Assert.True(File.Exists(program), $"{project} is not built. Run .ci/run procedures.");
-        return ["env", $"--chdir={folder}", .. environment, "dotnet", program, .. arguments];
+        return program;
     }
+
+    private string[] CommandOf(string program, string[] arguments) => ["env", $"--chdir={folder}", .. environment, "dotnet", program, .. arguments];
 
     private void OnLine(string line)
     {

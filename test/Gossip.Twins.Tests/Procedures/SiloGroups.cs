@@ -37,10 +37,12 @@ internal static class SiloGroups
         await silos.WaitForHealthAsync();
     }
 
+    public static string ListAddresses(this ShopServer[] silos) => string.Join(' ', silos.Select(static silo => silo.Address).Order(StringComparer.Ordinal));
+
     /// <summary>Waits until Orleans on each silo lists exactly these silos, at the addresses of their machines.</summary>
     public static Task WaitForMembershipAsync(this ShopServer[] silos)
     {
-        var addresses = string.Join(' ', silos.Select(static silo => silo.Address).Order(StringComparer.Ordinal));
+        var addresses = silos.ListAddresses();
         return Task.WhenAll(silos.Select(silo => silo.WaitForAsync(Verb.ListSilos, addresses)));
     }
 
