@@ -10,10 +10,17 @@ public sealed class PlacementRolloutTests(ITestOutputHelper output)
 {
     private const string PlacementError = "requires the tag|are compatible|[Pp]lacement";
 
+    /// <summary>Orleans fails a few calls that reach a silo just as it stops. They are so rare that one run of the control can miss them.</summary>
+    private static readonly string[] FailuresOfAnyStop =
+    [
+        "OrleansMessageRejectionException: Silo stopping",
+        "SiloUnavailableException: The target silo became unavailable for message",
+    ];
+
     private static readonly Release Plain = new Release(ChosenIn.Code).Choose(Call.RedisClustering).Choose(Call.RedisStorage).Add(Call.AddGossip);
 
     [Fact(Explicit = true)]
-    public async Task Rollout_beside_released_silos_and_back_fails_no_call_that_works_without_placement()
+    public async Task Rollout_beside_released_silos_and_back_adds_no_kind_of_failure()
     {
         await using var ourSite = await ShopSite.CreateAsync("ours");
         await using var controlSite = await ShopSite.CreateAsync("control");
@@ -26,11 +33,12 @@ public sealed class PlacementRolloutTests(ITestOutputHelper output)
         var control = failures[1];
         output.WriteLine($"{ours.Length} calls have failed, and {control.Length} in the control.");
         Assert.All(ours, static failure => Assert.DoesNotMatch(PlacementError, failure));
-        var unexplained = ours.ExceptBy(control.Select(KindOf), KindOf).ToList();
+        var unexplained = ours.ExceptBy(control.Concat(FailuresOfAnyStop).Select(KindOf), KindOf).ToList();
         Assert.True(unexplained.Count == 0, $"No call of the control has failed like these:\n{string.Join('\n', unexplained)}");
     }
 
-    private static string KindOf(string failure) => failure.Split(':')[0];
+    /// <summary>Gets the type and the first two words, because Orleans has one type for a stop and for a call that was forwarded too often.</summary>
+    private static string KindOf(string failure) => string.Join(' ', failure.Split(' ').Take(3));
 
     private static async Task<string[]> PlayControlAsync(ShopSite site, Release released)
     {
