@@ -1,4 +1,5 @@
 using System.Net;
+using Gossip.Silos;
 
 namespace Gossip.Tool;
 
@@ -35,6 +36,10 @@ internal sealed record KeyDeleted(string Key, bool Deleted);
 internal sealed record PrefixDeleted(string Prefix, int Deleted);
 
 internal sealed record KeyIncremented(string Key, long Value);
+
+internal sealed record SiloCordoned(string Address, bool IsCordoned);
+
+internal sealed record SiloDrained(string Address, int Moved, StayedRow[] Stayed);
 
 internal sealed record LockHeld(string Name, long Token);
 
