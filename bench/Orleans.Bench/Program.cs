@@ -3,6 +3,7 @@ using Orleans.Bench;
 using Orleans.Bench.Calls;
 using Orleans.Bench.Comparison;
 using Orleans.Bench.Messages;
+using Orleans.Bench.Placement;
 using Orleans.Bench.Silos;
 
 using var ended = new CancellationTokenSource();
@@ -14,6 +15,8 @@ Console.CancelKeyPress += (_, e) =>
 
 const int DefaultCallRuns = 3;
 const int DefaultKills = 10;
+const int DefaultPlacementRounds = 40;
+const int DefaultRollouts = 3;
 const int DefaultSilos = 30;
 switch (args)
 {
@@ -21,23 +24,31 @@ switch (args)
         return await SiloHost.RunAsync(settings);
     case [GrainCalls.SiloArgument, var siloPort, var gatewayPort]:
         return await GrainCalls.RunSiloAsync(int.Parse(siloPort, CultureInfo.InvariantCulture), int.Parse(gatewayPort, CultureInfo.InvariantCulture));
-    case ["compare", var runs, .. var rows] when int.TryParse(runs, CultureInfo.InvariantCulture, out var count) && count > 0 && rows.All(Rows.Names.Contains):
+    case ["compare", var runs, .. var rows] when IsCount(runs, out var count) && rows.All(Rows.Names.Contains):
         return await new Rows(count, ended.Token).MeasureAsync(rows is [] ? Rows.Names : rows);
-    case ["messages", var rounds] when int.TryParse(rounds, CultureInfo.InvariantCulture, out var count) && count > 0:
+    case ["messages", var rounds] when IsCount(rounds, out var count):
         return await MessageRows.MeasureAsync(count, ended.Token);
     case ["calls"]:
         return await GrainCalls.MeasureAsync(DefaultCallRuns, ended.Token);
-    case ["calls", var runs] when int.TryParse(runs, CultureInfo.InvariantCulture, out var count) && count > 0:
+    case ["calls", var runs] when IsCount(runs, out var count):
         return await GrainCalls.MeasureAsync(count, ended.Token);
-    case ["waiting", var runs] when int.TryParse(runs, CultureInfo.InvariantCulture, out var count) && count > 0:
+    case ["waiting", var runs] when IsCount(runs, out var count):
         return await WaitingCalls.MeasureAsync(count, ended.Token);
+    case ["rollout"]:
+        return await Rollout.MeasureAsync(DefaultRollouts, Rollout.Directories, ended.Token);
+    case ["rollout", var rounds, .. var names] when IsCount(rounds, out var count) && names.All(Rollout.Directories.Contains):
+        return await Rollout.MeasureAsync(count, names is [] ? Rollout.Directories : names, ended.Token);
+    case ["placement"]:
+        return await PlacementCost.MeasureAsync(DefaultPlacementRounds, ended.Token);
+    case ["placement", var rounds] when IsCount(rounds, out var count):
+        return await PlacementCost.MeasureAsync(count, ended.Token);
     case ["deaths"]:
         return await Deaths.MeasureAsync(DefaultKills, ended.Token);
-    case ["deaths", var kills] when int.TryParse(kills, CultureInfo.InvariantCulture, out var count) && count > 0:
+    case ["deaths", var kills] when IsCount(kills, out var count):
         return await Deaths.MeasureAsync(count, ended.Token);
     case ["starts"]:
         return await Starts.MeasureAsync(DefaultSilos, ended.Token);
-    case ["starts", var silos] when int.TryParse(silos, CultureInfo.InvariantCulture, out var count) && count > 0:
+    case ["starts", var silos] when IsCount(silos, out var count):
         return await Starts.MeasureAsync(count, ended.Token);
     default:
         await Console.Error.WriteLineAsync("""
@@ -45,9 +56,15 @@ switch (args)
                              failures and starts beside Redis clustering; needs root
             messages ROUNDS  a message to five silos beside a grain service, in several shapes; needs root
             waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service
+            rollout [ROUNDS [default] [distributed]]
+                             a rolling update with DrainOnStop beside plain Orleans, for each grain directory
+            placement [ROUNDS]
+                             first calls to new grains, with and without AddGossipPlacement
             deaths [KILLS]   the time until all other silos see a killed one as dead (target 16)
             calls [RUNS]     grain calls between two processes, with 1, 64 and 512 under way (target 11)
             starts [SILOS]   the time until silos that start at once in this process see each other as active (target 15)
             """);
         return 2;
 }
+
+static bool IsCount(string text, out int count) => int.TryParse(text, CultureInfo.InvariantCulture, out count) && count > 0;

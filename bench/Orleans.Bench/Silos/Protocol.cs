@@ -32,8 +32,23 @@ internal sealed record SiloSettings(
     /// <summary>The address of the Redis server that keeps the table in place of gossip, or null.</summary>
     public string? Redis { get; init; }
 
-    /// <summary>Whether a silo on Redis also calls <c>AddGossip</c>, with its key and no other option.</summary>
+    /// <summary>Whether a silo on Redis also calls <c>AddGossip</c>, with its key and <see cref="Tags"/>.</summary>
     public bool AddsGossip { get; init; }
+
+    /// <summary>The tags of a silo that calls <c>AddGossip</c>.</summary>
+    public string[] Tags { get; init; } = [];
+
+    /// <summary>Whether the silo calls <c>AddGossipPlacement</c>, with <c>DrainOnStop</c>.</summary>
+    public bool AddsPlacement { get; init; }
+
+    /// <summary>The address of the Redis server that keeps the state of grains, or null.</summary>
+    public string? Storage { get; init; }
+
+    /// <summary>Whether the silo calls <c>AddDistributedGrainDirectory</c>.</summary>
+    public bool UsesDistributedDirectory { get; init; }
+
+    /// <summary>The names of the grain classes that the silo does not host.</summary>
+    public string[] MissingClasses { get; init; } = [];
 
     /// <summary>The certificate and key for Orleans' TLS, or null.</summary>
     public byte[]? Certificate { get; init; }
@@ -68,6 +83,18 @@ internal static class Verb
 
     /// <summary>Calls a number of grains until each has answered, and returns the number of their silos.</summary>
     public const string CallAll = "call-all";
+
+    /// <summary>Calls new grains of a class, and returns the seconds.</summary>
+    public const string CallNew = "call-new";
+
+    /// <summary>Deactivates the silo's share of those grains, and returns their number.</summary>
+    public const string DeactivateNew = "deactivate-new";
+
+    /// <summary>Cordons the silo, and returns whether it is cordoned.</summary>
+    public const string Cordon = "cordon";
+
+    /// <summary>Lifts the cordon, and returns whether the silo is cordoned.</summary>
+    public const string Uncordon = "uncordon";
 
     /// <summary>Plays a round of messages to all silos, and returns their number.</summary>
     public const string Send = "send";

@@ -6,6 +6,8 @@ using Gossip.Bench.Machine;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Bench.Calls;
 using Orleans.Bench.Messages;
+using Orleans.Bench.Placement;
+using Orleans.Clustering.Gossip;
 using Orleans.Placement;
 
 namespace Orleans.Bench.Silos;
@@ -38,6 +40,10 @@ internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo
         Verb.Call => await grains.GetGrain<IPlaceGrain>(long.Parse(command.Word, CultureInfo.InvariantCulture)).WhereAsync(),
         Verb.Count => membership.CurrentSnapshot.Members.Values.Count(static member => member.Status == SiloStatus.Active),
         Verb.CallAll => (await Task.WhenAll(Enumerable.Range(0, NumberOf(command)).Select(CallUntilAnsweredAsync))).Distinct(StringComparer.Ordinal).Count(),
+        Verb.CallNew => await FirstCalls.CallAsync(grains, command.Word),
+        Verb.DeactivateNew => await FirstCalls.DeactivateAsync(),
+        Verb.Cordon => await SetCordonAsync(isCordoned: true),
+        Verb.Uncordon => await SetCordonAsync(isCordoned: false),
         Verb.Send => await PriceSender.PlayAsync(grains, silo.Name, JsonSerializer.Deserialize<Round>(command.Word)!),
         Verb.SendAroundBlock => await grains.GetGrain<IPriceSender>(0, silo.Name, grainClassNamePrefix: null).SendAroundBlockAsync(Enum.Parse<Side>(command.Word)),
         Verb.ProcessorTime => Environment.CpuUsage.TotalTime.TotalMicroseconds,
@@ -63,6 +69,13 @@ internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo
 
             await next;
         }
+    }
+
+    private async Task<bool> SetCordonAsync(bool isCordoned)
+    {
+        var silos = services.GetRequiredService<GossipSilos>();
+        await (isCordoned ? silos.CordonAsync(silo.SiloAddress) : silos.UncordonAsync(silo.SiloAddress));
+        return silos.IsCordoned(silo.SiloAddress);
     }
 
     private async Task<SiloReport> ReportAsync()

@@ -47,9 +47,14 @@ internal static class SiloHost
             _ = settings.Redis is { } redis ? UseRedis(silo, redis) : UseGossip(silo, settings);
             if (settings.AddsGossip)
             {
-                silo.AddGossip(options => options.EncryptionKeys.Add(settings.Key!));
+                silo.AddGossip(options =>
+                {
+                    options.EncryptionKeys.Add(settings.Key!);
+                    Array.ForEach(settings.Tags, tag => options.Tags.Add(tag));
+                });
             }
 
+            ConfigureGrains(silo, settings);
             if (settings.Certificate is { } certificate)
             {
                 SiloTls.Use(silo, certificate);
@@ -67,6 +72,28 @@ internal static class SiloHost
     /// </summary>
     public static IHost BuildForDevelopment(SiloSettings settings, int primaryPort) =>
         Prepare(settings, logs: false, silo => silo.UseDevelopmentClustering(new IPEndPoint(IPAddress.Loopback, primaryPort))).Build();
+
+    private static void ConfigureGrains(ISiloBuilder silo, SiloSettings settings)
+    {
+        silo.Services.PostConfigure<GrainTypeOptions>(
+            options => options.Classes.RemoveWhere(type => settings.MissingClasses.Contains(type.Name, StringComparer.Ordinal)));
+        if (settings.AddsPlacement)
+        {
+            silo.AddGossipPlacement(static options => options.DrainOnStop = true);
+        }
+
+        if (settings.Storage is { } storage)
+        {
+            silo.AddRedisGrainStorageAsDefault(options => options.ConfigurationOptions = ConfigurationOptions.Parse(storage));
+        }
+
+        if (settings.UsesDistributedDirectory)
+        {
+#pragma warning disable ORLEANSEXP003 // Orleans calls this directory experimental
+            silo.AddDistributedGrainDirectory();
+#pragma warning restore ORLEANSEXP003
+        }
+    }
 
     private static ISiloBuilder UseRedis(ISiloBuilder silo, string address) =>
         silo.UseRedisClustering(options => options.ConfigurationOptions = ConfigurationOptions.Parse(address));
