@@ -79,7 +79,7 @@ internal sealed class FloorSide : Side
 
         async ValueTask<bool> CallJoint(int turn)
         {
-            var call = new JointSend<SendResult>(_callers, parts: 1, static result => result);
+            var call = new JointSend<SendResult>(_callers, legs: 1, static result => result);
             var measurement = work.Measure();
             queue.Writer.TryWrite(call);
             return (await call.WaitAsync(measurement, CancellationToken.None)).Succeeded;

@@ -38,6 +38,7 @@ public static class GossipPlacementSiloBuilderExtensions
         services.AddSingleton<GrainTags>().AddSingleton<IConfigureGrainContextProvider>(static provider => provider.GetRequiredService<GrainTags>());
         services.AddSingleton(static provider => new MovePace(RequireRate(provider), TimeProvider.System));
         services.AddSingleton(Create<GrainMover>);
+        AddressCaches.Register(services);
         services.AddParticipant<SiloDrain>().AddParticipant<MisplacedGrains>().AddParticipant<SiloOrderDesk>();
         services.AddParticipant<StrayGrains>().AddParticipant<RebalancerPause>().AddParticipant<DrainOnStop>();
         return builder;

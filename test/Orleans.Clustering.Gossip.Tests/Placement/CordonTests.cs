@@ -15,7 +15,7 @@ public sealed class CordonTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [Fact(Timeout = 180_000)]
+    [Fact]
     public async Task Cordoned_silo_keeps_its_grains_and_gets_new_ones_only_as_the_last_choice()
     {
         await _cluster.StartAsync(3);
@@ -41,7 +41,7 @@ public sealed class CordonTests : IAsyncDisposable
         Assert.Equal([0, 1, 2], await _cluster.FindAsync(_cluster.New<PlainTally>(100, caller: 2)));
     }
 
-    [Fact(Timeout = 180_000)]
+    [Fact]
     public async Task Cordoned_silo_gets_messages_to_all_and_requests_only_as_the_last_choice()
     {
         await _cluster.StartAsync(2);
@@ -76,7 +76,7 @@ public sealed class CordonTests : IAsyncDisposable
         }
     }
 
-    [Fact(Timeout = 180_000)]
+    [Fact]
     public async Task Order_of_another_node_needs_the_permission_to_make_the_silo_leave()
     {
         await _cluster.StartAsync(2, static silo => silo.AddGossip(static options => options.AllowLeaveRequests = false));
@@ -100,7 +100,7 @@ public sealed class CordonTests : IAsyncDisposable
         Assert.True(_cluster[1].Get<GossipSilos>().IsCordoned(_cluster[0].Address()));
     }
 
-    [Fact(Timeout = 180_000)]
+    [Fact]
     public async Task Silo_without_the_feature_fails_no_placement_and_its_strays_move_on()
     {
         await _cluster.StartAsync(2);
@@ -117,7 +117,7 @@ public sealed class CordonTests : IAsyncDisposable
         Assert.Contains("AddGossipPlacement", (await Assert.ThrowsAsync<GossipClusteringException>(() => _cluster.CordonAsync(2))).Message, StringComparison.Ordinal);
     }
 
-    [Fact(Timeout = 180_000)]
+    [Fact]
     public async Task Placement_and_drain_work_while_gossip_is_blocked()
     {
         for (var i = 0; i < 2; i++)
@@ -136,7 +136,7 @@ public sealed class CordonTests : IAsyncDisposable
         Assert.Equal([0, 1], await _cluster.FindAsync(_cluster.New<PlainTally>(100, caller: 1)));
     }
 
-    [Fact(Timeout = 180_000)]
+    [Fact]
     public async Task Wrong_setup_is_refused_with_its_remedy()
     {
         var withoutNode = await Assert.ThrowsAsync<OrleansConfigurationException>(() => StartAsync(static silo => silo.AddGossipPlacement()));

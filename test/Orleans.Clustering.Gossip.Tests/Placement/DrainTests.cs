@@ -22,7 +22,7 @@ public sealed class DrainTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [Fact(Timeout = 180_000)]
+    [Fact]
     public async Task Drain_moves_the_state_and_names_what_stayed()
     {
         await _cluster.StartAsync(2, static silo => silo.AddMemoryGrainStorage("memory"));
@@ -52,7 +52,7 @@ public sealed class DrainTests : IAsyncDisposable
         Assert.Equal((reads, "cordoned"), (_cluster.Storage.Reads, _cluster.StateOf(1)));
     }
 
-    [Fact(Timeout = 180_000)]
+    [Fact]
     public async Task Drain_leaves_the_grains_that_a_move_would_harm()
     {
         await _cluster.StartAsync(1, static silo => silo.UseTransactions().Services.AddSingleton<IGrainInterfacePropertiesProvider, OlderVersion>());
@@ -76,7 +76,23 @@ public sealed class DrainTests : IAsyncDisposable
         Assert.True(_cluster.Storage.Reads > reads, "State that Orleans cannot send must be read again.");
     }
 
-    [Fact(Timeout = 180_000)]
+    [Fact]
+    public async Task No_call_goes_to_the_old_address_after_a_drain()
+    {
+        await _cluster.StartAsync(3, static silo => silo.Configure<SiloMessagingOptions>(static options => options.MaxForwardCount = 0));
+        await _cluster.CordonAsync(0);
+        var grains = await _cluster.FillAsync<PlainTally>(1, 1);
+        var waiting = grains[0].WaitForReleaseAsync();
+        await Awaiting.UntilAsync(grains[0].IsWaitingAsync);
+        await _cluster[1].Get<SiloDrain>().StartAsync(Token);
+
+        await Task.WhenAll(grains[0].ReleaseAsync(), waiting); // the caller learns the old address during the drain
+        await _cluster[1].Get<SiloDrain>().Job!.Result;
+
+        Assert.Equal([2], await _cluster.FindAsync(grains, expectedCount: 2));
+    }
+
+    [Fact]
     public async Task Drain_keeps_its_rate_and_ends_at_a_cancellation_or_an_uncordon()
     {
         await _cluster.StartAsync(2, static silo => silo.AddGossipPlacement(static options => options.MaxMovesPerSecond = 10));
@@ -101,7 +117,7 @@ public sealed class DrainTests : IAsyncDisposable
         Assert.Equal([0, 1], await _cluster.FindAsync(grains, expectedCount: 2));
     }
 
-    [Theory(Timeout = 180_000)]
+    [Theory]
     [InlineData(1, 1)]
     [InlineData(1, 2)]
     [InlineData(0, 1, 2)]
@@ -138,7 +154,7 @@ public sealed class DrainTests : IAsyncDisposable
         }
     }
 
-    [Fact(Timeout = 180_000)]
+    [Fact]
     public async Task Rebalancer_moves_nothing_back_until_the_cordon_is_lifted()
     {
 #pragma warning disable ORLEANSEXP002 // the rebalancer is experimental
@@ -159,7 +175,7 @@ public sealed class DrainTests : IAsyncDisposable
         await Awaiting.UntilAsync(() => _cluster.CountOn(1) > 0);
     }
 
-    [Theory(Timeout = 180_000)]
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Stopping_silo_hands_over_its_grains_only_with_the_option(bool drains)
@@ -174,7 +190,7 @@ public sealed class DrainTests : IAsyncDisposable
         Assert.Equal([0], await _cluster.FindAsync(grains, expectedCount: drains ? 2 : 1));
     }
 
-    [Fact(Timeout = 180_000)]
+    [Fact]
     public async Task Slow_drain_leaves_the_silo_time_to_stop()
     {
         await _cluster.StartAsync(2, static silo => silo

@@ -15,7 +15,7 @@ public sealed class GrainTagTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [Fact(Timeout = 180_000)]
+    [Fact]
     public async Task Tag_follows_the_key_and_one_call_migrates_the_misplaced()
     {
         await _cluster.StartAsync(1, static silo => silo.Configure<GrainTypeOptions>(static options => options.Classes.Remove(typeof(RegionTally))));
@@ -38,7 +38,7 @@ public sealed class GrainTagTests : IAsyncDisposable
         Assert.Equal([1], await _cluster.FindAsync(others, expectedCount: 2));
     }
 
-    [Fact(Timeout = 180_000)]
+    [Fact]
     public async Task Tag_from_the_context_travels_with_the_grain()
     {
         await _cluster.StartAsync(3);

@@ -72,6 +72,7 @@ public sealed class TransactionTally([TransactionalState("account")] ITransactio
     public ITransactionalState<TallyState> Account => account;
 }
 
+#pragma warning disable ORLEANS0004 // the missing [Id] is the subject
 [GenerateSerializer]
 public sealed class PartlyNumbered
 {
@@ -80,6 +81,7 @@ public sealed class PartlyNumbered
 
     public string? Note { get; set; }
 }
+#pragma warning restore ORLEANS0004
 
 public sealed class LossyTally([PersistentState("notes")] IPersistentState<List<PartlyNumbered>> notes) : Tally
 {

@@ -10,6 +10,9 @@ internal sealed partial class DrainOnStop(
     SiloDrain drain, IOptions<GossipPlacementOptions> options, IOptions<HostOptions> host, IServiceProvider services, ILogger<DrainOnStop> logger)
     : ILifecycleParticipant<ISiloLifecycle>
 {
+    /// <summary>The time for calls that are already on their way to an old address. An active silo forwards them, and a stopping one may not.</summary>
+    private static readonly TimeSpan LastCalls = TimeSpan.FromMilliseconds(500);
+
     private long? _hostStoppingAt;
 
     public void Participate(ISiloLifecycle lifecycle)
@@ -33,7 +36,10 @@ internal sealed partial class DrainOnStop(
         try
         {
             await drain.StartAsync(limit.Token).ConfigureAwait(false);
-            await drain.Job!.Result.WaitAsync(limit.Token).ConfigureAwait(false);
+            if (await drain.Job!.Result.WaitAsync(limit.Token).ConfigureAwait(false) is { Moved: > 0 })
+            {
+                await Task.Delay(LastCalls, TimeProvider.System, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
         catch (OperationCanceledException)
         {

@@ -86,14 +86,15 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
         }
     }
 
-    private Task OnEndedAsync(MigrationReport? result)
+    private async Task OnEndedAsync(MigrationReport? result)
     {
         if (result is not null)
         {
             LogEnded(result);
         }
 
-        return SetStateAsync(result is { Stayed.Count: 0 } ? SiloMetadata.Drained : SiloMetadata.Cordoned);
+        await ConfirmAsync(isCordoned: true, CancellationToken.None).ConfigureAwait(false); // again, so that the others forget the old addresses
+        await SetStateAsync(result is { Stayed.Count: 0 } ? SiloMetadata.Drained : SiloMetadata.Cordoned).ConfigureAwait(false);
     }
 
     [LoggerMessage(84, LogLevel.Information, "This silo is {State}.")]

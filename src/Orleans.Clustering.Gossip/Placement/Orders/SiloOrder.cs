@@ -8,7 +8,7 @@ internal enum OrderKind
     Cordon = 1,
     Uncordon = 2,
 
-    /// <summary>The silo answers when its view shows the sender as cordoned.</summary>
+    /// <summary>The silo answers when its view shows the sender as cordoned, and it has forgotten the addresses of the sender's grains.</summary>
     SeeCordon = 3,
     SeeNoCordon = 4,
 

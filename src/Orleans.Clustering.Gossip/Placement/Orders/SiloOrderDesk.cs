@@ -8,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>Takes the orders for this silo. Those of other nodes need <see cref="GossipOptions.AllowLeaveRequests"/> if they concern the cordon.</summary>
 internal sealed partial class SiloOrderDesk(
-    GossipNode node, SiloDrain drain, MisplacedGrains misplaced, IOptions<GossipClusteringOptions> options, ILogger<SiloOrderDesk> logger)
+    GossipNode node, SiloDrain drain, MisplacedGrains misplaced, AddressCaches caches, IOptions<GossipClusteringOptions> options, ILogger<SiloOrderDesk> logger)
     : ILifecycleParticipant<ISiloLifecycle>
 {
     /// <summary>Orders wait for each other when many silos are cordoned at once.</summary>
@@ -103,8 +103,7 @@ internal sealed partial class SiloOrderDesk(
 
         if (order.Kind is OrderKind.SeeCordon or OrderKind.SeeNoCordon)
         {
-            var isSeen = await CordonSight.WaitAsync(node, sender.Id, order.Kind == OrderKind.SeeCordon, cancellationToken).ConfigureAwait(false);
-            return isSeen ? Done : new OrderReply("has not received the change by gossip.");
+            return await SeeAsync(sender.Id, order.Kind == OrderKind.SeeCordon, cancellationToken).ConfigureAwait(false);
         }
 
         // Misplaced grains only go where the application itself wants them.
@@ -120,6 +119,21 @@ internal sealed partial class SiloOrderDesk(
         }
 
         return await CarryOutAsync(order, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<OrderReply> SeeAsync(NodeId other, bool isCordoned, CancellationToken cancellationToken)
+    {
+        if (!await CordonSight.WaitAsync(node, other, isCordoned, cancellationToken).ConfigureAwait(false))
+        {
+            return new OrderReply("has not received the change by gossip.");
+        }
+
+        if (isCordoned && node.View.Find(other) is { } member && SiloAddressMetadata.SiloOf(member) is { } silo)
+        {
+            caches.Forget(silo);
+        }
+
+        return Done;
     }
 
     [LoggerMessage(90, LogLevel.Information, "The node {Sender} gives this silo the order: {Order}.")]
