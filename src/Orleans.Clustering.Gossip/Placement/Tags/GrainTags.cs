@@ -9,13 +9,14 @@ using Orleans.Runtime.Placement;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// Knows the tags that grains require. An activation keeps its computed tag, also when it migrates, because a migration lacks the
-/// <see cref="RequestContext"/> of the first call. Thread-safe.
+/// Knows the tags that grains require. A tag from the key is computed whenever it is needed. An activation keeps a tag from the
+/// <see cref="RequestContext"/> and takes it along, because a migration lacks the context of the first call. Thread-safe.
 /// </summary>
 internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logger) : IConfigureGrainContextProvider, IConfigureGrainContext
 {
     private readonly ConcurrentDictionary<GrainId, KeptTag> _ofActivations = new();
     private readonly ConcurrentDictionary<Type, string[]> _ofClasses = new();
+    private readonly ConcurrentDictionary<GrainType, bool> _typesThatReadContext = new();
 
     /// <summary>Gets the tag for a placement, or null. An exception of the rule fails the call.</summary>
     public string? FindComputed(PlacementTarget target)
@@ -38,7 +39,7 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
     public string[] RequiredBy(IGrainContext grain)
     {
         var declared = grain.GrainInstance is { } instance ? _ofClasses.GetOrAdd(instance.GetType(), ReadAttributes) : [];
-        return _ofActivations.GetValueOrDefault(grain.GrainId) is { Tag: { } computed } ? [.. declared, computed] : declared;
+        return FindComputedOfActive(grain.GrainId) is { } computed ? [.. declared, computed] : declared;
     }
 
     public bool TryGetConfigurator(GrainType grainType, GrainProperties properties, [NotNullWhen(true)] out IConfigureGrainContext? configurator)
@@ -49,7 +50,7 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
 
     public void Configure(IGrainContext context)
     {
-        if (!OrleansActivations.IsSingle(context))
+        if (!NeedsContext(context.GrainId) || !OrleansActivations.IsSingle(context))
         {
             return;
         }
@@ -68,6 +69,38 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
 
     private static string[] ReadAttributes(Type grainClass) =>
         [.. grainClass.GetCustomAttributes<RequireTagAttribute>(inherit: true).Select(static attribute => attribute.Tag)];
+
+    private string? FindComputedOfActive(GrainId grain)
+    {
+        if (rules.Find(grain.Type) is not { } rule)
+        {
+            return null;
+        }
+
+        if (_ofActivations.TryGetValue(grain, out var kept))
+        {
+            return kept.Tag;
+        }
+
+        return ContextProbe.TryComputeFromKey(rule, grain, out var tag) ? tag : null;
+    }
+
+    /// <summary>Keeping a tag makes an activation about a tenth dearer, so it is done only where the key is not enough.</summary>
+    private bool NeedsContext(GrainId grain)
+    {
+        if (_typesThatReadContext.ContainsKey(grain.Type))
+        {
+            return true;
+        }
+
+        if (rules.Find(grain.Type) is not { } rule || ContextProbe.TryComputeFromKey(rule, grain, out _))
+        {
+            return false;
+        }
+
+        _typesThatReadContext[grain.Type] = true; // the rule may throw for an empty context, which is slow
+        return true;
+    }
 
     private async Task KeepWhileActiveAsync(IGrainContext grain, KeptTag kept)
     {

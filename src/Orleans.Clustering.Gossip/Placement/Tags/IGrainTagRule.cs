@@ -3,7 +3,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Computes the tag that a grain's silo must have. Name the rule in <see cref="RequireTagFromAttribute{TRule}"/>.</summary>
 public interface IGrainTagRule
 {
-    /// <summary>Gets the tag for a grain that is about to be activated. It runs on any silo and thread, so it must be quick and keep no state.</summary>
+    /// <summary>Gets the tag for a grain. It runs several times and on any silo, so it must be quick and depend only on its arguments.</summary>
     /// <param name="grain">The grain. <c>grain.Key.ToString()</c> is the key of a grain with a string key.</param>
     /// <param name="requestContext">The <see cref="RequestContext"/> of the call that activates the grain. A reminder brings none of your values.</param>
     /// <returns>The tag, which is case-sensitive, or null if any silo may host the grain.</returns>
