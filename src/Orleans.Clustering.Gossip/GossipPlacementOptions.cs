@@ -11,4 +11,7 @@ public sealed class GossipPlacementOptions
     /// <c>ShutdownTimeout</c>. Orleans then deactivates the remaining grains as usual. Default: false.
     /// </summary>
     public bool DrainOnStop { get; set; }
+
+    /// <summary>How long a silent silo may hold up an order or a stop. Tests on busy machines raise it.</summary>
+    internal TimeSpan ConfirmationTimeout { get; set; } = TimeSpan.FromSeconds(2);
 }

@@ -77,6 +77,19 @@ public sealed class DrainTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Grains_that_call_others_while_they_activate_move_without_a_deadlock()
+    {
+        await _cluster.StartAsync(2);
+        var parents = await _cluster.FillAsync<PlainTally>(1, 20);
+        var children = await Task.WhenAll(parents.Select(parent => _cluster.FillAsync<ChildTally>(1, 5, $"{parent.GetPrimaryKeyString()}/")));
+        Assert.Equal(100, _cluster[1].Get<LocalGrains>().All.Count(_cluster[1].Get<GrainMover>().MovesAlone));
+
+        Assert.Equal("120 moved", $"{await _cluster.DrainAsync(1)}");
+
+        Assert.Equal([0], await _cluster.FindAsync([.. parents, .. children.SelectMany(static some => some)], expectedCount: 2));
+    }
+
+    [Fact]
     public async Task No_call_goes_to_the_old_address_after_a_drain()
     {
         await _cluster.StartAsync(3, static silo => silo.Configure<SiloMessagingOptions>(static options => options.MaxForwardCount = 0));

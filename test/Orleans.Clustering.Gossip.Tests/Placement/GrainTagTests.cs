@@ -30,7 +30,7 @@ public sealed class GrainTagTests : IAsyncDisposable
         Assert.Contains("'region-mars'", error.Message, StringComparison.Ordinal);
 
         await _cluster[1].Get<GossipNode>().UpdateAsync(static update => update.RemoveTag("region-eu").RemoveTag("gpu"), Token);
-        await _cluster[2].Get<GossipNode>().UpdateAsync(static update => update.AddTag("region-eu").AddTag("gpu"), Token);
+        await Task.WhenAll(_cluster.TagAsync(2, "region-eu"), _cluster.TagAsync(2, "gpu"));
         var result = await Silos.MigrateMisplacedGrainsAsync(Token);
 
         Assert.Equal("35 moved", $"{result}");

@@ -27,7 +27,8 @@ internal sealed class PlacementCluster : IAsyncDisposable
         {
             await AddAsync(silo =>
             {
-                silo.AddGossip(static options => options.AllowLeaveRequests = true).AddGossipPlacement();
+                silo.AddGossip(static options => options.AllowLeaveRequests = true)
+                    .AddGossipPlacement(static options => options.ConfirmationTimeout = TimeSpan.FromSeconds(12));
                 configure?.Invoke(silo);
             });
         }

@@ -98,6 +98,14 @@ public sealed class JsonTally([PersistentState("note")] IPersistentState<JsonOnl
     public IPersistentState<JsonOnly> Note => note;
 }
 
+/// <summary>Calls the grain whose key precedes the slash in its own, while it activates.</summary>
+public sealed class ChildTally : Tally
+{
+    private ITallyGrain Parent => GrainFactory.GetGrain<ITallyGrain>(this.GetPrimaryKeyString().Split('/')[0], typeof(PlainTally).FullName);
+
+    public override Task OnActivateAsync(CancellationToken cancellationToken) => Parent.IsWaitingAsync();
+}
+
 [Version(2)]
 public interface IVersionedGrain : IGrainWithStringKey;
 

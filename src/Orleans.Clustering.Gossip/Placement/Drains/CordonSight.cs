@@ -1,16 +1,16 @@
 using Gossip;
 using Gossip.Silos;
+using Microsoft.Extensions.Options;
 
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Waits until gossip has spread a cordon or its end, so that the next placement after an order obeys it.</summary>
-internal static class CordonSight
+internal sealed class CordonSight(GossipNode node, IOptions<GossipPlacementOptions> options)
 {
-    /// <summary>A silent node must not hold up an order or a stop for longer.</summary>
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(2);
+    private TimeSpan Limit => options.Value.ConfirmationTimeout;
 
     /// <summary>Waits until this node sees a silo's state. Returns false if the time is up first.</summary>
-    public static async Task<bool> WaitAsync(GossipNode node, NodeId silo, bool isCordoned, CancellationToken cancellationToken)
+    public async Task<bool> WaitAsync(NodeId silo, bool isCordoned, CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(Limit);
@@ -20,7 +20,7 @@ internal static class CordonSight
     }
 
     /// <summary>Waits until the other silos see the state of this one. Returns the addresses of those that have not confirmed it. Never throws.</summary>
-    public static async Task<List<string>> FindUnawareAsync(GossipNode node, bool isCordoned, CancellationToken cancellationToken)
+    public async Task<List<string>> FindUnawareAsync(bool isCordoned, CancellationToken cancellationToken)
     {
         var others = node.Messages.HostLink.Silos
             .Where(static member => !member.IsLocal && SiloMetadata.AddressOf(member) is not null && !SiloMetadata.IsStopping(member))

@@ -7,7 +7,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>Cordons and drains this silo. The state is the node's metadata, so a restart ends it. Thread-safe.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release.")]
-internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, GrainMover mover, ILogger<SiloDrain> logger)
+internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, GrainMover mover, CordonSight sight, ILogger<SiloDrain> logger)
     : ILifecycleParticipant<ISiloLifecycle>
 {
     private readonly SemaphoreSlim _gate = new(1, 1);
@@ -16,7 +16,7 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
     public MoveJob? Job { get; private set; }
 
     public void Participate(ISiloLifecycle lifecycle) =>
-        lifecycle.Subscribe(nameof(SiloDrain), ServiceLifecycleStage.Active, static _ => Task.CompletedTask, _ => CancelJobAsync());
+        lifecycle.Subscribe(nameof(SiloDrain), ServiceLifecycleStage.Active, static _ => Task.CompletedTask, OnStopAsync);
 
     public Task CordonAsync(CancellationToken cancellationToken) => InTurnAsync(
         async () =>
@@ -56,6 +56,9 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
     /// <summary>Ends the drain, also one that is just starting. The cordon stays.</summary>
     public Task CancelAsync(CancellationToken cancellationToken) => InTurnAsync(CancelJobAsync, cancellationToken);
 
+    private async Task OnStopAsync(CancellationToken cancellationToken) =>
+        await CancelJobAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
     private Task CancelJobAsync() => Job?.CancelAsync() ?? Task.CompletedTask;
 
     private async Task InTurnAsync(Func<Task> change, CancellationToken cancellationToken)
@@ -79,7 +82,7 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
 
     private async Task ConfirmAsync(bool isCordoned, CancellationToken cancellationToken)
     {
-        var unaware = await CordonSight.FindUnawareAsync(node, isCordoned, cancellationToken).ConfigureAwait(false);
+        var unaware = await sight.FindUnawareAsync(isCordoned, cancellationToken).ConfigureAwait(false);
         if (isCordoned && unaware.Count > 0)
         {
             LogUnaware(unaware);

@@ -11,9 +11,10 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>What a migration must know of a grain class.</summary>
 /// <param name="WhyImmovable">The reason for which its grains must not move, or null.</param>
+/// <param name="MayCallWhileMoving">Whether it has code for its activation or deactivation, which may call other grains.</param>
 /// <param name="Interface">Its interface with the highest version. A silo with an older version would deactivate the grain at the next call.</param>
 /// <param name="Version">That version, or 0 if no interface has one.</param>
-internal sealed record GrainClass(string? WhyImmovable, GrainInterfaceType Interface, ushort Version);
+internal sealed record GrainClass(string? WhyImmovable, bool MayCallWhileMoving, GrainInterfaceType Interface, ushort Version);
 
 /// <summary>Examines each grain class once. Thread-safe.</summary>
 internal sealed class GrainClasses(GrainInterfaceTypeResolver interfaces)
@@ -49,10 +50,26 @@ internal sealed class GrainClasses(GrainInterfaceTypeResolver interfaces)
         return lost is null ? null : $"a move would lose {lost} of its state. Give that member [Id], or [field: NonSerialized]";
     }
 
-    /// <summary>Gets the types of a grain's fields, with their interfaces.</summary>
-    private static IEnumerable<Type> ListHeldTypes(Type? type) => type is null
-        ? []
-        : type.GetFields(Declared).SelectMany(static field => field.FieldType.GetInterfaces().Append(field.FieldType)).Concat(ListHeldTypes(type.BaseType));
+    /// <summary>Gets the types of a grain's fields and of its constructors' parameters, with their interfaces.</summary>
+    private static IEnumerable<Type> ListHeldTypes(Type type)
+    {
+        var held = type.GetConstructors().SelectMany(static each => each.GetParameters()).Select(static parameter => parameter.ParameterType).ToList();
+        for (var level = type; level is not null; level = level.BaseType)
+        {
+            held.AddRange(level.GetFields(Declared).Select(static field => field.FieldType));
+        }
+
+        return held.SelectMany(static each => each.GetInterfaces().Append(each));
+    }
+
+    private static bool HasLifecycleCode(Type type)
+    {
+        var hooks = type.GetInterfaces()
+            .Where(static each => each == typeof(IGrainBase) || each == typeof(ILifecycleParticipant<IGrainLifecycle>))
+            .SelectMany(each => type.GetInterfaceMap(each).TargetMethods)
+            .Where(static method => !method.IsSpecialName);
+        return hooks.Any(static method => method.DeclaringType?.Assembly != typeof(Grain).Assembly);
+    }
 
     private static ushort VersionOf(Type grainInterface) => grainInterface.GetCustomAttribute<VersionAttribute>()?.Version ?? 0;
 
@@ -60,7 +77,7 @@ internal sealed class GrainClasses(GrainInterfaceTypeResolver interfaces)
     {
         var whyImmovable = FindWhyImmovable(type);
         return type.GetInterfaces().Where(static each => VersionOf(each) > 0).MaxBy(VersionOf) is { } newest
-            ? new GrainClass(whyImmovable, interfaces.GetGrainInterfaceType(newest), VersionOf(newest))
-            : new GrainClass(whyImmovable, Interface: default, Version: 0);
+            ? new GrainClass(whyImmovable, HasLifecycleCode(type), interfaces.GetGrainInterfaceType(newest), VersionOf(newest))
+            : new GrainClass(whyImmovable, HasLifecycleCode(type), Interface: default, Version: 0);
     }
 }

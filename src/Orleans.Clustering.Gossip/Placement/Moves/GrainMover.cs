@@ -17,15 +17,16 @@ internal abstract record MoveOutcome
 internal sealed class GrainMover(
     GossipSilos silos, LocalGrains grains, GrainTags tags, GrainClasses classes, OrleansActivations orleans, PlacementDirectorResolver directors, MovePace pace)
 {
-    /// <summary>The number of grains that one task has under way. Their calls wait if the receiving silo hangs.</summary>
-    public const int AtOnce = 64;
-
     private static readonly MoveOutcome.Stayed Busy = new(StayReason.Busy, "it was never without a call");
+
+    private readonly MoveGate _gate = new();
 
     private SiloAddress Self => orleans.PlacementContext.LocalSilo;
 
     /// <summary>Whether this silo lacks a tag that a grain requires.</summary>
     public bool IsMisplaced(IGrainContext grain) => tags.RequiredBy(grain) is [_, ..] required && !silos.TagsOf(Self).IsSupersetOf(required);
+
+    public bool MovesAlone(IGrainContext grain) => grain.GrainInstance is { } instance && classes.Of(instance).MayCallWhileMoving;
 
     public async Task<MoveOutcome> TryMoveAsync(IGrainContext grain, CancellationToken cancellationToken)
     {
@@ -36,8 +37,22 @@ internal sealed class GrainMover(
             return obstacle;
         }
 
-        await pace.WaitAsync(cancellationToken).ConfigureAwait(false);
-        plan = await PlanAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false);
+        var places = MovesAlone(grain) ? MoveGate.Places : 1;
+        await _gate.EnterAsync(places, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await pace.WaitAsync(cancellationToken).ConfigureAwait(false);
+            return await MoveNowAsync(grain, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            _gate.Leave(places);
+        }
+    }
+
+    private async Task<MoveOutcome> MoveNowAsync(IGrainContext grain, CancellationToken cancellationToken)
+    {
+        var plan = await PlanAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false);
         var outcome = plan.Obstacle ?? BeginMigration(grain, plan.Destination!);
         if (outcome is MoveOutcome.Moved)
         {
@@ -61,25 +76,24 @@ internal sealed class GrainMover(
             return new Plan(Destination: null, obstacle);
         }
 
+        // A suspect is the last choice, because calls wait for a migration to a silo that has crashed. Only its gossip may be blocked, though.
+        var plan = await ChooseAsync(grain, grainClass, new PreferredSilos(orleans.PlacementContext, silos.Doubtful)).ConfigureAwait(false);
+        return plan.Obstacle is null ? plan : await ChooseAsync(grain, grainClass, orleans.PlacementContext).ConfigureAwait(false);
+    }
+
+    private async Task<Plan> ChooseAsync(IGrainContext grain, GrainClass grainClass, IPlacementContext candidates)
+    {
         try
         {
-            // A suspect is the last choice, because calls wait for a migration to a silo that has crashed. Only its gossip may be blocked, though.
-            var chosen = await ChooseAsync(grain, grainClass, new PreferredSilos(orleans.PlacementContext, silos.Doubtful)).ConfigureAwait(false);
-            chosen ??= await ChooseAsync(grain, grainClass, orleans.PlacementContext).ConfigureAwait(false);
-            return chosen is null ? Plan.NoSilo("no other silo without a cordon can host it") : new Plan(chosen, Obstacle: null);
+            var strategy = OrleansActivations.StrategyOf(grain)!;
+            var target = new PlacementTarget(grain.GrainId, [], grainClass.Interface, grainClass.Version);
+            var chosen = await directors.GetPlacementDirector(strategy).OnAddActivation(strategy, target, candidates).ConfigureAwait(false);
+            return IsBetter(chosen, grain) ? new Plan(chosen, Obstacle: null) : Plan.NoSilo("no other silo without a cordon can host it");
         }
         catch (Exception e)
         {
             return Plan.NoSilo($"its placement has failed: {e.Message}");
         }
-    }
-
-    private async Task<SiloAddress?> ChooseAsync(IGrainContext grain, GrainClass grainClass, IPlacementContext candidates)
-    {
-        var strategy = OrleansActivations.StrategyOf(grain)!;
-        var target = new PlacementTarget(grain.GrainId, [], grainClass.Interface, grainClass.Version);
-        var chosen = await directors.GetPlacementDirector(strategy).OnAddActivation(strategy, target, candidates).ConfigureAwait(false);
-        return IsBetter(chosen, grain) ? chosen : null;
     }
 
     private MoveOutcome.Stayed? FindObstacle(IGrainContext grain, GrainClass grainClass)

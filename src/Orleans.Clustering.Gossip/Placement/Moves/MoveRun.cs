@@ -39,9 +39,9 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<IGrainContext> due, 
 
     private Task RunRoundAsync(CancellationToken cancellationToken)
     {
-        var open = due.Where(IsOpen).ToList();
+        var open = due.Where(IsOpen).OrderBy(mover.MovesAlone).ToList(); // the quick ones first, so that they share batches
         Volatile.Write(ref _waiting, open.Count);
-        return Parallel.ForEachAsync(open, new ParallelOptions { MaxDegreeOfParallelism = GrainMover.AtOnce, CancellationToken = cancellationToken }, TryAsync);
+        return Parallel.ForEachAsync(open, new ParallelOptions { MaxDegreeOfParallelism = MoveGate.Places, CancellationToken = cancellationToken }, TryAsync);
     }
 
     private async ValueTask TryAsync(IGrainContext grain, CancellationToken cancellationToken)

@@ -26,7 +26,7 @@ internal sealed partial class StrayGrains(
 
     protected override async Task RunAsync()
     {
-        var options = new ParallelOptions { MaxDegreeOfParallelism = GrainMover.AtOnce, CancellationToken = Stopping };
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MoveGate.Places, CancellationToken = Stopping };
         while (true)
         {
             await Task.Delay(Interval, TimeProvider.System, Stopping).ConfigureAwait(false);
@@ -80,7 +80,7 @@ internal sealed partial class StrayGrains(
         try
         {
             var outcome = await mover.TryMoveAsync(grain, cancellationToken).ConfigureAwait(false);
-            var awaitsTag = outcome is MoveOutcome.Stayed { Reason: StayReason.MissingTag } && mover.IsMisplaced(grain);
+            var awaitsTag = outcome is MoveOutcome.Stayed { Reason: StayReason.MissingTag or StayReason.NoOtherSilo } && mover.IsMisplaced(grain);
             if (awaitsTag || outcome is MoveOutcome.Stayed { Reason: StayReason.Busy })
             {
                 Consider(grain);

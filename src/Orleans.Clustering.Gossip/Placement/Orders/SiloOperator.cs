@@ -8,6 +8,8 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Turns the calls of <see cref="GossipSilos"/> into orders, and their replies into public results and exceptions.</summary>
 internal sealed class SiloOperator(GossipNode node, IServiceProvider services)
 {
+    private CordonSight Sight => services.GetRequiredService<CordonSight>();
+
     public async Task SetCordonAsync(SiloAddress silo, bool isCordoned, CancellationToken cancellationToken)
     {
         var member = Find(silo);
@@ -20,14 +22,14 @@ internal sealed class SiloOperator(GossipNode node, IServiceProvider services)
             throw new GossipClusteringException(e.Message, e.InnerException);
         }
 
-        await CordonSight.WaitAsync(node, member.Id, isCordoned, cancellationToken).ConfigureAwait(false); // the silo waits for silos, and not for clients
+        await Sight.WaitAsync(member.Id, isCordoned, cancellationToken).ConfigureAwait(false); // the silo waits for silos, and not for clients
     }
 
     public async Task<MigrationReport> DrainAsync(SiloAddress silo, IProgress<MigrationReport>? progress, CancellationToken cancellationToken)
     {
         var member = Find(silo);
         var result = await RunAsync(member, JobKind.Drain, reply => progress?.Report(ToReport(reply)), cancellationToken).ConfigureAwait(false);
-        await CordonSight.WaitAsync(node, member.Id, isCordoned: true, cancellationToken).ConfigureAwait(false);
+        await Sight.WaitAsync(member.Id, isCordoned: true, cancellationToken).ConfigureAwait(false);
         progress?.Report(result);
         return result;
     }

@@ -8,8 +8,13 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>Takes the orders for this silo. Those of other nodes need <see cref="GossipOptions.AllowLeaveRequests"/> if they concern the cordon.</summary>
 internal sealed partial class SiloOrderDesk(
-    GossipNode node, SiloDrain drain, MisplacedGrains misplaced, AddressCaches caches, IOptions<GossipClusteringOptions> options, ILogger<SiloOrderDesk> logger)
-    : ILifecycleParticipant<ISiloLifecycle>
+    GossipNode node,
+    SiloDrain drain,
+    MisplacedGrains misplaced,
+    CordonSight sight,
+    AddressCaches caches,
+    IOptions<GossipClusteringOptions> options,
+    ILogger<SiloOrderDesk> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
     /// <summary>Orders wait for each other when many silos are cordoned at once.</summary>
     private const int OrdersAtOnce = 64;
@@ -123,7 +128,7 @@ internal sealed partial class SiloOrderDesk(
 
     private async Task<OrderReply> SeeAsync(NodeId other, bool isCordoned, CancellationToken cancellationToken)
     {
-        if (!await CordonSight.WaitAsync(node, other, isCordoned, cancellationToken).ConfigureAwait(false))
+        if (!await sight.WaitAsync(other, isCordoned, cancellationToken).ConfigureAwait(false))
         {
             return new OrderReply("has not received the change by gossip.");
         }
