@@ -123,11 +123,12 @@ public sealed class DrainToolTests : IAsyncDisposable
 
     private string AddressOf(int silo) => _cluster[silo].Address().ToParsableString();
 
+    /// <summary>The tool keeps its default profile. With <c>Local</c>, a short stall of a busy machine makes it forget all members.</summary>
     private ProcessStartInfo Describe(string command)
     {
         var seed = _cluster[0].Get<GossipNode>().View.Local.Address;
         var id = _cluster.Hosts.Id;
-        return new("dotnet", [BesideToolTests.Tool, .. $"{command} -s {seed} -c {id} -o ServiceId={id} -o Profile=Local -t 1m".Split(' ')]);
+        return new("dotnet", [BesideToolTests.Tool, .. $"{command} -s {seed} -c {id} -o ServiceId={id} -t 1m".Split(' ')]);
     }
 
     private async Task<string> RunAsync(string command, int exitCode = 0, string? input = null)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Gossip;
+using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -63,8 +64,10 @@ public sealed class ReminderTests
         }
     }
 
+    /// <summary>If the first read times out on a busy machine, Orleans repeats it later than a new reminder waits.</summary>
     private static void AddReminders(ISiloBuilder silo) =>
-        silo.UseGossipReminders(static options => options.AcceptLoss = true).Configure<ReminderOptions>(static options => options.MinimumReminderPeriod = AlarmGrain.Period);
+        silo.UseGossipReminders(static options => options.AcceptLoss = true).Configure<ReminderOptions>(static options => options.MinimumReminderPeriod = AlarmGrain.Period)
+            .Configure<GossipClusteringOptions>(static options => options.Table!.OperationTimeout = Awaiting.Silence);
 
     private static void Alone(GossipClusteringOptions options)
     {

@@ -4,7 +4,6 @@ namespace Orleans.Clustering.Gossip;
 /// <param name="Moved">The number of grains that have left. If the transfer of a grain fails, Orleans logs that and deactivates the grain.</param>
 /// <param name="Waiting">The number of grains that are still to be tried. It is 0 in a result.</param>
 /// <param name="Stayed">The grains that could not move, by class and reason. It is empty until the end.</param>
-[GenerateSerializer, Immutable, Alias("gossip.MigrationReport")]
 public sealed record MigrationReport(int Moved, int Waiting, IReadOnlyList<StayedGrains> Stayed)
 {
     /// <summary>Formats the numbers, and the grains that stayed.</summary>
@@ -18,7 +17,6 @@ public sealed record MigrationReport(int Moved, int Waiting, IReadOnlyList<Staye
 /// <param name="Example">The id of one of the grains.</param>
 /// <param name="Reason">The reason.</param>
 /// <param name="Explanation">The reason in words, which name the example's missing tag.</param>
-[GenerateSerializer, Immutable, Alias("gossip.StayedGrains")]
 public sealed record StayedGrains(string GrainClass, int Count, string Example, StayReason Reason, string Explanation)
 {
     /// <summary>Formats the class, the number and the reason.</summary>

@@ -79,4 +79,4 @@ internal sealed class SiloOrders(GossipNode node, ClusterMember silo)
 }
 
 /// <summary>An order that has failed. The provider and the tool each turn it into their own exception.</summary>
-internal sealed class SiloOrderException(string message, Exception? cause) : Exception(message, cause);
+internal sealed class SiloOrderException(string message, Exception? cause) : GossipException(message, cause);
