@@ -49,7 +49,10 @@ public sealed class BesideToolTests : IAsyncDisposable
         Assert.Equal(2, JsonElement.Parse(await RunAsync(silos[0], "members --json")).GetArrayLength());
         var listed = JsonElement.Parse(await RunAsync(silos[0], "silos --json --timeout 1m"));
         Assert.Equal(silos.Select(static silo => $"{silo.Address().ToParsableString()} Active").Order(StringComparer.Ordinal), Describe(listed));
-        Assert.InRange(listed[0].GetProperty("started").GetDateTimeOffset(), before, DateTimeOffset.UtcNow.AddMinutes(1));
+
+        // Orleans gives each silo of a process a later second than the one before, so its clock runs ahead while tests start many silos.
+        var nowForOrleans = new DateTimeOffset(2022, 1, 1, 0, 0, 0, TimeSpan.Zero).AddSeconds(SiloAddress.AllocateNewGeneration());
+        Assert.InRange(listed[0].GetProperty("started").GetDateTimeOffset(), before, nowForOrleans);
         Assert.Equal(silos.Select(static silo => $"{silo.Address().Endpoint} Active").Order(StringComparer.Ordinal), await ReadDashboardAsync(silos[0]));
         Assert.DoesNotMatch("BindAddress|majority", await RunAsync(silos[0], "doctor --timeout 1m"));
     }
