@@ -2,7 +2,7 @@
 //
 //   dotnet run samples/Script/cluster.cs
 //
-// Outside of this repository, write #:package Orleans.Gossip@0.6.* in place of the next line.
+// Outside of this repository, write #:package Orleans.Gossip@0.7.* in place of the next line.
 #:project ../../src/Gossip
 
 using Gossip;

@@ -40,8 +40,8 @@ public sealed class PackageVersionTests(Workshop workshop) : IClassFixture<Works
         string[] different = [first, later, otherBranch, sameSecond, shallow, edited, editedOtherwise, added, archive, archiveOfTwin];
         var versions = await NumberAsync([.. different, shallowTwin, built, builtArchive]);
 
-        Assert.Equal(new Version(0, 6, Time), versions[first]);
-        Assert.Equal(new Version(0, 6, Time + 1), versions[later]);
+        Assert.Equal(new Version(0, 7, Time), versions[first]);
+        Assert.Equal(new Version(0, 7, Time + 1), versions[later]);
         Assert.Equal(versions[first], versions[built]);
         Assert.Equal(versions[archive], versions[builtArchive]);
         Assert.Equal(Time + 1, versions[shallow].Build);
@@ -103,6 +103,6 @@ public sealed class PackageVersionTests(Workshop workshop) : IClassFixture<Works
             """);
         await workshop.SdkAsync(folder, "msbuild", "-t:Number");
         var numbers = await File.ReadAllLinesAsync(Path.Combine(folder, "numbers.txt"), TestContext.Current.CancellationToken);
-        return folders.Zip(numbers).ToDictionary(static pair => pair.First, static pair => Version.Parse($"0.6.{pair.Second}"), StringComparer.Ordinal);
+        return folders.Zip(numbers).ToDictionary(static pair => pair.First, static pair => Version.Parse($"0.7.{pair.Second}"), StringComparer.Ordinal);
     }
 }
