@@ -39,7 +39,7 @@ internal sealed record KeyIncremented(string Key, long Value);
 
 internal sealed record SiloCordoned(string Address, bool IsCordoned);
 
-internal sealed record SiloDrained(string Address, int Moved, StayedRow[] Stayed);
+internal sealed record SiloDrained(string Address, int Moved, GrainRow[] Deactivated, GrainRow[] Stayed, int Waiting);
 
 internal sealed record LockHeld(string Name, long Token);
 

@@ -11,7 +11,7 @@ internal static class SilosVerb
         {
             CordonVerbs.Cordon(),
             CordonVerbs.Uncordon(),
-            CordonVerbs.Drain(),
+            DrainVerb.Create(),
         };
 
     private static async Task<int> RunAsync(Call call)

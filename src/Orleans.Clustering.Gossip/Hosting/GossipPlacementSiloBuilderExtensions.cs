@@ -32,16 +32,31 @@ public static class GossipPlacementSiloBuilderExtensions
 
         services.AddSingleton(Create<Placer>);
         services.Replace(ServiceDescriptor.Singleton(static provider => new PlacementDirectorResolver(new NarrowedDirectors(provider))));
-        services.AddSingleton(provider => new OrleansActivations(services, provider));
-        services.AddSingleton<LocalGrains>().AddSingleton<IActivationWorkingSetObserver>(static provider => provider.GetRequiredService<LocalGrains>());
-        services.AddSingleton<TagRules>().AddSingleton<GrainClasses>();
-        services.AddSingleton<GrainTags>().AddSingleton<IConfigureGrainContextProvider>(static provider => provider.GetRequiredService<GrainTags>());
-        services.AddSingleton(static provider => new MovePace(RequireRate(provider), TimeProvider.System));
-        services.AddSingleton(Create<GrainMover>);
+        AddObservers(services);
+        services.AddSingleton(provider => new SiloSetup(services, provider)).AddSingleton<GrainClasses>();
+        services.AddSingleton<StateInspector>().AddSingleton<SiloManifests>();
+        ShapePublisher.Register(services);
         AddressCaches.Register(services);
+        services.AddSingleton(static provider => new MovePace(RequireRate(provider), TimeProvider.System));
+        services.AddSingleton(Create<Destinations>).AddSingleton<MovePlanner>().AddSingleton(Create<AddressRecall>).AddSingleton(Create<GrainMover>);
+        services.AddSingleton<DrainSurvey>().AddSingleton<SavingGrains>();
         services.AddParticipant<SiloDrain>().AddParticipant<MisplacedGrains>().AddParticipant<SiloOrderDesk>();
         services.AddParticipant<StrayGrains>().AddParticipant<RebalancerPause>().AddParticipant<DrainOnStop>();
         return builder;
+    }
+
+    /// <summary>Adds the services that follow each activation.</summary>
+    private static void AddObservers(IServiceCollection services)
+    {
+        // A grain's tag comes first, because the listeners of LocalGrains ask for it.
+        services.AddSingleton<TagRules>().AddSingleton<GrainTags>().AddSingleton<LocalGrains>();
+        services.AddSingleton<IConfigureGrainContextProvider>(static provider => provider.GetRequiredService<GrainTags>());
+        services.AddSingleton<IActivationWorkingSetObserver>(static provider => provider.GetRequiredService<GrainTags>());
+        services.AddSingleton<IActivationWorkingSetObserver>(static provider => provider.GetRequiredService<LocalGrains>());
+        NotingStateFactory.Register(services);
+
+        // As the first filter, it also sees a call that waits in another one.
+        services.Insert(0, ServiceDescriptor.Singleton<IIncomingGrainCallFilter, CallCounter>());
     }
 
     private static IServiceCollection AddParticipant<T>(this IServiceCollection services)

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -29,11 +28,7 @@ internal sealed partial class CallFilterWarning(IServiceProvider services, ILogg
         }
     }
 
-    /// <summary>The name of the assembly is not enough, because other authors' packages for authorization also begin with "Orleans".</summary>
-    private static bool IsBuiltIn(Type filter) =>
-        filter.Name != DelegateWrapper && ProductOf(filter) == ProductOf(typeof(IIncomingGrainCallFilter));
-
-    private static string? ProductOf(Type type) => type.Assembly.GetCustomAttribute<AssemblyProductAttribute>()?.Product;
+    private static bool IsBuiltIn(Type filter) => filter.Name != DelegateWrapper && TypeOrigin.IsOrleansOrOurs(filter);
 
     [LoggerMessage(EventId = 52, Level = LogLevel.Warning,
         Message = "Gossip messages reach their handlers without passing this host's grain call filters. "

@@ -101,11 +101,14 @@ public sealed class GossipSilos
         return _operator.SetCordonAsync(silo, isCordoned: false, cancellationToken);
     }
 
-    /// <summary>Cordons a silo, and migrates its grains with their state to other silos. If the silo is draining already, this follows that drain.</summary>
+    /// <summary>
+    /// Cordons a silo, and empties it. A grain migrates if its class asks for that, or is nothing but its stored state. Any other grain is deactivated, and
+    /// its next call activates it elsewhere. If the silo is draining already, this follows that drain.
+    /// </summary>
     /// <param name="silo">The silo, which can be this one.</param>
     /// <param name="progress">Gets a report about five times a second, and the result.</param>
     /// <param name="cancellationToken">Ends the drain. The silo stays cordoned.</param>
-    /// <returns>The number of grains that have moved, and the grains that stayed, with their reasons.</returns>
+    /// <returns>The number of grains that have moved, and the grains that were deactivated or stayed, with their reasons.</returns>
     /// <exception cref="GossipClusteringException">
     /// The silo is unknown, does not answer, or lacks <c>AddGossipPlacement</c>. Or it is another silo, and lacks <c>AllowLeaveRequests</c>. Or another order
     /// has cancelled the drain.
@@ -118,10 +121,10 @@ public sealed class GossipSilos
 
     /// <summary>
     /// Migrates all grains of the cluster whose silo lacks their tag, which <see cref="RequireTagAttribute"/> or <see cref="RequireTagFromAttribute{TRule}"/>
-    /// names. Call it after you have moved a tag to other silos.
+    /// names. Call it after you have moved a tag to other silos. Grains that cannot migrate are deactivated, as in a drain.
     /// </summary>
     /// <param name="cancellationToken">Ends the migration.</param>
-    /// <returns>The number of grains that have moved, and the grains that stayed, with their reasons.</returns>
+    /// <returns>The number of grains that have moved, and the grains that were deactivated or stayed, with their reasons.</returns>
     /// <exception cref="GossipClusteringException">A silo does not answer, or lacks <c>AddGossipPlacement</c>. The other silos have finished.</exception>
     public Task<MigrationReport> MigrateMisplacedGrainsAsync(CancellationToken cancellationToken = default) =>
         _operator.MigrateMisplacedAsync(cancellationToken);

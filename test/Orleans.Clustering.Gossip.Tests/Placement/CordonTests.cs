@@ -88,7 +88,8 @@ public sealed class CordonTests : IAsyncDisposable
             Assert.Contains("AllowLeaveRequests", (await Assert.ThrowsAsync<GossipClusteringException>(order)).Message, StringComparison.Ordinal);
         }
 
-        string[] texts = ["", "null", "[", """{"Silo":"1.2.3.4:5@6","Kind":1}""", $$"""{"Silo":"{{other.ToParsableString()}}","Kind":1,"Job":2}"""];
+        string[] texts = ["", "null", "[", """{"Silo":"1.2.3.4:5@6","Kind":1}""", $$"""{"Silo":"{{other.ToParsableString()}}","Kind":1,"Job":2}""",
+            $$"""{"Silo":"{{other.ToParsableString()}}","Kind":8,"Grains":[null,{}]}"""];
         foreach (var text in texts)
         {
             var reply = await _cluster[0].Get<GossipNode>().Messages.RequestAsync(Silos.NodeOf(other)!.Value.Id, 119, MessagePayload.FromText(text), cancellationToken: Token);

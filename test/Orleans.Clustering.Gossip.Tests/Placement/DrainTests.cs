@@ -1,6 +1,5 @@
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Placement.Rebalancing;
@@ -76,17 +75,19 @@ public sealed class DrainTests : IAsyncDisposable
         Assert.True(_cluster.Storage.Reads > reads, "State that Orleans cannot send must be read again.");
     }
 
-    [Fact]
-    public async Task Grains_that_call_others_while_they_activate_move_without_a_deadlock()
+    [Theory]
+    [InlineData(true, "120 moved")]
+    [InlineData(null, "20 moved, 100 deactivated")]
+    public async Task Grains_that_call_others_while_they_activate_leave_without_a_deadlock(bool? isAsked, string expected)
     {
-        await _cluster.StartAsync(2);
+        await _cluster.StartAsync(2, silo => silo.AddGossipPlacement(options => options.ShouldMigrate = _ => isAsked));
         var parents = await _cluster.FillAsync<PlainTally>(1, 20);
         var children = await Task.WhenAll(parents.Select(parent => _cluster.FillAsync<ChildTally>(1, 5, $"{parent.GetPrimaryKeyString()}/")));
-        Assert.Equal(100, _cluster[1].Get<LocalGrains>().All.Count(_cluster[1].Get<GrainMover>().MovesAlone));
 
-        Assert.Equal("120 moved", $"{await _cluster.DrainAsync(1)}");
+        Assert.Equal(expected, $"{await _cluster.DrainAsync(1)}".Split(';')[0]);
 
-        Assert.Equal([0], await _cluster.FindAsync([.. parents, .. children.SelectMany(static some => some)], expectedCount: 2));
+        Assert.Equal([0], await _cluster.FindAsync(parents, expectedCount: 2));
+        Assert.Equal([0], await _cluster.FindAsync(children.SelectMany(static some => some), expectedCount: isAsked is true ? 2 : 1));
     }
 
     [Fact]
@@ -186,37 +187,6 @@ public sealed class DrainTests : IAsyncDisposable
         await Silos.UncordonAsync(_cluster[1].Address(), Token);
         await rebalancer.ResumeRebalancing();
         await Awaiting.UntilAsync(() => _cluster.CountOn(1) > 0);
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Stopping_silo_hands_over_its_grains_only_with_the_option(bool drains)
-    {
-#pragma warning disable ORLEANSEXP003 // Orleans' default directory deactivates the grains whose entries a stopping silo has
-        await _cluster.StartAsync(2, silo => silo.AddDistributedGrainDirectory().AddGossipPlacement(options => options.DrainOnStop = drains));
-#pragma warning restore ORLEANSEXP003
-        var grains = await _cluster.FillAsync<PlainTally>(1, 100);
-
-        await _cluster.StopAsync(1).WaitAsync(Token);
-
-        Assert.Equal([0], await _cluster.FindAsync(grains, expectedCount: drains ? 2 : 1));
-    }
-
-    [Fact]
-    public async Task Slow_drain_leaves_the_silo_time_to_stop()
-    {
-        await _cluster.StartAsync(2, static silo => silo
-            .Configure<HostOptions>(static options => options.ShutdownTimeout = TimeSpan.FromSeconds(16))
-            .AddGossipPlacement(static options => (options.DrainOnStop, options.MaxMovesPerSecond) = (true, 1)));
-        var grains = await _cluster.FillAsync<PlainTally>(1, 100);
-        var stopping = _cluster[1].Address();
-
-        await _cluster.StopAsync(1).WaitAsync(Token);
-
-        Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("run out of time", StringComparison.Ordinal));
-        await Awaiting.UntilAsync(() => _cluster[0].Membership().GetSiloStatus(stopping) == SiloStatus.Dead);
-        Assert.Equal([0], await _cluster.FindAsync(grains));
     }
 
     private sealed class OlderVersion : IGrainInterfacePropertiesProvider

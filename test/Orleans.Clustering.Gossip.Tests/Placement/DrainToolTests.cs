@@ -56,6 +56,31 @@ public sealed class DrainToolTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Deactivated_grains_are_counted_with_their_cause()
+    {
+        await _cluster.StartAsync(2);
+        await Task.WhenAll(_cluster.FillAsync<PlainTally>(1, 3), _cluster.FillAsync<LoadingTally>(1, 2));
+
+        var text = await RunAsync($"silos drain {AddressOf(1)} --time-limit 5m");
+
+        Assert.Matches(@"is drained: 3 moved, 2 deactivated.\nCLASS +COUNT +EXAMPLE +WHY DEACTIVATED\nLoadingTally +2 .*OnActivateAsync\n$", text);
+    }
+
+    [Fact]
+    public async Task Time_limit_ends_the_drain_and_keeps_the_cordon()
+    {
+        await _cluster.StartAsync(2, static silo => silo.AddGossipPlacement(static options => options.MaxMovesPerSecond = 1));
+        await _cluster.FillAsync<PlainTally>(1, 500);
+
+        // The limit includes the join, so a shell joins first.
+        var text = await RunAsync("shell", exitCode: 1, input: $"silos\nsilos drain {AddressOf(1)} --time-limit 10s\n");
+
+        Assert.Matches(@"is cordoned, but not empty: \d+ moved, \d+ waiting at the time limit.", text);
+        await Awaiting.UntilAsync(() => _cluster.StateOf(1) == "cordoned");
+        Assert.InRange(_cluster.CountOn(1), 400, 499);
+    }
+
+    [Fact]
     public async Task Signal_cancels_the_drain_and_keeps_the_cordon()
     {
         await _cluster.StartAsync(2, static silo => silo.AddGossipPlacement(static options => options.MaxMovesPerSecond = 1));

@@ -19,6 +19,8 @@ internal sealed class PlacementCluster : IAsyncDisposable
 
     public ReadCounter Storage { get; } = new();
 
+    public LifeLog Life { get; } = new();
+
     public IHost this[int index] => Silos[index];
 
     public async Task StartAsync(int count, Action<ISiloBuilder>? configure = null)
@@ -40,7 +42,7 @@ internal sealed class PlacementCluster : IAsyncDisposable
     {
         var host = await Hosts.AddSiloAsync(silo =>
         {
-            silo.Services.AddSingleton<IGrainStorage>(Storage);
+            silo.Services.AddSingleton<IGrainStorage>(Storage).AddSingleton(Life);
             configure(silo);
         });
         Silos.Add(host);
@@ -57,16 +59,20 @@ internal sealed class PlacementCluster : IAsyncDisposable
         await Awaiting.UntilAsync(() => Silos.All(other => other.Get<GossipSilos>().TagsOf(this[silo].Address()).Contains(tag)));
     }
 
-    public List<ITallyGrain> New<T>(int count, int caller = 0, string prefix = "") =>
+    public List<ITallyGrain> New<T>(int count, int caller = 0, string prefix = "") => New(typeof(T), count, caller, prefix);
+
+    public List<ITallyGrain> New(Type grainClass, int count, int caller = 0, string prefix = "") =>
     [
-        .. Enumerable.Range(0, count).Select(_ => this[caller].Get<IGrainFactory>().GetGrain<ITallyGrain>($"{prefix}{Interlocked.Increment(ref _lastKey)}", typeof(T).FullName)),
+        .. Enumerable.Range(0, count).Select(_ => this[caller].Get<IGrainFactory>().GetGrain<ITallyGrain>($"{prefix}{Interlocked.Increment(ref _lastKey)}", grainClass.FullName)),
     ];
 
+    public Task<List<ITallyGrain>> FillAsync<T>(int silo, int count, string prefix = "") => FillAsync(typeof(T), silo, count, prefix);
+
     /// <summary>Activates grains on one silo, each with the count 1.</summary>
-    public async Task<List<ITallyGrain>> FillAsync<T>(int silo, int count, string prefix = "")
+    public async Task<List<ITallyGrain>> FillAsync(Type grainClass, int silo, int count, string prefix = "")
     {
         RequestContext.Set(IPlacementDirector.PlacementHintKey, this[silo].Address());
-        var grains = New<T>(count, prefix: prefix);
+        var grains = New(grainClass, count, prefix: prefix);
         Assert.Equal([silo], await FindAsync(grains));
         return grains;
     }
@@ -85,7 +91,7 @@ internal sealed class PlacementCluster : IAsyncDisposable
 
     public string StateOf(int silo) => this[silo].Get<GossipNode>().View.Local.Metadata.ConvertOr("orleans.cordon", "");
 
-    public int CountOn(int silo) => this[silo].Get<LocalGrains>().All.Count(static grain => grain.GrainInstance is Tally);
+    public int CountOn(int silo) => this[silo].Get<LocalGrains>().All.Count(static grain => grain.Instance is Tally);
 
     public async Task StopAsync(int silo)
     {

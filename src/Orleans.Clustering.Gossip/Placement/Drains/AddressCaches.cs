@@ -11,14 +11,16 @@ namespace Orleans.Clustering.Gossip;
 /// Removes a cordoned silo from this silo's caches of grain addresses. Orleans keeps such an address until the silo is dead, but a stopping silo rejects
 /// calls before that. Thread-safe.
 /// </summary>
-internal sealed class AddressCaches
+internal sealed class AddressCaches(IServiceProvider provider)
 {
     private readonly ConcurrentQueue<IGrainDirectoryCache> _caches = new();
+
+    private IGrainDirectoryCache OfApplication => field ??= provider.GetRequiredService<IGrainDirectoryCache>();
 
     /// <summary>Creates Orleans' usual caches on its behalf, because it gives no access to its own. A cache of the application stays as it is.</summary>
     public static void Register(IServiceCollection services)
     {
-        var ours = ServiceDescriptor.Transient(static provider => provider.GetRequiredService<AddressCaches>().Create(provider));
+        var ours = ServiceDescriptor.Transient(static each => each.GetRequiredService<AddressCaches>().Create(each));
         services.AddSingleton<AddressCaches>().TryAdd(ours);
         services.PostConfigure<GrainDirectoryOptions>(options =>
         {
@@ -37,6 +39,18 @@ internal sealed class AddressCaches
             foreach (var (address, _) in cache.KeyValues.Where(entry => silo.Equals(entry.ActivationAddress.SiloAddress)))
             {
                 cache.Remove(address.GrainId);
+            }
+        }
+    }
+
+    /// <summary>Removes one grain, if its address names a silo. That also works with a cache of the application.</summary>
+    public void Forget(SiloAddress silo, GrainId grain)
+    {
+        foreach (var cache in _caches.IsEmpty ? [OfApplication] : _caches.AsEnumerable())
+        {
+            if (cache.LookUp(grain, out var address, out _) && silo.Equals(address.SiloAddress))
+            {
+                cache.Remove(grain);
             }
         }
     }

@@ -20,13 +20,12 @@ internal sealed class CordonSight(GossipNode node, IOptions<GossipPlacementOptio
     }
 
     /// <summary>Waits until the other silos see the state of this one. Returns the addresses of those that have not confirmed it. Never throws.</summary>
-    public async Task<List<string>> FindUnawareAsync(bool isCordoned, CancellationToken cancellationToken)
+    public async Task<List<string>> FindUnawareAsync(SiloOrder question, CancellationToken cancellationToken)
     {
         var others = node.Messages.HostLink.Silos
             .Where(static member => !member.IsLocal && SiloMetadata.AddressOf(member) is not null && !SiloMetadata.IsStopping(member))
             .ToList();
-        var kind = isCordoned ? OrderKind.SeeCordon : OrderKind.SeeNoCordon;
-        var questions = others.ConvertAll<Task>(silo => new SiloOrders(node, silo) { Timeout = Limit }.GiveAsync(kind, cancellationToken));
+        var questions = others.ConvertAll<Task>(silo => new SiloOrders(node, silo) { Timeout = Limit }.GiveAsync(question, cancellationToken));
         await Task.WhenAll(questions).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return [.. others.Where((_, index) => !questions[index].IsCompletedSuccessfully).Select(static silo => SiloMetadata.AddressOf(silo)!)];
     }

@@ -1,3 +1,5 @@
+using Gossip;
+using Gossip.Silos;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -5,10 +7,20 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Drains a stopping silo while it is still active, if <see cref="GossipPlacementOptions.DrainOnStop"/> is set.</summary>
+/// <summary>
+/// Migrates the grains of a stopping silo while it is still active, if <see cref="GossipPlacementOptions.DrainOnStop"/> is set. Grains that must save
+/// are deactivated meanwhile, and all others are left to Orleans' stop.
+/// </summary>
 internal sealed partial class DrainOnStop(
-    SiloDrain drain, IOptions<GossipPlacementOptions> options, IOptions<HostOptions> host, IServiceProvider services, ILogger<DrainOnStop> logger)
-    : ILifecycleParticipant<ISiloLifecycle>
+    GossipNode node,
+    SiloDrain drain,
+    DrainSurvey survey,
+    SavingGrains saving,
+    LocalGrains grains,
+    GrainClasses classes,
+    GrainMover mover,
+    IServiceProvider services,
+    ILogger<DrainOnStop> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
     /// <summary>The time for calls that are already on their way to an old address. An active silo forwards them, and a stopping one may not.</summary>
     private static readonly TimeSpan LastCalls = TimeSpan.FromMilliseconds(500);
@@ -17,7 +29,7 @@ internal sealed partial class DrainOnStop(
 
     public void Participate(ISiloLifecycle lifecycle)
     {
-        if (options.Value.DrainOnStop)
+        if (services.GetRequiredService<IOptions<GossipPlacementOptions>>().Value.DrainOnStop)
         {
             services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(() => _hostStoppingAt = TimeProvider.System.GetTimestamp());
             lifecycle.Subscribe(nameof(DrainOnStop), ServiceLifecycleStage.Active + 1, static _ => Task.CompletedTask, OnStopAsync);
@@ -31,19 +43,21 @@ internal sealed partial class DrainOnStop(
             return;
         }
 
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(GetTimeLeft());
+        var timeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
+        var stop = new SiloStop(_hostStoppingAt ?? TimeProvider.System.GetTimestamp(), timeout, cancellationToken);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        end.CancelAfter(stop.GetDrainTimeLeft());
         try
         {
-            await drain.StartAsync(limit.Token).ConfigureAwait(false);
-            if (await drain.Job!.Result.WaitAsync(limit.Token).ConfigureAwait(false) is { Moved: > 0 })
+            if (await survey.IsWorthwhileAsync(end.Token).ConfigureAwait(false))
             {
-                await Task.Delay(LastCalls, TimeProvider.System, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.WhenAll(MigrateAsync(stop, end), ReleaseSavingAsync(stop, end.Token)).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
         {
-            LogOutOfTime(drain.Job?.Progress.Moved ?? 0);
+            var report = stop.Tally.ToReport(waiting: 0, []);
+            LogOutOfTime(report.Moved, report);
         }
         catch (Exception e)
         {
@@ -51,23 +65,40 @@ internal sealed partial class DrainOnStop(
         }
     }
 
-    /// <summary>The second half of the host's time is for Orleans and the node. Other hosted services may have used some of the first.</summary>
-    private TimeSpan GetTimeLeft()
+    private async Task MigrateAsync(SiloStop stop, CancellationTokenSource end)
     {
-        var timeout = host.Value.ShutdownTimeout;
-        if (timeout == Timeout.InfiniteTimeSpan)
+        try
         {
-            return timeout;
+            var migrating = grains.All.Where(grain => classes.Of(grain).Migrates);
+            var job = await drain.StartAsync(new MoveRun(mover, migrating, StayReason.Busy) { Tally = stop.Tally }, end.Token).ConfigureAwait(false);
+            if (await job.Result.WaitAsync(end.Token).ConfigureAwait(false) is { Moved: > 0 })
+            {
+                await Task.Delay(LastCalls, TimeProvider.System, end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
+        finally
+        {
+            await end.CancelAsync().ConfigureAwait(false);
+        }
+    }
 
-        var used = _hostStoppingAt is { } since ? TimeProvider.System.GetElapsedTime(since) : TimeSpan.Zero;
-        var left = (timeout / 2) - used;
-        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
+    private async Task ReleaseSavingAsync(SiloStop stop, CancellationToken drainEnded)
+    {
+        try
+        {
+            // Without the cordon, this silo could place the waiting calls of those grains here again.
+            await node.WaitForViewAsync(static view => SiloMetadata.IsCordoned(view.Local), drainEnded).ConfigureAwait(false);
+            await saving.ReleaseAsync(stop, drainEnded).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            // Orleans' stop goes on with them.
+        }
     }
 
     [LoggerMessage(87, LogLevel.Warning, "The drain before the stop has run out of time after {Moved} grains, so Orleans deactivates the others. "
-        + "Raise HostOptions.ShutdownTimeout or GossipPlacementOptions.MaxMovesPerSecond.")]
-    private partial void LogOutOfTime(int moved);
+        + "Raise HostOptions.ShutdownTimeout or GossipPlacementOptions.MaxMovesPerSecond. Until then: {Result}.")]
+    private partial void LogOutOfTime(int moved, MigrationReport result);
 
     [LoggerMessage(88, LogLevel.Warning, "The drain before the stop has failed, so Orleans deactivates the remaining grains.")]
     private partial void LogFailed(Exception error);

@@ -10,6 +10,8 @@ namespace Orleans.Clustering.Gossip;
 internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, GrainMover mover, CordonSight sight, ILogger<SiloDrain> logger)
     : ILifecycleParticipant<ISiloLifecycle>
 {
+    private static readonly SiloOrder SeeCordon = new(OrderKind.SeeCordon);
+
     private readonly SemaphoreSlim _gate = new(1, 1);
 
     /// <summary>The latest drain, or null.</summary>
@@ -26,7 +28,7 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
                 await SetStateAsync(SiloMetadata.Cordoned).ConfigureAwait(false);
             }
 
-            await ConfirmAsync(isCordoned: true, cancellationToken).ConfigureAwait(false);
+            await ConfirmAsync(SeeCordon, cancellationToken).ConfigureAwait(false);
         },
         cancellationToken);
 
@@ -36,22 +38,29 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
             await CancelJobAsync().ConfigureAwait(false);
             await node.DeleteMetadataAsync(SiloMetadata.CordonKey, CancellationToken.None).ConfigureAwait(false);
             LogState("open to new grains");
-            await ConfirmAsync(isCordoned: false, cancellationToken).ConfigureAwait(false);
+            await ConfirmAsync(new SiloOrder(OrderKind.SeeNoCordon), cancellationToken).ConfigureAwait(false);
         },
         cancellationToken);
 
-    /// <summary>Starts a <see cref="Job"/>, unless one is running.</summary>
-    public Task StartAsync(CancellationToken cancellationToken) => InTurnAsync(
-        async () =>
+    /// <summary>Starts a drain of all grains, or returns the running one.</summary>
+    public Task<MoveJob> StartAsync(CancellationToken cancellationToken) => StartAsync(new MoveRun(mover, grains.All, StayReason.Busy), cancellationToken);
+
+    /// <summary>Starts a drain, or returns the running one.</summary>
+    public async Task<MoveJob> StartAsync(MoveRun run, CancellationToken cancellationToken)
+    {
+        await InTurnAsync(StartUnlessRunningAsync, cancellationToken).ConfigureAwait(false);
+        return Job!;
+
+        async Task StartUnlessRunningAsync()
         {
             if (Job is not { IsRunning: true })
             {
                 await SetStateAsync(SiloMetadata.Draining).ConfigureAwait(false);
-                await ConfirmAsync(isCordoned: true, cancellationToken).ConfigureAwait(false);
-                Job = new MoveJob(new MoveRun(mover, grains.All, StayReason.Busy), OnEndedAsync);
+                await ConfirmAsync(SeeCordon with { KeepsAddresses = true }, cancellationToken).ConfigureAwait(false);
+                Job = new MoveJob(run, result => OnEndedAsync(run, result));
             }
-        },
-        cancellationToken);
+        }
+    }
 
     /// <summary>Ends the drain, also one that is just starting. The cordon stays.</summary>
     public Task CancelAsync(CancellationToken cancellationToken) => InTurnAsync(CancelJobAsync, cancellationToken);
@@ -80,23 +89,27 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
         LogState(state);
     }
 
-    private async Task ConfirmAsync(bool isCordoned, CancellationToken cancellationToken)
+    private async Task ConfirmAsync(SiloOrder question, CancellationToken cancellationToken)
     {
-        var unaware = await sight.FindUnawareAsync(isCordoned, cancellationToken).ConfigureAwait(false);
-        if (isCordoned && unaware.Count > 0)
+        var unaware = await sight.FindUnawareAsync(question, cancellationToken).ConfigureAwait(false);
+        if (question.Kind == OrderKind.SeeCordon && unaware.Count > 0)
         {
             LogUnaware(unaware);
         }
     }
 
-    private async Task OnEndedAsync(MigrationReport? result)
+    private async Task OnEndedAsync(MoveRun run, MigrationReport? result)
     {
-        if (result is not null)
+        if (result is null)
+        {
+            LogCancelled(run.Progress);
+        }
+        else
         {
             LogEnded(result);
         }
 
-        await ConfirmAsync(isCordoned: true, CancellationToken.None).ConfigureAwait(false); // again, so that the others forget the old addresses
+        await ConfirmAsync(SeeCordon, CancellationToken.None).ConfigureAwait(false); // again, so that the others forget the old addresses
         await SetStateAsync(result is { Stayed.Count: 0 } ? SiloMetadata.Drained : SiloMetadata.Cordoned).ConfigureAwait(false);
     }
 
@@ -109,4 +122,7 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
 
     [LoggerMessage(86, LogLevel.Information, "The drain of this silo has ended: {Result}.")]
     private partial void LogEnded(MigrationReport result);
+
+    [LoggerMessage(95, LogLevel.Information, "The drain of this silo was cancelled: {Progress}.")]
+    private partial void LogCancelled(MigrationReport progress);
 }

@@ -1,17 +1,34 @@
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>The progress or the result of a drain, or of <see cref="GossipSilos.MigrateMisplacedGrainsAsync"/>.</summary>
-/// <param name="Moved">The number of grains that have left. If the transfer of a grain fails, Orleans logs that and deactivates the grain.</param>
+/// <param name="Moved">The number of grains that have migrated. If the transfer of a grain fails, Orleans logs that and deactivates the grain.</param>
 /// <param name="Waiting">The number of grains that are still to be tried. It is 0 in a result.</param>
-/// <param name="Stayed">The grains that could not move, by class and reason. It is empty until the end.</param>
+/// <param name="Stayed">The grains that could not leave, by class and reason. It is empty until the end.</param>
 public sealed record MigrationReport(int Moved, int Waiting, IReadOnlyList<StayedGrains> Stayed)
 {
-    /// <summary>Formats the numbers, and the grains that stayed.</summary>
+    /// <summary>The grains that were deactivated in place of a migration, by class and cause.</summary>
+    public IReadOnlyList<DeactivatedGrains> Deactivated { get; init; } = [];
+
+    /// <summary>Formats the numbers, and the grains that were deactivated or stayed.</summary>
     /// <returns>The text.</returns>
-    public override string ToString() => string.Join("; ", [Waiting == 0 ? $"{Moved} moved" : $"{Moved} moved, {Waiting} waiting", .. Stayed]);
+    public override string ToString()
+    {
+        var numbers = $"{Moved} moved";
+        if (Deactivated.Count > 0)
+        {
+            numbers += $", {Deactivated.Sum(static row => (long)row.Count)} deactivated";
+        }
+
+        if (Waiting > 0)
+        {
+            numbers += $", {Waiting} waiting";
+        }
+
+        return string.Join("; ", [numbers, .. Deactivated, .. Stayed]);
+    }
 }
 
-/// <summary>Grains of one class that could not move, for one reason.</summary>
+/// <summary>Grains of one class that could not leave, for one reason.</summary>
 /// <param name="GrainClass">The name of the class.</param>
 /// <param name="Count">The number of grains.</param>
 /// <param name="Example">The id of one of the grains.</param>

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Spreads the migrations of a silo evenly over time. Thread-safe.</summary>
+/// <summary>Spreads the migrations and deactivations of a silo evenly over time. Thread-safe.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release.")]
 internal sealed class MovePace(int movesPerSecond, TimeProvider time)
 {

@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Moves some grains of this silo in rounds, until each has left or has a reason to stay.</summary>
+/// <summary>Takes some grains off this silo in rounds, until each has left or has a reason to stay.</summary>
 /// <param name="mover">Moves one grain.</param>
 /// <param name="due">The grains. Each round enumerates them anew, and so finds those that have arrived meanwhile.</param>
 /// <param name="passingReasons">The reasons for which a grain is tried again.</param>
-internal sealed class MoveRun(GrainMover mover, IEnumerable<IGrainContext> due, params StayReason[] passingReasons)
+internal sealed class MoveRun(GrainMover mover, IEnumerable<LocalGrain> due, params StayReason[] passingReasons)
 {
     /// <summary>How long the rounds after the first go on.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -15,12 +15,13 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<IGrainContext> due, 
 
     private static readonly MoveOutcome.Stayed Late = new(StayReason.Busy, "it has just been activated on this silo");
 
-    private readonly ConcurrentDictionary<IGrainContext, MoveOutcome.Stayed> _stayed = new(ReferenceEqualityComparer.Instance);
-    private int _moved;
+    private readonly ConcurrentDictionary<LocalGrain, MoveOutcome.Stayed> _stayed = new();
     private int _waiting;
 
+    public MoveTally Tally { get; init; } = new();
+
     /// <summary>Any thread may read it.</summary>
-    public MigrationReport Progress => new(Volatile.Read(ref _moved), Volatile.Read(ref _waiting), []);
+    public MigrationReport Progress => Tally.ToReport(Volatile.Read(ref _waiting), []);
 
     public async Task<MigrationReport> RunAsync(CancellationToken cancellationToken)
     {
@@ -32,26 +33,26 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<IGrainContext> due, 
             await RunRoundAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        return new MigrationReport(_moved, Waiting: 0, ListStayed());
+        return Tally.ToReport(waiting: 0, ListStayed());
     }
 
-    private bool IsOpen(IGrainContext grain) => !_stayed.TryGetValue(grain, out var stayed) || passingReasons.Contains(stayed.Reason);
+    private bool IsOpen(LocalGrain grain) => !_stayed.TryGetValue(grain, out var stayed) || passingReasons.Contains(stayed.Reason);
 
-    private Task RunRoundAsync(CancellationToken cancellationToken)
+    private async Task RunRoundAsync(CancellationToken cancellationToken)
     {
-        var open = due.Where(IsOpen).OrderBy(mover.MovesAlone).ToList(); // the quick ones first, so that they share batches
+        var open = due.Where(IsOpen).OrderBy(mover.RankOf).ToList();
         Volatile.Write(ref _waiting, open.Count);
-        return Parallel.ForEachAsync(open, new ParallelOptions { MaxDegreeOfParallelism = MoveGate.Places, CancellationToken = cancellationToken }, TryAsync);
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MoveGate.Places, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(open, options, TryAsync).ConfigureAwait(false);
+
+        // Until then, a call can activate a grain here again.
+        await mover.Settled.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private async ValueTask TryAsync(IGrainContext grain, CancellationToken cancellationToken)
+    private async ValueTask TryAsync(LocalGrain grain, CancellationToken cancellationToken)
     {
-        var outcome = await mover.TryMoveAsync(grain, cancellationToken).ConfigureAwait(false);
-        if (outcome is MoveOutcome.Moved)
-        {
-            Interlocked.Increment(ref _moved);
-        }
-
+        var outcome = await mover.TryMoveAsync(grain, mayDeactivate: true, cancellationToken).ConfigureAwait(false);
+        Tally.Count(grain, outcome);
         if (outcome is MoveOutcome.Stayed stayed)
         {
             _stayed[grain] = stayed;
@@ -68,7 +69,7 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<IGrainContext> due, 
         var groups =
             from grain in due
             let stayed = _stayed.GetValueOrDefault(grain, Late)
-            let row = new StayedGrains(grain.GrainInstance?.GetType().Name ?? $"{grain.GrainId.Type}", 1, $"{grain.GrainId}", stayed.Reason, stayed.Explanation)
+            let row = new StayedGrains(grain.Instance.GetType().Name, 1, $"{grain.Id}", stayed.Reason, stayed.Explanation)
             group row by (row.GrainClass, row.Reason) into rows
             select rows.First() with { Count = rows.Count() };
         return [.. groups.OrderBy(static group => group.GrainClass, StringComparer.Ordinal).ThenBy(static group => group.Reason)];

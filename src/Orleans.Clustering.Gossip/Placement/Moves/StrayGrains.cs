@@ -10,13 +10,22 @@ namespace Orleans.Clustering.Gossip;
 /// silo without <c>AddGossipPlacement</c> knows neither rule. Refusing such an activation could fail its call, because Orleans forwards a call only twice.
 /// </summary>
 internal sealed partial class StrayGrains(
-    GossipNode node, LocalGrains grains, GrainMover mover, IClusterMembershipService membership, ILogger<StrayGrains> logger) : SiloTask
+    GossipNode node,
+    LocalGrains grains,
+    GrainMover mover,
+    Destinations destinations,
+    SiloManifests manifests,
+    IClusterMembershipService membership,
+    ILogger<StrayGrains> logger) : SiloTask
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentQueue<IGrainContext> _strays = new();
+    private readonly ConcurrentQueue<LocalGrain> _strays = new();
 
     private bool IsCordoned => SiloMetadata.IsCordoned(node.View.Local);
+
+    private IEnumerable<SiloAddress> ActiveSilos =>
+        membership.CurrentSnapshot.Members.Values.Where(static silo => silo.Status == SiloStatus.Active).Select(static silo => silo.SiloAddress);
 
     public override void Participate(ISiloLifecycle lifecycle)
     {
@@ -42,9 +51,9 @@ internal sealed partial class StrayGrains(
         }
     }
 
-    private bool IsStray(IGrainContext grain) => (IsCordoned || mover.IsMisplaced(grain)) && grains.Contains(grain);
+    private bool IsStray(LocalGrain grain) => (IsCordoned || destinations.IsMisplaced(grain)) && grain.IsActive;
 
-    private void Consider(IGrainContext grain)
+    private void Consider(LocalGrain grain)
     {
         if (IsStray(grain))
         {
@@ -52,9 +61,9 @@ internal sealed partial class StrayGrains(
         }
     }
 
-    private List<IGrainContext> TakeStrays()
+    private List<LocalGrain> TakeStrays()
     {
-        List<IGrainContext> strays = [];
+        List<LocalGrain> strays = [];
         while (_strays.TryDequeue(out var grain))
         {
             strays.Add(grain);
@@ -67,10 +76,19 @@ internal sealed partial class StrayGrains(
     private bool HearsAllSilos()
     {
         var heard = node.View.InState(MemberState.Alive).Select(SiloAddressMetadata.SiloOf).ToHashSet();
-        return membership.CurrentSnapshot.Members.Values.All(silo => silo.Status != SiloStatus.Active || heard.Contains(silo.SiloAddress));
+        return ActiveSilos.All(heard.Contains);
     }
 
-    private async ValueTask TryMoveAsync(IGrainContext grain, CancellationToken cancellationToken)
+    /// <summary>
+    /// A cordon alone deactivates no grain. And a silo that takes no <see cref="AddressRecall"/> would activate the grain here again after each deactivation.
+    /// </summary>
+    private bool MayDeactivate(LocalGrain grain)
+    {
+        var isEmptied = SiloMetadata.CordonOf(node.View.Local) is SiloMetadata.Draining or SiloMetadata.Drained;
+        return (isEmptied || destinations.IsMisplaced(grain)) && ActiveSilos.All(manifests.PublishesShapes);
+    }
+
+    private async ValueTask TryMoveAsync(LocalGrain grain, CancellationToken cancellationToken)
     {
         if (!IsStray(grain))
         {
@@ -79,8 +97,8 @@ internal sealed partial class StrayGrains(
 
         try
         {
-            var outcome = await mover.TryMoveAsync(grain, cancellationToken).ConfigureAwait(false);
-            var awaitsTag = outcome is MoveOutcome.Stayed { Reason: StayReason.MissingTag or StayReason.NoOtherSilo } && mover.IsMisplaced(grain);
+            var outcome = await mover.TryMoveAsync(grain, MayDeactivate(grain), cancellationToken).ConfigureAwait(false);
+            var awaitsTag = outcome is MoveOutcome.Stayed { Reason: StayReason.MissingTag or StayReason.NoOtherSilo } && destinations.IsMisplaced(grain);
             if (awaitsTag || outcome is MoveOutcome.Stayed { Reason: StayReason.Busy })
             {
                 Consider(grain);
@@ -88,7 +106,7 @@ internal sealed partial class StrayGrains(
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            LogFailed(grain.GrainId, e);
+            LogFailed(grain.Id, e);
         }
     }
 

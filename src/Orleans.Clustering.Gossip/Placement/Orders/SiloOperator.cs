@@ -43,12 +43,21 @@ internal sealed class SiloOperator(GossipNode node, IServiceProvider services)
             throw new GossipClusteringException("No grains were migrated, because gossip has found no silo. The health check says why.");
         }
 
-        return new MigrationReport(results.Sum(static result => result.Moved), Waiting: 0, results.SelectMany(static result => result.Stayed).ToArray());
+        var stayed = results.SelectMany(static result => result.Stayed).ToArray();
+        var deactivated = results.SelectMany(static result => result.Deactivated).ToArray();
+        return new MigrationReport(results.Sum(static result => result.Moved), Waiting: 0, stayed) { Deactivated = deactivated };
     }
 
-    private static MigrationReport ToReport(OrderReply reply) => new(reply.Moved, reply.Waiting, Array.ConvertAll(reply.Stayed ?? [], ToStayed));
+    private static MigrationReport ToReport(OrderReply reply) =>
+        new(reply.Moved, reply.Waiting, Array.ConvertAll(reply.Stayed ?? [], ToStayed)) { Deactivated = Array.ConvertAll(reply.Deactivated ?? [], ToDeactivated) };
 
-    private static StayedGrains ToStayed(StayedRow row) =>
+    private static DeactivatedGrains ToDeactivated(GrainRow row)
+    {
+        var cause = Enum.TryParse<DeactivationCause>(row.Reason, out var known) ? known : DeactivationCause.MigrationFailed;
+        return new DeactivatedGrains(row.GrainClass, row.Count, row.Example, cause, row.Explanation);
+    }
+
+    private static StayedGrains ToStayed(GrainRow row) =>
         new(row.GrainClass, row.Count, row.Example, Enum.TryParse<StayReason>(row.Reason, out var reason) ? reason : StayReason.NoOtherSilo, row.Explanation);
 
     private async Task<MigrationReport> RunAsync(Member silo, JobKind job, Action<OrderReply>? onProgress, CancellationToken cancellationToken)

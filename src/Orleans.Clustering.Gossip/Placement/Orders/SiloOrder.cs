@@ -18,6 +18,9 @@ internal enum OrderKind
     /// <summary>The silo answers at the job's end, or after a moment with its progress.</summary>
     Follow = 6,
     Cancel = 7,
+
+    /// <summary>The silo forgets that some grains were on the sender's silo.</summary>
+    Forget = 8,
 }
 
 internal enum JobKind
@@ -28,16 +31,29 @@ internal enum JobKind
 }
 
 /// <summary>A request to a silo, as JSON. The tool compiles this file too.</summary>
-/// <param name="Silo">The silo's address, so that a restarted silo refuses an order for its predecessor.</param>
 /// <param name="Kind">The order. A silo refuses one that it does not know.</param>
 /// <param name="Job">The job to start, follow or cancel.</param>
-internal sealed record SiloOrder(string? Silo, OrderKind Kind, JobKind Job);
+internal sealed record SiloOrder(OrderKind Kind, JobKind Job = JobKind.None)
+{
+    /// <summary>The silo's address, so that a restarted silo refuses an order for its predecessor.</summary>
+    public string? Silo { get; init; }
+
+    /// <summary>With <see cref="OrderKind.SeeCordon"/>: whether the addresses stay, because the sender will name each grain that it deactivates.</summary>
+    public bool KeepsAddresses { get; init; }
+
+    /// <summary>The grains of <see cref="OrderKind.Forget"/>.</summary>
+    public GrainKey[]? Grains { get; init; }
+}
+
+/// <summary>The two parts of a grain's id. Neither need be text.</summary>
+internal sealed record GrainKey(byte[] Type, byte[] Key);
 
 /// <summary>A silo's reply: either a refusal, or the state of the job, if the order names one.</summary>
-internal sealed record OrderReply(string? Refusal = null, bool IsRunning = false, int Moved = 0, int Waiting = 0, StayedRow[]? Stayed = null);
+internal sealed record OrderReply(
+    string? Refusal = null, bool IsRunning = false, int Moved = 0, int Waiting = 0, GrainRow[]? Stayed = null, GrainRow[]? Deactivated = null);
 
-/// <summary>The provider's <c>StayedGrains</c>, with the name of its reason.</summary>
-internal sealed record StayedRow(string GrainClass, int Count, string Example, string Reason, string Explanation);
+/// <summary>The provider's <c>StayedGrains</c> or <c>DeactivatedGrains</c>, with the name of its reason.</summary>
+internal sealed record GrainRow(string GrainClass, int Count, string Example, string Reason, string Explanation);
 
 [JsonSerializable(typeof(SiloOrder))]
 [JsonSerializable(typeof(OrderReply))]

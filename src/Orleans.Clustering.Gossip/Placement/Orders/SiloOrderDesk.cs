@@ -16,10 +16,10 @@ internal sealed partial class SiloOrderDesk(
     IOptions<GossipClusteringOptions> options,
     ILogger<SiloOrderDesk> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
+    public const int MaxOrderBytes = 64 * 1024;
+
     /// <summary>Orders wait for each other when many silos are cordoned at once.</summary>
     private const int OrdersAtOnce = 64;
-
-    private const int MaxOrderBytes = 4096;
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(200);
     private static readonly OrderReply Done = new();
@@ -40,8 +40,8 @@ internal sealed partial class SiloOrderDesk(
                 await drain.UncordonAsync(cancellationToken).ConfigureAwait(false);
                 return Done;
             case (OrderKind.Start, JobKind.Drain):
-                await drain.StartAsync(cancellationToken).ConfigureAwait(false);
-                return await FollowAsync(drain.Job, cancellationToken).ConfigureAwait(false);
+                var started = await drain.StartAsync(cancellationToken).ConfigureAwait(false);
+                return await FollowAsync(started, cancellationToken).ConfigureAwait(false);
             case (OrderKind.Follow, JobKind.Drain):
                 return await FollowAsync(drain.Job, cancellationToken).ConfigureAwait(false);
             case (OrderKind.Cancel, JobKind.Drain):
@@ -69,7 +69,7 @@ internal sealed partial class SiloOrderDesk(
         await ((Task)job.Result).WaitAsync(ProgressInterval, TimeProvider.System, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (job.IsRunning)
         {
-            return new OrderReply(IsRunning: true, Moved: job.Progress.Moved, Waiting: job.Progress.Waiting);
+            return ToReply(job.Progress) with { IsRunning = true };
         }
 
         if (await job.Result.ConfigureAwait(false) is not { } result)
@@ -77,8 +77,14 @@ internal sealed partial class SiloOrderDesk(
             return new OrderReply($"has ended the migration after {job.Progress.Moved} grains, because it stops or another order has cancelled it.");
         }
 
-        var stayed = result.Stayed.Select(static each => new StayedRow(each.GrainClass, each.Count, each.Example, $"{each.Reason}", each.Explanation));
-        return new OrderReply(Moved: result.Moved, Stayed: [.. stayed]);
+        return ToReply(result);
+    }
+
+    private static OrderReply ToReply(MigrationReport report)
+    {
+        var stayed = report.Stayed.Select(static each => new GrainRow(each.GrainClass, each.Count, each.Example, $"{each.Reason}", each.Explanation));
+        var deactivated = report.Deactivated.Select(static each => new GrainRow(each.GrainClass, each.Count, each.Example, $"{each.Cause}", each.Explanation));
+        return new OrderReply(Moved: report.Moved, Waiting: report.Waiting, Stayed: [.. stayed], Deactivated: [.. deactivated]);
     }
 
     private static SiloOrder? Read(MessagePayload payload)
@@ -108,7 +114,12 @@ internal sealed partial class SiloOrderDesk(
 
         if (order.Kind is OrderKind.SeeCordon or OrderKind.SeeNoCordon)
         {
-            return await SeeAsync(sender.Id, order.Kind == OrderKind.SeeCordon, cancellationToken).ConfigureAwait(false);
+            return await SeeAsync(sender.Id, order, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (order.Kind == OrderKind.Forget)
+        {
+            return Forget(sender.Id, order.Grains ?? []);
         }
 
         // Misplaced grains only go where the application itself wants them.
@@ -126,20 +137,38 @@ internal sealed partial class SiloOrderDesk(
         return await CarryOutAsync(order, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<OrderReply> SeeAsync(NodeId other, bool isCordoned, CancellationToken cancellationToken)
+    private async Task<OrderReply> SeeAsync(NodeId other, SiloOrder order, CancellationToken cancellationToken)
     {
+        var isCordoned = order.Kind == OrderKind.SeeCordon;
         if (!await sight.WaitAsync(other, isCordoned, cancellationToken).ConfigureAwait(false))
         {
             return new OrderReply("has not received the change by gossip.");
         }
 
-        if (isCordoned && node.View.Find(other) is { } member && SiloAddressMetadata.SiloOf(member) is { } silo)
+        if (isCordoned && !order.KeepsAddresses && FindSilo(other) is { } silo)
         {
             caches.Forget(silo);
         }
 
         return Done;
     }
+
+    private OrderReply Forget(NodeId other, GrainKey[] grains)
+    {
+        if (FindSilo(other) is not { } silo || !Array.TrueForAll(grains, static grain => grain is { Type: not null, Key: not null }))
+        {
+            return NotUnderstood;
+        }
+
+        foreach (var grain in grains)
+        {
+            caches.Forget(silo, GrainId.Create(new GrainType(grain.Type), new IdSpan(grain.Key)));
+        }
+
+        return Done;
+    }
+
+    private SiloAddress? FindSilo(NodeId other) => node.View.Find(other) is { } member ? SiloAddressMetadata.SiloOf(member) : null;
 
     [LoggerMessage(90, LogLevel.Information, "The node {Sender} gives this silo the order: {Order}.")]
     private partial void LogOrder(NodeInstance sender, string order);

@@ -16,7 +16,10 @@ internal sealed class SiloOrders(GossipNode node, ClusterMember silo)
     public Func<SiloOrder, CancellationToken, Task<OrderReply>>? OwnDesk { get; init; }
 
     /// <exception cref="SiloOrderException">The silo refuses the order, or does not answer.</exception>
-    public Task GiveAsync(OrderKind kind, CancellationToken cancellationToken) => AskAsync(kind, JobKind.None, cancellationToken);
+    public Task GiveAsync(OrderKind kind, CancellationToken cancellationToken) => GiveAsync(new SiloOrder(kind), cancellationToken);
+
+    /// <exception cref="SiloOrderException">The silo refuses the order, or does not answer.</exception>
+    public Task GiveAsync(SiloOrder order, CancellationToken cancellationToken) => AskAsync(order, cancellationToken);
 
     /// <summary>Starts a job or joins the running one, and follows it to its end. The token also cancels the job.</summary>
     /// <exception cref="SiloOrderException">The silo refuses the order or stops answering, or another caller cancels the job.</exception>
@@ -26,11 +29,11 @@ internal sealed class SiloOrders(GossipNode node, ClusterMember silo)
         try
         {
             // The start is awaited in any case, because the order to cancel could overtake it.
-            var reply = await AskAsync(OrderKind.Start, job, CancellationToken.None).ConfigureAwait(false);
+            var reply = await AskAsync(new SiloOrder(OrderKind.Start, job), CancellationToken.None).ConfigureAwait(false);
             while (reply.IsRunning)
             {
                 onProgress?.Invoke(reply);
-                reply = await AskAsync(OrderKind.Follow, job, cancellationToken).ConfigureAwait(false);
+                reply = await AskAsync(new SiloOrder(OrderKind.Follow, job), cancellationToken).ConfigureAwait(false);
             }
 
             return reply;
@@ -38,16 +41,16 @@ internal sealed class SiloOrders(GossipNode node, ClusterMember silo)
         catch (OperationCanceledException)
         {
             using var limit = new CancellationTokenSource(CancelTimeout, TimeProvider.System);
-            await ((Task)AskAsync(OrderKind.Cancel, job, limit.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)AskAsync(new SiloOrder(OrderKind.Cancel, job), limit.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
     }
 
-    private async Task<OrderReply> AskAsync(OrderKind kind, JobKind job, CancellationToken cancellationToken)
+    private async Task<OrderReply> AskAsync(SiloOrder order, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var order = new SiloOrder(SiloMetadata.AddressOf(silo), kind, job);
-        var reply = await (OwnDesk ?? RequestAsync)(order, cancellationToken).ConfigureAwait(false);
+        var addressed = order with { Silo = SiloMetadata.AddressOf(silo) };
+        var reply = await (OwnDesk ?? RequestAsync)(addressed, cancellationToken).ConfigureAwait(false);
         return reply.Refusal is null ? reply : throw Failure(reply.Refusal);
     }
 

@@ -12,23 +12,18 @@ namespace Orleans.Clustering.Gossip;
 /// Knows the tags that grains require. A tag from the key is computed whenever it is needed. An activation keeps a tag from the
 /// <see cref="RequestContext"/> and takes it along, because a migration lacks the context of the first call. Thread-safe.
 /// </summary>
-internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logger) : IConfigureGrainContextProvider, IConfigureGrainContext
+internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logger)
+    : IConfigureGrainContextProvider, IConfigureGrainContext, IActivationWorkingSetObserver
 {
-    private readonly ConcurrentDictionary<GrainId, KeptTag> _ofActivations = new();
     private readonly ConcurrentDictionary<Type, string[]> _ofClasses = new();
     private readonly ConcurrentDictionary<GrainType, bool> _typesThatReadContext = new();
 
-    /// <summary>Gets the tag for a placement, or null. An exception of the rule fails the call.</summary>
-    public string? FindComputed(PlacementTarget target)
+    /// <summary>Gets the tag for the placement of a new grain, or null. An exception of the rule fails the call.</summary>
+    public string? ComputeFor(PlacementTarget target)
     {
         if (rules.Find(target.GrainIdentity.Type) is not { } rule)
         {
             return null;
-        }
-
-        if (_ofActivations.TryGetValue(target.GrainIdentity, out var kept) && kept.IsActive)
-        {
-            return kept.Tag;
         }
 
         IReadOnlyDictionary<string, object>? context = target.RequestContextData;
@@ -39,7 +34,7 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
     public string[] RequiredBy(IGrainContext grain)
     {
         var declared = grain.GrainInstance is { } instance ? _ofClasses.GetOrAdd(instance.GetType(), ReadAttributes) : [];
-        return FindComputedOfActive(grain.GrainId) is { } computed ? [.. declared, computed] : declared;
+        return FindComputed(grain) is { } computed ? [.. declared, computed] : declared;
     }
 
     public bool TryGetConfigurator(GrainType grainType, GrainProperties properties, [NotNullWhen(true)] out IConfigureGrainContext? configurator)
@@ -48,42 +43,46 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
         return configurator is not null;
     }
 
-    public void Configure(IGrainContext context)
+    /// <summary>Gets the computed tag of a grain of this silo, or null.</summary>
+    public string? FindComputed(IGrainContext grain)
     {
-        if (!NeedsContext(context.GrainId) || !OrleansActivations.IsSingle(context))
+        if (rules.Find(grain.GrainId.Type) is not { } rule)
         {
-            return;
+            return null;
         }
 
-        var kept = new KeptTag(context);
-        lock (OrleansActivations.GateOf(context)) // the grain's constructor may be subscribing on another thread
+        if (FindKept(grain) is { } kept)
         {
+            return kept.Tag;
+        }
+
+        return ContextProbe.TryComputeFromKey(rule, grain.GrainId, out var tag) ? tag : null;
+    }
+
+    /// <summary>The grain's constructor may be running on another thread. Orleans guards these two calls against that, but not a subscription.</summary>
+    public void Configure(IGrainContext context)
+    {
+        if (NeedsContext(context.GrainId) && context.GetComponent<PlacementStrategy>() is { IsUsingGrainDirectory: true })
+        {
+            var kept = new KeptTag();
+            context.SetComponent(kept);
             context.ObservableLifecycle.AddMigrationParticipant(kept);
-            context.ObservableLifecycle.Subscribe(nameof(GrainTags), GrainLifecycleStage.First, token =>
-            {
-                _ = KeepWhileActiveAsync(context, kept);
-                return Task.CompletedTask;
-            });
+        }
+    }
+
+    /// <summary>Orleans calls this at the end of an activation, which still has the <see cref="RequestContext"/> of the first call.</summary>
+    public void OnAdded(IActivationWorkingSetMember member)
+    {
+        if (member is IGrainContext grain && FindKept(grain) is { HasMigrated: false } kept)
+        {
+            kept.Tag = ComputeForCurrentCall(grain.GrainId);
         }
     }
 
     private static string[] ReadAttributes(Type grainClass) =>
         [.. grainClass.GetCustomAttributes<RequireTagAttribute>(inherit: true).Select(static attribute => attribute.Tag)];
 
-    private string? FindComputedOfActive(GrainId grain)
-    {
-        if (rules.Find(grain.Type) is not { } rule)
-        {
-            return null;
-        }
-
-        if (_ofActivations.TryGetValue(grain, out var kept))
-        {
-            return kept.Tag;
-        }
-
-        return ContextProbe.TryComputeFromKey(rule, grain, out var tag) ? tag : null;
-    }
+    private KeptTag? FindKept(IGrainContext grain) => _typesThatReadContext.ContainsKey(grain.GrainId.Type) ? grain.GetComponent<KeptTag>() : null;
 
     /// <summary>Keeping a tag makes an activation about a tenth dearer, so it is done only where the key is not enough.</summary>
     private bool NeedsContext(GrainId grain)
@@ -102,18 +101,6 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
         return true;
     }
 
-    private async Task KeepWhileActiveAsync(IGrainContext grain, KeptTag kept)
-    {
-        if (!kept.HasMigrated)
-        {
-            kept.Tag = ComputeForCurrentCall(grain.GrainId);
-        }
-
-        _ofActivations[grain.GrainId] = kept;
-        await grain.Deactivated.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _ofActivations.TryRemove(KeyValuePair.Create(grain.GrainId, kept));
-    }
-
     private string? ComputeForCurrentCall(GrainId grain)
     {
         try
@@ -130,7 +117,7 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
     [LoggerMessage(82, LogLevel.Warning, "The grain {Grain} may move to any silo, because its tag rule has failed. Make the rule accept each context.")]
     private partial void LogRuleFailed(GrainId grain, Exception error);
 
-    private sealed class KeptTag(IGrainContext grain) : IGrainMigrationParticipant
+    private sealed class KeptTag : IGrainMigrationParticipant
     {
         /// <summary>Has the tag, or an empty text for none.</summary>
         private const string Key = "gossip.tag";
@@ -138,8 +125,6 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
         public string? Tag { get; set; }
 
         public bool HasMigrated { get; private set; }
-
-        public bool IsActive => !grain.Deactivated.IsCompleted;
 
         public void OnDehydrate(IDehydrationContext dehydrationContext) => dehydrationContext.TryAddValue(Key, Tag ?? "");
 

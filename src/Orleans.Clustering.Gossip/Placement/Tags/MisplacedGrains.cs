@@ -2,8 +2,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Migrates the grains that require a tag which this silo has lost. Thread-safe.</summary>
-internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mover, ILogger<MisplacedGrains> logger) : ILifecycleParticipant<ISiloLifecycle>
+/// <summary>Takes off the grains that require a tag which this silo has lost. Thread-safe.</summary>
+internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mover, Destinations destinations, ILogger<MisplacedGrains> logger)
+    : ILifecycleParticipant<ISiloLifecycle>
 {
     private readonly Lock _gate = new();
 
@@ -20,7 +21,7 @@ internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mov
             if (Job is not { IsRunning: true })
             {
                 // The tag may have gone to another silo a moment ago, and gossip is still bringing that.
-                Job = new MoveJob(new MoveRun(mover, grains.All.Where(mover.IsMisplaced), StayReason.Busy, StayReason.MissingTag), OnEndedAsync);
+                Job = new MoveJob(new MoveRun(mover, grains.All.Where(destinations.IsMisplaced), StayReason.Busy, StayReason.MissingTag), OnEndedAsync);
             }
 
             return Job;
@@ -29,7 +30,7 @@ internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mov
 
     private Task OnEndedAsync(MigrationReport? result)
     {
-        if (result is { Moved: > 0 } or { Stayed.Count: > 0 })
+        if (result is { Moved: > 0 } or { Deactivated.Count: > 0 } or { Stayed.Count: > 0 })
         {
             LogEnded(result);
         }
@@ -37,6 +38,6 @@ internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mov
         return Task.CompletedTask;
     }
 
-    [LoggerMessage(83, LogLevel.Information, "This silo has migrated the grains whose tags it lacks: {Result}.")]
+    [LoggerMessage(83, LogLevel.Information, "This silo has given up the grains whose tags it lacks: {Result}.")]
     private partial void LogEnded(MigrationReport result);
 }

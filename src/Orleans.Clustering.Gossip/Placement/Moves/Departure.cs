@@ -1,0 +1,65 @@
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>
+/// The end of an activation that this library has ordered. Before Orleans migrates a grain, it asks the <see cref="Placer"/> for a destination, and it
+/// deactivates a grain that gets none. That question comes after the grain's last code has run, so the final decision falls there.
+/// </summary>
+internal abstract class Departure(LocalGrain grain, MoveOutcome outcome)
+{
+    /// <summary>What has become of the grain. It is final once the grain has deactivated.</summary>
+    public MoveOutcome Outcome { get; protected set; } = outcome;
+
+    protected LocalGrain Grain => grain;
+
+    /// <summary>Tells the grain to leave. Returns false if it is leaving already.</summary>
+    /// <param name="cancellationToken">The token that the grain's <c>OnDeactivateAsync</c> gets.</param>
+    public bool TryBegin(CancellationToken cancellationToken)
+    {
+        if (!grain.TryClaim(this))
+        {
+            return false;
+        }
+
+        Begin(cancellationToken);
+        return true;
+    }
+
+    /// <summary>Gets the silo to which the grain migrates, or null. Call it in a turn of the grain.</summary>
+    public abstract Task<SiloAddress?> ChooseDestinationAsync();
+
+    protected abstract void Begin(CancellationToken cancellationToken);
+}
+
+/// <summary>Deactivates a grain, for the reason that a stop gives.</summary>
+internal sealed class Deactivation(LocalGrain grain, MoveOutcome.Deactivated cause) : Departure(grain, cause)
+{
+    private static readonly DeactivationReason Reason = new(DeactivationReasonCode.ShuttingDown, "This silo is giving up the grain.");
+
+    /// <summary>For that reason, Orleans 10.4 would itself migrate a grain whose calls are waiting.</summary>
+    public override Task<SiloAddress?> ChooseDestinationAsync() => Task.FromResult<SiloAddress?>(null);
+
+    protected override void Begin(CancellationToken cancellationToken) => Grain.Context.Deactivate(Reason, cancellationToken);
+}
+
+/// <summary>Migrates a grain, if its state can still be sent after its last code has run.</summary>
+internal sealed class Migration(LocalGrain grain, MovePlanner planner) : Departure(grain, Failed)
+{
+    private static readonly MoveOutcome.Deactivated Failed = new(DeactivationCause.MigrationFailed, "its deactivation has failed. Orleans has logged the cause");
+
+    public override async Task<SiloAddress?> ChooseDestinationAsync()
+    {
+        var cargo = planner.Inspect(Grain);
+        var plan = await planner.PlanTransferAsync(Grain, cargo).ConfigureAwait(true); // Orleans goes on in the grain's turn
+        if (plan is MovePlan.Deactivate deactivate)
+        {
+            Outcome = deactivate.Cause;
+            return null;
+        }
+
+        cargo.LeftBehind.ForEach(Grain.Context.ObservableLifecycle.RemoveMigrationParticipant);
+        Outcome = new MoveOutcome.Moved();
+        return ((MovePlan.Migrate)plan).Destination;
+    }
+
+    protected override void Begin(CancellationToken cancellationToken) => Grain.Context.Migrate(requestContext: null, cancellationToken);
+}

@@ -1,0 +1,101 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>What should happen to one grain.</summary>
+internal abstract record MovePlan
+{
+    public sealed record Migrate(SiloAddress Destination, long Bytes) : MovePlan;
+
+    public sealed record Deactivate(MoveOutcome.Deactivated Cause) : MovePlan;
+
+    public sealed record Leave(MoveOutcome Obstacle) : MovePlan;
+}
+
+/// <summary>
+/// The rule of a drain: a grain migrates only if its class asks for that or is nothing but its state, and only if that state arrives whole. Every other
+/// grain that can go elsewhere is deactivated. Thread-safe.
+/// </summary>
+[SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release.")]
+internal sealed class MovePlanner(GrainClasses classes, Destinations destinations, StateInspector inspector, SiloManifests manifests, ISiloStatusOracle status)
+{
+    private static readonly MoveOutcome.Deactivated OtherVersion = new(
+        DeactivationCause.OtherVersion, "no other silo is known to have the same version of its class and state");
+
+    private static readonly MoveOutcome.Deactivated Outdated = new(DeactivationCause.MigrationFailed, "its silo was declared dead, so its state may be outdated");
+
+    /// <summary>A large state keeps a thread busy, and the other grains need the threads too.</summary>
+    private readonly SemaphoreSlim _inspections = new(Environment.ProcessorCount);
+
+    public async Task<MovePlan> PlanAsync(LocalGrain grain, CancellationToken cancellationToken)
+    {
+        if (await FindObstacleAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false) is { } obstacle)
+        {
+            return new MovePlan.Leave(obstacle);
+        }
+
+        if (classes.Of(grain).WhyDeactivated is { } cause)
+        {
+            return new MovePlan.Deactivate(cause);
+        }
+
+        var cargo = await InspectInTurnAsync(grain, cancellationToken).ConfigureAwait(false);
+        return await PlanTransferAsync(grain, cargo).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Gets the reason for which a grain can neither migrate nor be deactivated, or null. It does not look at the grain's calls.</summary>
+    public async Task<MoveOutcome?> FindObstacleAsync(LocalGrain grain)
+    {
+        if (!grain.IsActive)
+        {
+            return new MoveOutcome.AlreadyGone();
+        }
+
+        if (status.CurrentStatus != SiloStatus.Active)
+        {
+            return new MoveOutcome.Stayed(StayReason.NoOtherSilo, "its silo is not active");
+        }
+
+        if (classes.Of(grain).WhyImmovable is { } explanation)
+        {
+            return new MoveOutcome.Stayed(StayReason.Immovable, explanation);
+        }
+
+        return await destinations.FindWhyNoneAsync(grain).ConfigureAwait(false);
+    }
+
+    /// <summary>Call it in a turn of the grain.</summary>
+    public Cargo Inspect(LocalGrain grain) => inspector.Inspect(grain, classes.Of(grain).WayOut);
+
+    /// <summary>Plans a migration with some states, or else a deactivation.</summary>
+    public async Task<MovePlan> PlanTransferAsync(LocalGrain grain, Cargo cargo)
+    {
+        if (status.CurrentStatus == SiloStatus.Dead)
+        {
+            return new MovePlan.Deactivate(Outdated);
+        }
+
+        if (cargo.Problem is { } problem)
+        {
+            return new MovePlan.Deactivate(new(DeactivationCause.State, problem));
+        }
+
+        // A class that asks, and sends no state, answers for itself what it carries.
+        var fitsAnywhere = cargo.Bytes == 0 && classes.Of(grain).WayOut == WayOut.MigratesAsAsked;
+        var destination = await destinations.ChooseAsync(grain, silo => fitsAnywhere || manifests.CanTake(silo, grain, cargo)).ConfigureAwait(false);
+        return destination is null ? new MovePlan.Deactivate(OtherVersion) : new MovePlan.Migrate(destination, cargo.Bytes);
+    }
+
+    private async Task<Cargo> InspectInTurnAsync(LocalGrain grain, CancellationToken cancellationToken)
+    {
+        await _inspections.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await grain.InTurnAsync(() => Inspect(grain), cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            _inspections.Release();
+        }
+    }
+}

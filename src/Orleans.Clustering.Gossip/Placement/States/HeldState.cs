@@ -1,0 +1,55 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using Orleans.Serialization;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>One persistent state of a grain. Use it only in a turn of the grain.</summary>
+internal abstract class HeldState
+{
+    private static readonly ConcurrentDictionary<Type, Type?> InheritedKinds = new();
+
+    public abstract object? Value { get; }
+
+    /// <summary>The <see cref="IPersistentState{TState}"/>, or null for the state of a <see cref="Grain{TGrainState}"/>.</summary>
+    public abstract object? Facet { get; }
+
+    public static HeldState[] AllOf(LocalGrain grain)
+    {
+        var kind = InheritedKinds.GetOrAdd(grain.Instance.GetType(), FindInheritedKind);
+        return kind is null ? grain.Facets : [.. grain.Facets, (HeldState)Activator.CreateInstance(kind, grain.Instance)!];
+    }
+
+    /// <summary>Serializes the state as a migration does.</summary>
+    public abstract byte[] Write(Serializer serializer);
+
+    /// <summary>Gets the value that a migration would deliver.</summary>
+    public abstract object? Read(Serializer serializer, byte[] bytes);
+
+    private static Type? FindInheritedKind(Type grainClass) =>
+        ClassParts.InheritedStateOf(grainClass) is { } state ? typeof(InheritedState<>).MakeGenericType(state) : null;
+}
+
+internal abstract class HeldState<T> : HeldState
+{
+    public override byte[] Write(Serializer serializer) => serializer.SerializeToArray(new GrainState<T>((T)Value!));
+
+    public override object? Read(Serializer serializer, byte[] bytes) => serializer.Deserialize<GrainState<T>>(bytes)!.State;
+}
+
+internal sealed class FacetState<T>(IPersistentState<T> facet) : HeldState<T>
+{
+    public override object? Value => facet.State;
+
+    public override object Facet => facet;
+}
+
+internal sealed class InheritedState<T>(Grain<T> grain) : HeldState<T>
+{
+    /// <summary>The protected property that Orleans documents for subclasses.</summary>
+    private static readonly PropertyInfo? State = typeof(Grain<T>).GetProperty("State", BindingFlags.Instance | BindingFlags.NonPublic);
+
+    public override object? Value => State is not null ? State.GetValue(grain) : throw new NotSupportedException("Grain<T> has no property State.");
+
+    public override object? Facet => null;
+}

@@ -1,0 +1,68 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Reflection;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>The part of an object that a type of .NET or Orleans holds. Its fields have caches and capacities, so they say nothing about its value.</summary>
+internal enum ValueCore
+{
+    None,
+
+    /// <summary><c>Equals</c> compares the whole object.</summary>
+    Equatable,
+
+    /// <summary>An array of numbers, which is compared as one block of memory.</summary>
+    Numbers,
+    Collection,
+    Unknown,
+}
+
+/// <summary>How <see cref="ValueComparison"/> looks into the objects of a type.</summary>
+internal sealed record ValueLayout(FieldInfo[] Fields, ValueCore Core, PropertyInfo[] Comparers)
+{
+    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    private static readonly ConcurrentDictionary<Type, ValueLayout> Known = new();
+
+    public static ValueLayout Of(Type type) => Known.GetOrAdd(type, Examine);
+
+    private static ValueLayout Examine(Type type)
+    {
+        if (type.IsEnum)
+        {
+            return new ValueLayout([], ValueCore.Equatable, []);
+        }
+
+        if (type.IsArray)
+        {
+            return new ValueLayout([], type.GetElementType()!.IsPrimitive ? ValueCore.Numbers : ValueCore.Collection, []);
+        }
+
+        List<FieldInfo> fields = [];
+        var level = type;
+        for (; !TypeOrigin.IsPlatform(level); level = level.BaseType!)
+        {
+            fields.AddRange(level.GetFields(Declared));
+        }
+
+        if (level == typeof(object) || level == typeof(ValueType))
+        {
+            return new ValueLayout([.. fields], ValueCore.None, []);
+        }
+
+        if (level != typeof(string) && level.IsAssignableTo(typeof(IEnumerable)))
+        {
+            var comparers = Array.FindAll(level.GetProperties(), static property => property.Name is "Comparer" or "KeyComparer");
+            return new ValueLayout([.. fields], ValueCore.Collection, comparers);
+        }
+
+        // Pairs and tuples may hold the application's types. Their Equals would trust the Equals of those.
+        if (level.IsGenericType)
+        {
+            return new ValueLayout([.. fields, .. level.GetFields(Declared)], ValueCore.None, []);
+        }
+
+        return new ValueLayout([], level == type ? ValueCore.Equatable : ValueCore.Unknown, []);
+    }
+}
