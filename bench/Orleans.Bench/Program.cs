@@ -35,9 +35,9 @@ switch (args)
     case ["waiting", var runs] when IsCount(runs, out var count):
         return await WaitingCalls.MeasureAsync(count, ended.Token);
     case ["rollout"]:
-        return await Rollout.MeasureAsync(DefaultRollouts, Rollout.Directories, ended.Token);
-    case ["rollout", var rounds, .. var names] when IsCount(rounds, out var count) && names.All(Rollout.Directories.Contains):
-        return await Rollout.MeasureAsync(count, names is [] ? Rollout.Directories : names, ended.Token);
+        return await Rollout.MeasureAsync(DefaultRollouts, Rollout.Rows, ended.Token);
+    case ["rollout", var rounds, .. var names] when IsCount(rounds, out var count) && names.All(Rollout.Rows.Contains):
+        return await Rollout.MeasureAsync(count, names is [] ? Rollout.Rows : names, ended.Token);
     case ["placement"]:
         return await PlacementCost.MeasureAsync(DefaultPlacementRounds, ended.Token);
     case ["placement", var rounds] when IsCount(rounds, out var count):
@@ -56,10 +56,10 @@ switch (args)
                              failures and starts beside Redis clustering; needs root
             messages ROUNDS  a message to five silos beside a grain service, in several shapes; needs root
             waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service
-            rollout [ROUNDS [default] [distributed]]
-                             a rolling update with DrainOnStop beside plain Orleans, for each grain directory
+            rollout [ROUNDS [default] [distributed] [loading]]
+                             a rolling update with DrainOnStop beside plain Orleans, for each grain directory and for grains that load
             placement [ROUNDS]
-                             first calls to new grains, with and without AddGossipPlacement
+                             calls to new and to active grains, with and without AddGossipPlacement
             deaths [KILLS]   the time until all other silos see a killed one as dead (target 16)
             calls [RUNS]     grain calls between two processes, with 1, 64 and 512 under way (target 11)
             starts [SILOS]   the time until silos that start at once in this process see each other as active (target 15)

@@ -28,6 +28,14 @@ public sealed class AnywhereGrain : NewGrain;
 /// <summary>The grain of the row with a cordon.</summary>
 public sealed class BesideCordonGrain : NewGrain;
 
+/// <summary>The grain of the row with later calls. It stays active.</summary>
+[RandomPlacement]
+public sealed class ActiveGrain : Grain, INewGrain
+{
+    /// <inheritdoc/>
+    public Task TouchAsync() => Task.CompletedTask;
+}
+
 /// <summary>The grain of the row with a computed tag. Its rule does no work, so that only the library's cost counts.</summary>
 [RequireTagFrom<TaggedGrain>]
 public sealed class TaggedGrain : NewGrain, IGrainTagRule

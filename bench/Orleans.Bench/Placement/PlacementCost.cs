@@ -4,7 +4,7 @@ using Orleans.Bench.Silos;
 
 namespace Orleans.Bench.Placement;
 
-/// <summary>Measures first calls to new grains in two clusters, of which one calls <c>AddGossipPlacement</c>.</summary>
+/// <summary>Measures calls to new and to active grains in two clusters, of which one calls <c>AddGossipPlacement</c>.</summary>
 internal sealed class PlacementCost(RedisCluster ours, RedisCluster control, CancellationToken cancellationToken)
 {
     private const int Silos = 3;
@@ -14,6 +14,7 @@ internal sealed class PlacementCost(RedisCluster ours, RedisCluster control, Can
         new("no cordon", typeof(AnywhereGrain), Verb.Uncordon, Receivers: Silos),
         new("one silo cordoned", typeof(BesideCordonGrain), Verb.Cordon, Receivers: Silos - 1),
         new("[RequireTagFrom]", typeof(TaggedGrain), Verb.Uncordon, Receivers: Silos - 1),
+        new("active grains", typeof(ActiveGrain), Verb.Uncordon, Receivers: 0),
     ];
 
     public static async Task<int> MeasureAsync(int rounds, CancellationToken cancellationToken)
@@ -24,7 +25,7 @@ internal sealed class PlacementCost(RedisCluster ours, RedisCluster control, Can
         await ours.StartAsync(CreateSettings(addsPlacement: true), cancellationToken);
         await control.StartAsync(CreateSettings(addsPlacement: false), cancellationToken);
         var cost = new PlacementCost(ours, control, cancellationToken);
-        Console.WriteLine("| First calls | with | without | ratio (95 % interval) |\n|---|---:|---:|---:|");
+        Console.WriteLine("| Calls | with | without | ratio (95 % interval) |\n|---|---:|---:|---:|");
         foreach (var row in Rows)
         {
             await cost.MeasureRowAsync(row, rounds);
@@ -93,7 +94,8 @@ internal sealed class PlacementCost(RedisCluster ours, RedisCluster control, Can
         var seconds = await cluster.Silos[0].AskAsync<double>(Verb.CallNew, cancellationToken, row.GrainClass.FullName!);
         var used = await cluster.SumAsync(Verb.ProcessorTime, cancellationToken) - before;
         var hosted = await Task.WhenAll(cluster.Silos.Select(silo => silo.AskAsync<int>(Verb.DeactivateNew, cancellationToken)));
-        return new Cost(FirstCalls.Count / seconds, used / FirstCalls.Count, hosted.Count(static grains => grains > 0));
+        var calls = FirstCalls.CallsFor(row.GrainClass.FullName);
+        return new Cost(calls / seconds, used / calls, hosted.Count(static grains => grains > 0));
     }
 
     private sealed record Row(string Name, Type GrainClass, string Order, int Receivers);

@@ -12,26 +12,30 @@ namespace Orleans.Bench.Placement;
 /// <summary>Measures a rolling update under a client's calls, with <c>DrainOnStop</c> and with plain Orleans.</summary>
 internal static class Rollout
 {
-    public static readonly string[] Directories = ["default", Distributed];
+    public static readonly string[] Rows = ["default", Distributed, Loading];
 
     private const string Distributed = "distributed";
+
+    /// <summary>Grains that load while they activate, with the default directory.</summary>
+    private const string Loading = "loading";
+
     private const int Silos = 3;
 
-    public static async Task<int> MeasureAsync(int rounds, string[] directories, CancellationToken cancellationToken)
+    public static async Task<int> MeasureAsync(int rounds, string[] rows, CancellationToken cancellationToken)
     {
-        foreach (var directory in directories)
+        foreach (var row in rows)
         {
             List<Outcome> ours = [];
             List<Outcome> theirs = [];
             for (var round = 0; round < rounds; round++)
             {
-                ours.Add(await RunAsync(directory, drains: true, cancellationToken));
-                PrintRound($"{directory} directory, drain", ours[^1]);
-                theirs.Add(await RunAsync(directory, drains: false, cancellationToken));
-                PrintRound($"{directory} directory, plain", theirs[^1]);
+                ours.Add(await RunAsync(row, drains: true, cancellationToken));
+                PrintRound($"{row}, drain", ours[^1]);
+                theirs.Add(await RunAsync(row, drains: false, cancellationToken));
+                PrintRound($"{row}, plain", theirs[^1]);
             }
 
-            Console.WriteLine($"\n| {directory} directory: median (worst) | drain | plain | ratio |\n|---|---:|---:|---:|");
+            Console.WriteLine($"\n| {row}: median (worst) | drain | plain | ratio |\n|---|---:|---:|---:|");
             PrintRow("failed calls", ours, theirs, static outcome => outcome.Failures.Length);
             PrintRow("reads of grain storage", ours, theirs, static outcome => outcome.Reads);
             PrintRow("slowest call, ms", ours, theirs, static outcome => outcome.Slowest.TotalMilliseconds);
@@ -42,7 +46,7 @@ internal static class Rollout
         return 0;
     }
 
-    private static async Task<Outcome> RunAsync(string directory, bool drains, CancellationToken cancellationToken)
+    private static async Task<Outcome> RunAsync(string row, bool drains, CancellationToken cancellationToken)
     {
         // Two servers, because Orleans reads the table and the grains with the same command.
         using var table = await RedisServer.StartAsync();
@@ -50,7 +54,7 @@ internal static class Rollout
         var settings = Array.ConvertAll(SiloGroup.Settings(2 * Silos), silo => silo with
         {
             Storage = storage.Address,
-            UsesDistributedDirectory = directory == Distributed,
+            UsesDistributedDirectory = row == Distributed,
             AddsGossip = drains,
             AddsPlacement = drains,
         });
@@ -58,7 +62,7 @@ internal static class Rollout
         await cluster.StartAsync(settings[..Silos], cancellationToken);
         using var client = BuildClient(settings[0].ClusterId, table);
         await client.StartAsync(cancellationToken);
-        var caller = new SteadyCalls(client.Services.GetRequiredService<IGrainFactory>());
+        var caller = new SteadyCalls(client.Services.GetRequiredService<IGrainFactory>(), row == Loading ? typeof(LoadingGrain) : typeof(StoredGrain));
         await caller.WriteAllAsync(cancellationToken);
         var readsBefore = await storage.CountReadsAsync();
         if (readsBefore < SteadyCalls.Grains)

@@ -6,7 +6,7 @@ namespace Orleans.Bench.Placement;
 internal sealed record CallResult(TimeSpan Time, Exception? Error);
 
 /// <summary>Calls all grains in turn at a fixed rate, whether or not earlier calls have ended. It repeats no call.</summary>
-internal sealed class SteadyCalls(IGrainFactory grains)
+internal sealed class SteadyCalls(IGrainFactory grains, Type grainClass)
 {
     public const int Grains = 10_000;
     private const int CallsPerSecond = 2000;
@@ -20,7 +20,7 @@ internal sealed class SteadyCalls(IGrainFactory grains)
         0,
         Grains,
         new ParallelOptions { MaxDegreeOfParallelism = WritesAtOnce, CancellationToken = cancellationToken },
-        async (key, _) => await grains.GetGrain<IStoredGrain>(key).SetAsync(key + 1));
+        async (key, _) => await GetGrain(key).SetAsync(key + 1));
 
     /// <summary>Calls until a task has ended, and then waits for the open calls.</summary>
     public async Task<CallResult[]> CallDuringAsync(Task work)
@@ -40,12 +40,14 @@ internal sealed class SteadyCalls(IGrainFactory grains)
         return await Task.WhenAll(calls);
     }
 
+    private IStoredGrain GetGrain(int key) => grains.GetGrain<IStoredGrain>(key, grainClass.FullName);
+
     private async Task<CallResult> CallAsync(int key)
     {
         var began = Stopwatch.GetTimestamp();
         try
         {
-            var number = await grains.GetGrain<IStoredGrain>(key).GetAsync();
+            var number = await GetGrain(key).GetAsync();
             var error = number == key + 1 ? null : new InvalidDataException($"The grain {key} has lost its state.");
             return new CallResult(Stopwatch.GetElapsedTime(began), error);
         }
