@@ -3,9 +3,12 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Compatibility;
 
-/// <summary>What versions 0.4 and 0.5 added to a silo's store: values in Orleans' format or in two forms, and the cookie keys of a named application.</summary>
+/// <summary>What versions 0.4 to 0.6 added to a silo's store: values in Orleans' format or in two forms, and the cookie keys of a named application.</summary>
 internal static class StoredValues
 {
+    /// <summary>From version 0.6 on, the store keeps a text of this length once for both forms.</summary>
+    public static string LongText { get; } = string.Join(' ', Enumerable.Range(0, 300));
+
     public static Task<StoredSilo> StartAsync(string directory) => StoredSilo.StartAsync(directory, static services => services
         .Configure<GossipOptions>(static options => options.ApplicationName = "shop")
         .AddDataProtection().SetApplicationName("shop").PersistKeysToGossip());
@@ -23,6 +26,8 @@ internal static class StoredValues
             await silo.Node.Store.SetAsync("internal", new PricedItem("tea") { Price = 3 });
             await silo.Node.Store.SetAsync("objects", new Audit(new() { ["count"] = 7, ["item"] = new Item("tea") }));
             await silo.Node.Store.SetAsync("both", new Shelf(new(StringComparer.OrdinalIgnoreCase) { ["tea"] = 3 }));
+            await silo.Node.Store.SetAsync("long", new Item(LongText));
+            await silo.Node.Store.SetAsync("long-objects", new Audit(new() { ["count"] = 7, ["text"] = LongText }));
             cookie = Cookies(silo).Protect("signed in");
         }
 

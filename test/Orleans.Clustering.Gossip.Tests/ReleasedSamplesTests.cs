@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Programs that were written for versions 0.1, 0.4 and 0.5 compile with this version. Old names only cause warnings.</summary>
+/// <summary>Programs that were written for versions 0.1 and 0.4 to 0.6 compile with this version. Old names only cause warnings.</summary>
 [Long]
 public class ReleasedSamplesTests
 {
@@ -26,6 +26,7 @@ public class ReleasedSamplesTests
     [InlineData("aaeff4e")]
     [InlineData("e6051433")]
     [InlineData("b48185ed")]
+    [InlineData("5d15f8a9")]
     public async Task Samples_of_the_released_version_compile_with_this_library(string commit)
     {
         var files = await ReadAsync(commit);

@@ -18,6 +18,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     private const string ReleasedWithShares = "787626ae"; // version 0.3
     private const string ReleasedWithNames = "e6051433"; // version 0.4
     private const string ReleasedWithForms = "b48185ed"; // version 0.5
+    private const string ReleasedWithLifelines = "5d15f8a9"; // version 0.6
     private const string ReleasedTag = "released";
     private const string OurTag = "ours";
     private const int Voters = 3;
@@ -61,6 +62,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     [InlineData(ReleasedWithShares)]
     [InlineData(ReleasedWithNames)]
     [InlineData(ReleasedWithForms)]
+    [InlineData(ReleasedWithLifelines)]
     public async Task Released_nodes_share_locks_and_the_store_and_are_replaced_one_by_one(string commit)
     {
         var (assembly, key) = (await source.GetAssemblyAsync(commit), GossipKeys.Generate());
@@ -79,7 +81,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
 
         var named = Assert.Single((await ours[0].Messages.SendAsync(Target.Node(first.Id), new Version(1, 2), cancellationToken: Token)).Targets);
         Assert.Equal(SendOutcome.NoHandler, named.Outcome);
-        Assert.Contains(commit is ReleasedWithNames or ReleasedWithForms ? "System.Version" : "upgrade that node", named.Error, StringComparison.Ordinal);
+        Assert.Contains(commit is ReleasedWithStore or ReleasedWithShares ? "upgrade that node" : "System.Version", named.Error, StringComparison.Ordinal);
 
         await ours[0].Store.SetAsync("during", new Note("both-forms"), cancellationToken: Token);
         Assert.Equal("both-forms", await second.DoAsync("note during"));
@@ -106,6 +108,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     [InlineData(ReleasedWithShares, true)]
     [InlineData(ReleasedWithNames, true)]
     [InlineData(ReleasedWithForms, true)]
+    [InlineData(ReleasedWithLifelines, true)]
     public async Task Released_client_that_has_only_joined_answers_in_the_format_it_announced(string commit, bool hasLanes)
     {
         var assembly = await source.GetAssemblyAsync(commit);
@@ -123,6 +126,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     [Theory]
     [InlineData(ReleasedWithNames, DateTimeKind.Utc)]
     [InlineData(ReleasedWithForms, DateTimeKind.Unspecified)]
+    [InlineData(ReleasedWithLifelines, DateTimeKind.Unspecified)]
     public async Task Request_and_reply_keep_the_form_of_Orleans_from_0_5_on(string commit, DateTimeKind expected)
     {
         var assembly = await source.GetAssemblyAsync(commit);
@@ -169,6 +173,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     [Theory]
     [InlineData(ReleasedWithNames)]
     [InlineData(ReleasedWithForms)]
+    [InlineData(ReleasedWithLifelines)]
     public async Task Released_and_current_listed_nodes_heal_together_with_their_store(string commit)
     {
         var old = await source.GetAssemblyAsync(commit);

@@ -11,6 +11,7 @@ public sealed class ReleasedApiTests
     [Theory]
     [InlineData("e6051433")]
     [InlineData("b48185ed")]
+    [InlineData("5d15f8a9")]
     public async Task Every_public_member_of_a_release_is_still_shipped(string commit)
     {
         var (exitCode, released, errors) = await TestProcess.RunAsync(

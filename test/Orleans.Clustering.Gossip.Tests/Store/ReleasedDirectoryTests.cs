@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Gossip;
+using Gossip.Codecs;
 using Gossip.Compatibility;
 using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;
@@ -10,7 +11,7 @@ using static Gossip.Compatibility.StoredValues;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Opens data directories that silos of versions 0.2 to 0.5 wrote (see test/Gossip.Compatibility).</summary>
+/// <summary>Opens data directories that silos of versions 0.2 to 0.6 wrote (see test/Gossip.Compatibility).</summary>
 [Real]
 public sealed class ReleasedDirectoryTests : IDisposable
 {
@@ -71,6 +72,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
     [Theory]
     [InlineData("e6051433")]
     [InlineData("b48185ed")]
+    [InlineData("5d15f8a9")]
     public async Task Values_in_the_format_of_Orleans_and_the_keys_of_a_named_application_open_whole(string commit)
     {
         var cookie = Assert.Single(Unpack(commit)).Split(' ')[1];
@@ -85,10 +87,12 @@ public sealed class ReleasedDirectoryTests : IDisposable
         Assert.Equal("signed in", Cookies(silo).Unprotect(cookie));
     }
 
-    [Fact]
-    public async Task Value_in_two_forms_opens_in_each_of_them()
+    [Theory]
+    [InlineData("b48185ed")]
+    [InlineData("5d15f8a9")]
+    public async Task Value_in_two_forms_opens_in_each_of_them(string commit)
     {
-        Unpack("b48185ed");
+        Unpack(commit);
 
         await using var silo = await StartAsync(_directory);
 
@@ -98,7 +102,29 @@ public sealed class ReleasedDirectoryTests : IDisposable
         Assert.Equal(3, ofMessagePack!.Counts["tea"]);
     }
 
+    [Fact]
+    public async Task Forms_that_share_a_text_open_in_both_layouts_of_0_6()
+    {
+        Unpack("5d15f8a9");
+
+        await using var silo = await StartAsync(_directory);
+
+        var item = await silo.Node.Store.GetAsync("long", Token);
+        Assert.Equal(StoredLayout.Shared, item!.Value.Bundle!.Layout);
+        Assert.Equal(LongText, item.Read<Item>().Name);
+        Assert.Equal(LongText, item.Read<PlainItem>().Name);
+
+        var audit = await silo.Node.Store.GetAsync("long-objects", Token);
+        Assert.Equal(StoredLayout.OrleansFirst, audit!.Value.Bundle!.Layout);
+        Assert.Equal([7, LongText], audit.Read<Audit>().Details.Values);
+        Assert.Equal([7L, LongText], audit.Read<PlainAudit>().Details.Values); // MessagePack keeps no width of a number
+    }
+
     private sealed record PlainShelf(Dictionary<string, int> Counts);
+
+    private sealed record PlainItem(string Name);
+
+    private sealed record PlainAudit(Dictionary<string, object> Details);
 
     private string[] Unpack(string commit) => StoredSilo.Unpack(
         RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", $"silo-{commit}.txt").Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries), _directory);
