@@ -8,10 +8,10 @@ namespace Gossip.Tool.Tests;
 [Real]
 public sealed class OperatorTests(ToolCluster cluster) : IClassFixture<ToolCluster>
 {
-    private const string SiloKey = "127.0.0.1:12345@7";
+    internal const string SiloKey = "127.0.0.1:12345@7";
 
     /// <summary>The row of an active silo with one suspicion. The provider's <c>SiloRowTests</c> show that it writes these bytes.</summary>
-    private static readonly byte[] SiloRow = Convert.FromHexString(
+    internal static readonly byte[] SiloRow = Convert.FromHexString(
         "01113132372e302e302e313a313233343540370301000000113132372e302e302e313a3132333435403880b624118a77de0830750000011368"
         + "6f737423436752366232356c45674a6c6451010673696c6f20370104726f6c65030000000400000000208c108a77de0800208c108a77de08");
 
@@ -74,11 +74,12 @@ public sealed class OperatorTests(ToolCluster cluster) : IClassFixture<ToolClust
 
         await cluster.First.SetMetadataAsync("orleans.silo", SiloKey, Token);
         var silo = Assert.Single((await cluster.ReadAsync("silos")).EnumerateArray());
+        var text = (await cluster.RunAsync("silos")).Output;
         await cluster.First.DeleteMetadataAsync("orleans.silo", Token);
 
         Assert.Contains($"\n{silo.GetProperty("node")} ", (await cluster.RunAsync("members")).Output, StringComparison.Ordinal);
         Assert.Equal($"silo 7 Active {SiloKey} 30000", $"{silo.GetProperty("name")} {silo.GetProperty("status")} {silo.GetProperty("address")} {silo.GetProperty("gatewayPort")}");
-        Assert.Matches($@"^NAME +STATUS +ADDRESS.*\nsilo 7 +Active +{SiloKey} ", (await cluster.RunAsync("silos")).Output);
+        Assert.Matches($@"^NAME +STATUS +ADDRESS.*\nsilo 7 +Active +{SiloKey} ", text);
     }
 
     [Fact]

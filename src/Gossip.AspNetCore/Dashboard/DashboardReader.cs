@@ -53,6 +53,7 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
         var held = await locks.ConfigureAwait(false);
         var (topics, hasMoreTopics) = DashboardTopic.List(node.Topics, view);
         var areSilosOfTable = SiloMembers.IsMembership(_silos, view);
+        var living = node.Messages.HostLink.Silos; // read once, so that the statuses and the cordons agree
         return state with
         {
             Members = [.. await members.ConfigureAwait(false)],
@@ -61,7 +62,7 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
             AreLocksKnown = held is not null,
             AreSilosCurrent = !areSilosOfTable || await silos.ConfigureAwait(false),
             AreSilosOfGossip = !areSilosOfTable,
-            Silos = DashboardSilo.List(SiloMembers.WithCordons(areSilosOfTable ? _silos : SiloMembers.List(node), node)),
+            Silos = DashboardSilo.List(SiloMembers.WithCordons(areSilosOfTable ? _silos : SiloMembers.List(view, living), living)),
             Topics = topics,
             HasMoreTopics = hasMoreTopics,
         };

@@ -110,8 +110,15 @@ internal sealed record DashboardSilo(string Name, string Status, string Address,
             DashboardJson.Shorten(silo.Name ?? "", DashboardJson.MaxValueLength),
             silo.Status,
             DashboardJson.Shorten(SiloMembers.EndpointOf(silo.Address), DashboardJson.MaxValueLength),
-            silo.Cordon is null ? null : DashboardJson.Shorten(silo.Cordon, DashboardJson.MaxValueLength))),
+            CordonOf(silo))),
     ];
+
+    private static string? CordonOf(SiloEntry silo) => silo switch
+    {
+        { Cordon: { } cordon } => DashboardJson.Shorten(cordon, DashboardJson.MaxValueLength),
+        { IsCordonUnknown: true } => "cordon unknown",
+        _ => null,
+    };
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

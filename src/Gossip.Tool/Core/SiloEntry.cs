@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 
 namespace Gossip.Tool;
@@ -22,8 +23,12 @@ internal sealed partial record SiloEntry(string? Name, string Status, string Add
     /// <summary>The name of the silo's node, which all other commands show and accept. Null if gossip does not know the silo.</summary>
     public string? Node { get; init; }
 
-    /// <summary>The text <c>cordoned</c>, <c>draining</c> or <c>drained</c>. Null if the silo has no cordon, or is dead.</summary>
+    /// <summary>The text <c>cordoned</c>, <c>draining</c> or <c>drained</c>. Null if no cordon is known, or the silo is dead.</summary>
     public string? Cordon { get; init; }
+
+    /// <summary>Whether the silo may have a cordon that gossip does not show. Released programs take any text in <see cref="Cordon"/> for a cordon.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsCordonUnknown { get; init; }
 
     [GeneratedRegex("^[^@]+:[0-9]+@-?[0-9]+$", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex AddressPattern { get; }

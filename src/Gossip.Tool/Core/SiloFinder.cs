@@ -23,7 +23,7 @@ internal static class SiloFinder
         }
     }
 
-    /// <summary>Reads the silos of the cluster's own table, with the names of their nodes.</summary>
+    /// <summary>Reads the silos of the cluster's own table.</summary>
     /// <exception cref="TableUnavailableException">The voters do not answer.</exception>
     public static async Task<List<SiloEntry>> ReadRowsAsync(Call call, GossipNode node)
     {
@@ -33,13 +33,20 @@ internal static class SiloFinder
         }
 
         var table = await node.Table.ReadAllAsync(call.Token);
-        var members = node.View.Members.ToLookup(SiloMetadata.AddressOf, StringComparer.Ordinal);
-        return [.. SiloEntry.ReadAll(table).Select(silo => silo with { Node = members[silo.Address].FirstOrDefault()?.Id.DisplayName })];
+        return [.. SiloEntry.ReadAll(table)];
+    }
+
+    /// <summary>Lists the silos from one view, because the next view of a client can lack all members.</summary>
+    public static List<SiloEntry> List(List<SiloEntry> rows, ClusterView view)
+    {
+        List<ClusterMember> living = [.. view.Present];
+        var silos = SiloMembers.IsMembership(rows, view) ? SiloMembers.WithNodes(rows, view) : SiloMembers.List(view, living);
+        return [.. SiloMembers.WithCordons(silos, living)];
     }
 
     private static ClusterMember? Find(Call call, GossipNode node, List<SiloEntry> rows, string text)
     {
-        var silos = SiloMembers.IsMembership(rows, node.View) ? rows : [.. SiloMembers.List(node)];
+        var silos = List(rows, node.View);
         var named = silos.FindAll(silo => silo.Address == text); // first, because a silo could choose another one's address as its name
         if (named.Count == 0)
         {

@@ -21,11 +21,9 @@ internal static class SiloMembers
     }
 
     /// <summary>Lists the silos under the names of their nodes. On the node of a silo, Orleans' membership decides which of them are dead.</summary>
-    public static IEnumerable<SiloEntry> List(GossipNode node)
+    public static IEnumerable<SiloEntry> List(ClusterView view, IReadOnlyList<ClusterMember> living)
     {
-        var members = node.View.Members;
-        var living = node.Messages.HostLink.Silos;
-        foreach (var member in living.Concat(members).DistinctBy(SiloMetadata.AddressOf, StringComparer.Ordinal))
+        foreach (var member in living.Concat(view.Members).DistinctBy(SiloMetadata.AddressOf, StringComparer.Ordinal))
         {
             if (SiloMetadata.AddressOf(member) is { } address)
             {
@@ -36,10 +34,17 @@ internal static class SiloMembers
     }
 
     /// <summary>Adds the cordons of the living silos. A cordon is metadata, so no row of a table has it.</summary>
-    public static IEnumerable<SiloEntry> WithCordons(IEnumerable<SiloEntry> silos, GossipNode node)
+    public static IEnumerable<SiloEntry> WithCordons(IEnumerable<SiloEntry> silos, IReadOnlyList<ClusterMember> living)
     {
-        var cordons = node.Messages.HostLink.Silos.ToLookup(SiloMetadata.AddressOf, SiloMetadata.CordonOf, StringComparer.Ordinal);
-        return silos.Select(silo => silo.Status == "Dead" ? silo : silo with { Cordon = cordons[silo.Address].FirstOrDefault() });
+        var members = living.ToLookup(SiloMetadata.AddressOf, StringComparer.Ordinal);
+        return silos.Select(silo => silo.Status == "Dead" ? silo : WithCordon(silo, members[silo.Address].FirstOrDefault()));
+    }
+
+    /// <summary>Adds the names of the silos' nodes, which no row of a table has.</summary>
+    public static IEnumerable<SiloEntry> WithNodes(IEnumerable<SiloEntry> rows, ClusterView view)
+    {
+        var members = view.Members.ToLookup(SiloMetadata.AddressOf, StringComparer.Ordinal);
+        return rows.Select(row => row with { Node = members[row.Address].FirstOrDefault()?.Id.DisplayName });
     }
 
     /// <summary>Gets a silo's address without its generation.</summary>
@@ -49,6 +54,17 @@ internal static class SiloMembers
         address.Split('@') is [_, var generation] && int.TryParse(generation, CultureInfo.InvariantCulture, out var seconds)
             ? GenerationEpoch.AddSeconds(seconds)
             : null;
+
+    private static SiloEntry WithCordon(SiloEntry silo, ClusterMember? member)
+    {
+        if (member is not null && SiloMetadata.CordonOf(member) is { } cordon)
+        {
+            return silo with { Cordon = cordon };
+        }
+
+        // A suspected silo may have been cordoned since its last packet.
+        return silo with { IsCordonUnknown = member is null || member.State == MemberState.Suspect || MessageHostLink.LacksMetadata(member) };
+    }
 
     private static string StatusOfLiving(ClusterMember member) => member switch
     {

@@ -18,15 +18,7 @@ internal static class SilosVerb
     {
         var node = await call.JoinForTableAsync();
         var rows = await ReadRowsAsync(call, node);
-        if (SiloMembers.IsMembership(rows, node.View))
-        {
-            Print(call, SiloMembers.WithCordons(rows, node));
-        }
-        else
-        {
-            PrintMembers(call, node);
-        }
-
+        await ListAsync(call, node, rows);
         return ExitCode.Success;
     }
 
@@ -43,15 +35,33 @@ internal static class SilosVerb
         }
         catch (TableUnavailableException) when (SiloMembers.Serving(node.View).Any())
         {
-            PrintMembers(call, node);
+            await ListAsync(call, node, []);
             throw; // the table may be Orleans' membership
         }
     }
 
-    private static void PrintMembers(Call call, GossipNode node)
+    private static async Task ListAsync(Call call, GossipNode node, List<SiloEntry> rows)
     {
-        var silos = SiloMembers.List(node).ToList();
-        Print(call, SiloMembers.WithCordons(silos, node));
+        var view = await SiloWait.GetViewAsync(call, node, rows);
+        var silos = SiloFinder.List(rows, view);
+        Print(call, silos);
+        if (silos.Exists(static silo => silo.IsCordonUnknown))
+        {
+            call.Output.Hint("A cordon is unknown while gossip does not reach its silo. Check that the silo runs, and see `gossip doctor`.");
+        }
+
+        if (SiloMembers.IsMembership(rows, view))
+        {
+            return;
+        }
+
+        if (!SiloWait.HasAllMembers(node, view))
+        {
+            // JSON has no hints, and no field for a silo that is missing.
+            await call.Terminal.Error.WriteLineAsync("The metadata of some members has not arrived, so silos may be missing. Try a longer --timeout.");
+            return;
+        }
+
         call.Output.Hint(silos.Count == 0
             ? "The table lists no silos."
             : "These are the silos among `gossip members`. Orleans' membership table was not read, so silos without gossip are missing.");
@@ -65,5 +75,5 @@ internal static class SilosVerb
         new("HOST", static silo => silo.Host),
         new("STARTED", static silo => silo.Started?.ToString("u", CultureInfo.InvariantCulture)),
         new("NODE", static silo => silo.Node),
-        new("CORDON", static silo => silo.Cordon));
+        new("CORDON", static silo => silo.IsCordonUnknown ? "unknown" : silo.Cordon));
 }

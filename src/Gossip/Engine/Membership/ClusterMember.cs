@@ -113,6 +113,9 @@ public sealed record ClusterMember
     /// <summary>Whether the member has announced tags, metadata or a name, and none of them has arrived yet.</summary>
     internal bool AwaitsFacts { get; init; }
 
+    /// <summary>Whether some of the facts that the member had when this node found it are missing. They can arrive in several frames.</summary>
+    internal bool LacksFacts { get; init; }
+
     /// <summary>Whether the network makes the member <see cref="TcpOnly"/>, and not its options.</summary>
     internal bool IsUdpBlocked { get; init; }
 

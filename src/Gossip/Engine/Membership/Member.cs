@@ -86,8 +86,8 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     /// <summary>Whether this node knows that <see cref="Facts"/> has a newer version, and is waiting for the rumour before it requests the changes.</summary>
     public bool IsAwaitingFacts { get; set; }
 
-    /// <summary>Whether the first statement about this generation reported that the member has facts.</summary>
-    public bool HasAnnouncedFacts { get; set; }
+    /// <summary>The version of the facts that the first statement about this generation reported. It is 0 if the member had none.</summary>
+    public ulong AnnouncedFactsVersion { get; set; }
 
     /// <summary>The time at which the outstanding request for the member's facts times out, in engine ticks.</summary>
     public long FactsRequestDeadline { get; set; }

@@ -53,6 +53,13 @@ public sealed class MessageHostLink
         return new SingleSilo(address);
     }
 
+    /// <summary>Whether this node has found a member, but has not yet received all the metadata that the member had then.</summary>
+    public static bool LacksMetadata(ClusterMember member)
+    {
+        ArgumentNullException.ThrowIfNull(member);
+        return member.LacksFacts;
+    }
+
     /// <summary>Sets the node's copy of Orleans' membership.</summary>
     /// <param name="states">The state of each silo, by the value of its metadata key <c>orleans.silo</c>. Do not change it afterwards.</param>
     public void Follow(IReadOnlyDictionary<string, MessageHostState> states)

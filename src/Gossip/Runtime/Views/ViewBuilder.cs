@@ -54,6 +54,7 @@ internal static class ViewBuilder
         OwnName = member.Facts.TryGet(FactKind.System, NameKey, out var name) && name.TryGet(out string? text) && !string.IsNullOrWhiteSpace(text)
             ? UntrustedText.Clean(text, MaxNameLength).Trim()
             : null,
-        AwaitsFacts = member.HasAnnouncedFacts && member.Facts.Version == 0,
+        AwaitsFacts = member.AnnouncedFactsVersion != 0 && member.Facts.Version == 0,
+        LacksFacts = member.Facts.Version < member.AnnouncedFactsVersion,
     };
 }

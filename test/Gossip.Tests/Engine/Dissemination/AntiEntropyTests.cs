@@ -1,5 +1,6 @@
 using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;
@@ -57,6 +58,27 @@ public class AntiEntropyTests
         Exchange(b, a, seed: 0);
 
         Assert.Equal(keys, b.Member('a').Facts.Metadata.Count);
+    }
+
+    [Fact]
+    public void Member_lacks_facts_until_their_last_part_has_arrived()
+    {
+        var owner = EngineHarness.Started('a');
+        var reader = EngineHarness.Started('b');
+        var local = owner.Engine.Table.Local;
+        var since = default(FactsPosition);
+        owner.Do((engine, now) => engine.ChangeFacts(now, [new(FactKind.Metadata, "first", 1)]));
+        var firstPart = TestPacket.Of(local.Instance, (ref WireWriter writer) => FactsMessage.Write(ref writer, local, ref since));
+        owner.Do((engine, now) => engine.ChangeFacts(now, [new(FactKind.Metadata, "last", 2)]));
+        reader.Hear('a', local.ToStatement(owner.Now.Ticks, history: false));
+
+        reader.Receive(new PacketSource(TestNodes.Endpoint('a'), 0), firstPart);
+        var partial = ViewBuilder.Snapshot(reader.Member('a'));
+        reader.Receive('a', (ref WireWriter writer) => FactsMessage.Write(ref writer, local, ref since));
+
+        Assert.True(partial.Metadata.ContainsKey("first"));
+        Assert.True(partial.LacksFacts);
+        Assert.False(ViewBuilder.Snapshot(reader.Member('a')).LacksFacts);
     }
 
     [Fact]
