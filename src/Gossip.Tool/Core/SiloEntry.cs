@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 namespace Gossip.Tool;
 
 /// <summary>An Orleans silo, as its row in the table describes it. The Orleans provider's <c>SiloRow</c> writes the format.</summary>
-/// <param name="Name">The silo's name. Null if the row is unreadable.</param>
+/// <param name="Name">The name in the row, or null if that is unreadable. Without a row it is the node's name, on which released programs rely.</param>
 /// <param name="Status">A name of Orleans' <c>SiloStatus</c>, gossip's <c>Suspect</c>, or <c>Unreadable</c> for a damaged row or a later format.</param>
 /// <param name="Address">The silo's address, as Orleans writes it: with its port and generation.</param>
 /// <param name="GatewayPort">The port for Orleans clients, or 0.</param>
@@ -29,6 +29,13 @@ internal sealed partial record SiloEntry(string? Name, string Status, string Add
     /// <summary>Whether the silo may have a cordon that gossip does not show. Released programs take any text in <see cref="Cordon"/> for a cordon.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsCordonUnknown { get; init; }
+
+    /// <summary>The name that Orleans has for the silo. Null if the row is unreadable, or if the silo has no row and has announced no name.</summary>
+    public string? SiloName { get; init; }
+
+    /// <summary>The name that lists show to people.</summary>
+    [JsonIgnore]
+    public string? ShownName => SiloName ?? Name;
 
     [GeneratedRegex("^[^@]+:[0-9]+@-?[0-9]+$", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex AddressPattern { get; }
@@ -66,7 +73,8 @@ internal sealed partial record SiloEntry(string? Name, string Status, string Add
 
         var (gatewayPort, host, name) = (reader.ReadInt32(), ReadText(), ReadText());
         _ = (ReadText(), reader.ReadInt32(), reader.ReadInt32()); // the role and the zones
-        return new(name, Statuses.ElementAtOrDefault(status) ?? $"{status}", key, gatewayPort, host, new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero));
+        var started = new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero);
+        return new(name, Statuses.ElementAtOrDefault(status) ?? $"{status}", key, gatewayPort, host, started) { SiloName = name };
 
         string? ReadText() => reader.ReadBoolean() ? reader.ReadString() : null;
     }

@@ -50,7 +50,7 @@ internal static class SiloFinder
         var named = silos.FindAll(silo => silo.Address == text); // first, because a silo could choose another one's address as its name
         if (named.Count == 0)
         {
-            named = silos.FindAll(silo => silo.Name == text || silo.Node == text || SiloMembers.EndpointOf(silo.Address) == text);
+            named = FindByName(call, silos, text);
         }
 
         if (named.Count > 0)
@@ -68,8 +68,28 @@ internal static class SiloFinder
         return NodeOf(node, address, text);
     }
 
+    /// <summary>Version 0.6 knew no <see cref="SiloEntry.SiloName"/> beside a database. So the other names come first, and keep their meaning.</summary>
+    private static List<SiloEntry> FindByName(Call call, List<SiloEntry> silos, string text)
+    {
+        var named = silos.FindAll(silo => silo.Name == text || silo.Node == text || SiloMembers.EndpointOf(silo.Address) == text);
+        var namesakes = silos.FindAll(silo => silo.SiloName == text && !named.Contains(silo));
+        if (!named.Exists(IsLiving))
+        {
+            return [.. named, .. namesakes];
+        }
+
+        foreach (var other in namesakes.FindAll(IsLiving))
+        {
+            call.Output.Hint($"'{text}' is taken as a node. It is also the name of the silo {other.Address}. Give that address to choose that silo.");
+        }
+
+        return named;
+    }
+
+    private static bool IsLiving(SiloEntry silo) => silo.Status != "Dead";
+
     /// <summary>A restarted silo shares its name with its dead predecessors.</summary>
-    private static SiloEntry ChooseLiving(List<SiloEntry> named, string text) => named.FindAll(static silo => silo.Status != "Dead") switch
+    private static SiloEntry ChooseLiving(List<SiloEntry> named, string text) => named.FindAll(IsLiving) switch
     {
         [var only] => only,
         [] => throw new ToolException(ExitCode.Failed, $"The silo '{text}' is dead. `gossip silos` lists the living ones first."),

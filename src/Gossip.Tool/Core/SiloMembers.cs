@@ -20,7 +20,7 @@ internal static class SiloMembers
         return serving.Count == 0 ? rows.Count > 0 : rows.Any(row => serving.Contains(row.Address));
     }
 
-    /// <summary>Lists the silos under the names of their nodes. On the node of a silo, Orleans' membership decides which of them are dead.</summary>
+    /// <summary>Lists the silos among the members. On the node of a silo, Orleans' membership decides which of them are dead.</summary>
     public static IEnumerable<SiloEntry> List(ClusterView view, IReadOnlyList<ClusterMember> living)
     {
         foreach (var member in living.Concat(view.Members).DistinctBy(SiloMetadata.AddressOf, StringComparer.Ordinal))
@@ -28,7 +28,11 @@ internal static class SiloMembers
             if (SiloMetadata.AddressOf(member) is { } address)
             {
                 var status = living.Any(silo => silo.Instance == member.Instance) ? StatusOfLiving(member) : "Dead";
-                yield return new SiloEntry(member.Id.DisplayName, status, address, null, null, StartOf(address)) { Node = member.Id.DisplayName };
+                yield return new SiloEntry(member.Id.DisplayName, status, address, null, null, StartOf(address))
+                {
+                    Node = member.Id.DisplayName,
+                    SiloName = MessageHostLink.SiloNameOf(member),
+                };
             }
         }
     }

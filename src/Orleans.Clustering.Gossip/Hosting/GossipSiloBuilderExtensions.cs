@@ -50,6 +50,7 @@ public static class GossipSiloBuilderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static provider => provider.GetRequiredService<SiloNode>());
         services.AddSingleton<IHealthCheckParticipant>(static provider => provider.GetRequiredService<SiloNode>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MembershipFeed>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, SiloNameNotice>();
         ReminderChoice.Register(services);
         services.AddSingleton<ReminderTables>();
         services.AddSingleton<VoteWriter>();

@@ -10,6 +10,7 @@ namespace Gossip;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MessageHostLink
 {
+    private readonly INodeContext _node;
     private readonly SiloRoster _roster;
     private readonly SiloSignals _signals;
     private readonly Func<CancellationToken, Task>? _beforeServing;
@@ -18,6 +19,7 @@ public sealed class MessageHostLink
     /// <summary><paramref name="beforeServing"/> starts the subscriptions that must exist when the silo begins to serve.</summary>
     internal MessageHostLink(INodeContext node, MessagingService messaging, ISubscriptionExchange subscriptions, Func<CancellationToken, Task>? beforeServing)
     {
+        _node = node;
         _roster = messaging.Silos;
         _beforeServing = beforeServing;
         var requests = new NoticeRequests(node, messaging);
@@ -59,6 +61,17 @@ public sealed class MessageHostLink
         ArgumentNullException.ThrowIfNull(member);
         return member.LacksFacts;
     }
+
+    /// <summary>Gets the name that Orleans has for a member's silo, without control characters. Null if the member has announced none.</summary>
+    public static string? SiloNameOf(ClusterMember member)
+    {
+        ArgumentNullException.ThrowIfNull(member);
+        return SiloNames.Read(member);
+    }
+
+    /// <summary>Gossips the name that Orleans has for this node's silo, unless it is blank or longer than 128 bytes.</summary>
+    /// <exception cref="GossipException">The node is not running, or has no room for the name.</exception>
+    public Task AnnounceSiloNameAsync(string? name, CancellationToken cancellationToken) => SiloNames.AnnounceAsync(_node, name, cancellationToken);
 
     /// <summary>Sets the node's copy of Orleans' membership.</summary>
     /// <param name="states">The state of each silo, by the value of its metadata key <c>orleans.silo</c>. Do not change it afterwards.</param>

@@ -1,0 +1,26 @@
+using System.Text;
+using Gossip.Primitives;
+using Gossip.Runtime;
+
+namespace Gossip.Silos;
+
+/// <summary>Spreads the name that Orleans has for a silo. It is a system fact, so that it takes no room from the application's metadata.</summary>
+internal static class SiloNames
+{
+    private const string Key = "silo-name";
+
+    /// <summary>Leaves most of the smallest room for system facts, 1 KiB, to those that a node needs. A pod of a StatefulSet has at most 63.</summary>
+    private const int MaxBytes = 128;
+
+    /// <summary>Gets a member's silo name as safe text, or null if it has announced none.</summary>
+    public static string? Read(ClusterMember member) =>
+        member.SystemFacts.TryGet(Key, out string? name) ? UntrustedText.Clean(name, MaxBytes) : null;
+
+    /// <summary>Leaves out a name that is too long, because a part of it could be the name of another silo.</summary>
+    public static Task AnnounceAsync(INodeContext node, string? name, CancellationToken cancellationToken)
+    {
+        var clean = UntrustedText.Clean(name, int.MaxValue);
+        var isUsable = !string.IsNullOrWhiteSpace(clean) && Encoding.UTF8.GetByteCount(clean) <= MaxBytes;
+        return isUsable ? node.AnnounceAsync(Key, clean, cancellationToken) : Task.CompletedTask;
+    }
+}

@@ -1,0 +1,29 @@
+using Gossip;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Gossips the silo's name, because the tool and the dashboard cannot read another provider's table.</summary>
+internal sealed partial class SiloNameNotice(GossipNode node, IOptions<SiloOptions> silo, ILogger<SiloNameNotice> logger)
+    : ILifecycleParticipant<ISiloLifecycle>
+{
+    /// <summary>The stage precedes the opening of the handlers, so a node that lists the silo as active has its name.</summary>
+    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(SiloNameNotice), ServiceLifecycleStage.BecomeActive, AnnounceAsync);
+
+    private async Task AnnounceAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await node.Messages.HostLink.AnnounceSiloNameAsync(silo.Value.SiloName, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is GossipException or OperationCanceledException)
+        {
+            LogUnannounced(e); // only operators need the name, so the silo starts without it
+        }
+    }
+
+    [LoggerMessage(EventId = 32, Level = LogLevel.Debug, Message = "Could not gossip this silo's name. The tool finds the silo by its address or its node.")]
+    private partial void LogUnannounced(Exception error);
+}
