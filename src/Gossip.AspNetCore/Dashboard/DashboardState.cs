@@ -107,11 +107,18 @@ internal sealed record DashboardSilo(string Name, string Status, string Address,
     public static ImmutableArray<DashboardSilo> List(IEnumerable<SiloEntry> silos) =>
     [
         .. silos.Select(static silo => new DashboardSilo(
-            DashboardJson.Shorten(silo.Name ?? "", DashboardJson.MaxValueLength),
+            DashboardJson.Shorten(silo.ShownName ?? "", DashboardJson.MaxValueLength),
             silo.Status,
             DashboardJson.Shorten(SiloMembers.EndpointOf(silo.Address), DashboardJson.MaxValueLength),
-            silo.Cordon is null ? null : DashboardJson.Shorten(silo.Cordon, DashboardJson.MaxValueLength))),
+            CordonOf(silo))),
     ];
+
+    private static string? CordonOf(SiloEntry silo) => silo switch
+    {
+        { Cordon: { } cordon } => DashboardJson.Shorten(cordon, DashboardJson.MaxValueLength),
+        { IsCordonUnknown: true } => "cordon unknown",
+        _ => null,
+    };
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
