@@ -33,10 +33,6 @@ internal sealed partial record SiloEntry(string? Name, string Status, string Add
     /// <summary>The name that Orleans has for the silo. Null if the row is unreadable, or if the silo has no row and has announced no name.</summary>
     public string? SiloName { get; init; }
 
-    /// <summary>The name that lists show to people.</summary>
-    [JsonIgnore]
-    public string? ShownName => SiloName ?? Name;
-
     [GeneratedRegex("^[^@]+:[0-9]+@-?[0-9]+$", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex AddressPattern { get; }
 

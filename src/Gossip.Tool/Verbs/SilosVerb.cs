@@ -68,12 +68,8 @@ internal static class SilosVerb
     }
 
     private static void Print(Call call, IEnumerable<SiloEntry> silos) => call.Output.Table<SiloEntry>(
-        [
-            .. silos.OrderBy(static silo => silo.Status == "Dead")
-                .ThenBy(silo => call.Output.IsJson ? silo.Name : silo.ShownName, StringComparer.Ordinal)
-                .ThenBy(static silo => silo.Started),
-        ],
-        new("NAME", static silo => silo.ShownName),
+        [.. silos.OrderBy(static silo => silo.Status == "Dead").ThenBy(static silo => silo.Name, StringComparer.Ordinal).ThenBy(static silo => silo.Started)],
+        new("NAME", static silo => silo.Name),
         new("STATUS", static silo => silo.Status),
         new("ADDRESS", static silo => silo.Address),
         new("HOST", static silo => silo.Host),

@@ -127,9 +127,7 @@ public sealed class BesideToolTests : IAsyncDisposable
     private static Task UntilServingAsync(IHost[] silos) => Awaiting.UntilAsync(() => silos.All(silo => silos.Length == silo.Get<GossipNode>().View.Present
         .Count(static member => member.Metadata.ContainsKey("orleans.silo") && !member.Metadata.ContainsKey(IMessageHost.PausedKey))));
 
-    internal static async Task<IEnumerable<string>> ReadDashboardAsync(IHost silo) => Describe(await ReadDashboardSilosAsync(silo));
-
-    internal static async Task<JsonElement> ReadDashboardSilosAsync(IHost silo)
+    internal static async Task<IEnumerable<string>> ReadDashboardAsync(IHost silo)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -142,7 +140,7 @@ public sealed class BesideToolTests : IAsyncDisposable
         using var events = new StreamReader(await client.GetStreamAsync(application.Urls.First() + "/cluster/events", Token));
         var state = JsonElement.Parse((await events.ReadLineAsync(Token))!["data: ".Length..]);
         Assert.True(state.GetProperty("areSilosCurrent").GetBoolean());
-        return state.GetProperty("silos");
+        return Describe(state.GetProperty("silos"));
     }
 
     private async Task<IHost[]> StartAsync(int count, int initialNodes)

@@ -8,7 +8,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>The names under which the tool and the dashboard know silos beside a database.</summary>
+/// <summary>The names under which the tool knows silos beside a database.</summary>
 [Real]
 public sealed class SiloListTests : IAsyncDisposable
 {
@@ -25,10 +25,8 @@ public sealed class SiloListTests : IAsyncDisposable
         var (output, _) = await RunAsync("silos cordon web-1", "silos", "silos --json");
 
         Assert.Equal(["", "cordoned"], [_cluster.StateOf(0), _cluster.StateOf(1)]);
-        Assert.Matches(@"^web-1 is cordoned.\nNAME .* NODE +CORDON\nweb-0 +Active .* first\nweb-1 +Active .* second +cordoned\n", output);
+        Assert.Matches(@"^web-1 is cordoned.\nNAME .* NODE +CORDON\nfirst +Active .* first\nsecond +Active .* second +cordoned\n", output);
         Assert.Equal(["first first web-0", "second second web-1"], NamesInJson(output));
-        var shown = (await BesideToolTests.ReadDashboardSilosAsync(_cluster[0])).EnumerateArray().Select(static silo => $"{silo.GetProperty("name")}");
-        Assert.Equal(["web-0", "web-1"], shown.Order(StringComparer.Ordinal));
 
         (output, _) = await RunAsync("silos drain web-1", "silos uncordon second");
 
@@ -63,7 +61,7 @@ public sealed class SiloListTests : IAsyncDisposable
 
         var (output, _) = await RunAsync("silos cordon long", "silos", "silos --json");
 
-        Assert.Matches("\na\\?\\[2J \ufffd +Active .* odd\nlong +Active .* long +cordoned\n", output);
+        Assert.Matches("\nlong +Active .* long +cordoned\nodd +Active .* odd\n", output);
         Assert.Equal(["long long ", "odd odd a?[2J \ufffd"], NamesInJson(output));
     }
 

@@ -5,7 +5,7 @@ using Orleans.Configuration;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Gossips the silo's name, because the tool and the dashboard cannot read another provider's table.</summary>
+/// <summary>Gossips the silo's name, because the tool cannot read another provider's table.</summary>
 internal sealed partial class SiloNameNotice(GossipNode node, IOptions<SiloOptions> silo, ILogger<SiloNameNotice> logger)
     : ILifecycleParticipant<ISiloLifecycle>
 {
