@@ -24,6 +24,9 @@ public sealed class LifeLog
         Saves.Enqueue(reason.ReasonCode);
         return SavesEnd;
     }
+
+    public void SaveAtEnd(IGrainBase grain) =>
+        grain.GrainContext.ObservableLifecycle.Subscribe("save", GrainLifecycleStage.Activate, static _ => Task.CompletedTask, _ => SavesEnd);
 }
 
 public sealed class LoadingTally(LifeLog log) : Tally
@@ -88,6 +91,20 @@ public sealed class SubscribingTally : Tally
     public SubscribingTally() => GrainContext.ObservableLifecycle.Subscribe("load", GrainLifecycleStage.SetupState, static _ => Task.CompletedTask);
 }
 
+public sealed class HelpedTally : Tally
+{
+    public HelpedTally(LifeLog log) => log.SaveAtEnd(this);
+}
+
+public sealed class ComponentTally : Tally
+{
+    public ComponentTally() => Component = new Component(GrainContext);
+
+    public Component Component { get; }
+}
+
+public sealed record Component(IGrainContext Context);
+
 public sealed class UnitOfWork;
 
 public sealed class ScopedTally(UnitOfWork work) : Tally
@@ -95,9 +112,16 @@ public sealed class ScopedTally(UnitOfWork work) : Tally
     public UnitOfWork Work => work;
 }
 
-public sealed class InjectedTally(ILogger<InjectedTally> logger, IGrainFactory factory, IGrainContext context, [FromKeyedServices("main")] LifeLog log) : Tally
+public sealed class InjectedTally(
+    ILogger<InjectedTally> logger,
+    ILoggerFactory loggers,
+    IGrainFactory factory,
+    IGrainContext context,
+    IServiceScopeFactory scopes,
+    IEnumerable<LifeLog> logs,
+    [FromKeyedServices("main")] LifeLog log) : Tally
 {
-    public object[] Services => [logger, factory, context, log];
+    public List<object> Services { get; } = [logger, loggers.CreateLogger("own"), factory, context.GrainId, scopes, logs, log.Saves, new Note()];
 }
 
 [GenerateSerializer]

@@ -51,9 +51,9 @@ public sealed class DrainOnStopTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Grains_that_must_save_all_begin_at_once_beside_a_slow_drain()
+    public async Task Grains_that_must_save_all_begin_at_once_and_end_before_others_migrate()
     {
-        await StartAsync(static options => options.MaxMovesPerSecond = 1);
+        await StartAsync(static _ => { });
         await _cluster.FillAsync<PlainTally>(1, 500);
         await _cluster.FillAsync<SavingTally>(1, 400);
         await _cluster.FillAsync<FixedSavingTally>(1, 10);
@@ -70,6 +70,22 @@ public sealed class DrainOnStopTests : IAsyncDisposable
         await _cluster.FillAsync<AskingSavingTally>(1, 400);
 
         await ExpectSavesDuringTheDrainAsync(400);
+    }
+
+    [Fact]
+    public async Task Grains_that_ask_and_must_save_do_not_wait_if_they_are_too_many()
+    {
+        await StartAsync(static options => (options.MaxMovesPerSecond, options.ConfirmationTimeout) = (1, TimeSpan.FromMinutes(10)));
+        await _cluster.FillAsync<AskingSavingTally>(1, 1100);
+        var silo = _cluster[1];
+
+        var stopping = _cluster.StopAsync(1);
+        await Awaiting.UntilAsync(() => _cluster.Life.Saves.Count(static reason => reason == DeactivationReasonCode.ShuttingDown) == 100
+            && silo.Get<SiloDrain>().Job is not null);
+
+        Assert.Equal(SiloStatus.Active, silo.Get<ISiloStatusOracle>().CurrentStatus);
+        await silo.Get<SiloDrain>().CancelAsync(Token);
+        await stopping.WaitAsync(Token);
     }
 
     [Fact]
@@ -109,6 +125,7 @@ public sealed class DrainOnStopTests : IAsyncDisposable
         await Awaiting.UntilAsync(() => _cluster.Life.Saves.Count == saves && drain.Job is not null);
 
         Assert.True(drain.Job!.IsRunning);
+        Assert.Equal(500, silo.Get<LocalGrains>().All.Count(static grain => grain.Instance is PlainTally));
         Assert.Equal(SiloStatus.Active, silo.Get<ISiloStatusOracle>().CurrentStatus);
         _savesEnd.SetResult();
         await drain.CancelAsync(Token);

@@ -28,25 +28,27 @@ public sealed class DrainRuleTests : IAsyncDisposable
         var migrating = await FillAsync(typeof(PlainTally), typeof(DefaultTally), typeof(LocalTally), typeof(InjectedTally), typeof(AskingSavingTally));
         var others = await FillAsync(
             typeof(LoadingTally), typeof(SavingTally), typeof(SubclassTally), typeof(DisposableTally), typeof(RereadingTally), typeof(ParticipatingTally),
-            typeof(SubscribingTally), typeof(ScopedTally), typeof(DirectedTally), typeof(FilteredTally));
+            typeof(SubscribingTally), typeof(HelpedTally), typeof(ComponentTally), typeof(ScopedTally), typeof(DirectedTally), typeof(FilteredTally));
 
         var result = await _cluster.DrainAsync(1);
 
         Assert.Equal(
             [
+                "ComponentTally LifecycleCode: its constructor calls Component..ctor",
                 "DirectedTally OwnPlacement: AnySiloDirector places it",
                 "DisposableTally LifecycleCode: its class is disposable",
                 "FilteredTally OwnPlacement: NoFilter places it",
+                "HelpedTally LifecycleCode: its constructor calls LifeLog.SaveAtEnd",
                 "LoadingTally LifecycleCode: its class has an OnActivateAsync",
                 "ParticipatingTally LifecycleCode: its class takes part in the grain's lifecycle",
                 "RereadingTally LifecycleCode: its class overrides ReadStateAsync",
                 "SavingTally LifecycleCode: its class has an OnDeactivateAsync",
                 "ScopedTally LifecycleCode: its parameter 'work' is no singleton, and so ends with the activation",
                 "SubclassTally LifecycleCode: its class has an OnDeactivateAsync",
-                "SubscribingTally LifecycleCode: its class takes part in the grain's lifecycle",
+                "SubscribingTally LifecycleCode: its constructor calls IGrainContext.get_ObservableLifecycle",
             ],
             result.Deactivated.Select(static each => $"{each.GrainClass} {each.Cause}: {each.Explanation}"));
-        Assert.StartsWith("5 moved, 10 deactivated; 1 of DirectedTally deactivated, such as ", $"{result}", StringComparison.Ordinal);
+        Assert.StartsWith("5 moved, 12 deactivated; 1 of ComponentTally deactivated, such as ", $"{result}", StringComparison.Ordinal);
         Assert.Equal($"{result}", $"{_cluster[0].Get<Serializer>().Deserialize<MigrationReport>(_cluster[0].Get<Serializer>().SerializeToArray(result))}");
         Assert.Equal("drained", _cluster.StateOf(1));
         Assert.Equal([0], await _cluster.FindAsync(migrating, expectedCount: 2));

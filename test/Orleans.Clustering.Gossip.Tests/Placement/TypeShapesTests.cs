@@ -13,6 +13,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 public sealed class TypeShapesTests
 {
     private const string Plain = "class State { [Id(0)] public long A { get; set; } [Id(1)] public long B { get; set; } }";
+    private const string Upgrading = "class State { [System.Runtime.Serialization.OnDeserialized] void Upgrade() ";
 
     [Theory]
     [InlineData(Plain, "class State { [Id(1)] public long A { get; set; } [Id(0)] public long B { get; set; } }")]
@@ -25,6 +26,8 @@ public sealed class TypeShapesTests
     [InlineData("class Base { [Id(0)] long a; } class State : Base;", "class Base { [Id(1)] long a; } class State : Base;")]
     [InlineData("enum State { Open, Paid }", "enum State { New, Open, Paid }")]
     [InlineData("class Item { [Id(0)] long a; } class Box<T>; class State : Box<Item[]>;", "class Item { [Id(1)] long a; } class Box<T>; class State : Box<Item[]>;")]
+    [InlineData("class State;", "class State { [System.Runtime.Serialization.OnDeserialized] void Upgrade() { } }")]
+    [InlineData(Upgrading + "{ } }", Upgrading + "{ GetHashCode(); } }")]
     public void Change_that_could_move_a_value_changes_a_shape(string first, string second) => Assert.False(Fits(first, second));
 
     [Theory]

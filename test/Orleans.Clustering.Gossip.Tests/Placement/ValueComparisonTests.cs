@@ -26,6 +26,7 @@ public sealed class ValueComparisonTests
         ["concurrent"] = static () => new ConcurrentDictionary<int, int>(Enumerable.Range(0, 500).Select(static n => KeyValuePair.Create(n * 37, n))),
         ["immutable"] = static () => (ImmutableArray.Create(1), ImmutableList.Create("a"), ImmutableDictionary<int, int>.Empty.Add(1, 2)),
         ["empty private member"] = static () => new SecretNote { Text = "a" },
+        ["collection expressions"] = static () => new Listed { One = ["a"], Two = [1, 2] },
         ["cycle"] = static () => Ring.Closed(),
     };
 
@@ -114,6 +115,16 @@ public sealed class Ring
         ring.Next = new Ring { Next = ring };
         return ring;
     }
+}
+
+[GenerateSerializer]
+public sealed class Listed
+{
+    [Id(0)]
+    public IReadOnlyList<string> One { get; init; } = [];
+
+    [Id(1)]
+    public IEnumerable<int> Two { get; init; } = [];
 }
 
 [GenerateSerializer]

@@ -10,6 +10,14 @@ internal sealed class GrainClasses(SiloSetup setup, IOptions<GossipPlacementOpti
 
     public GrainClass Of(LocalGrain grain) => _known.GetOrAdd(grain.Instance.GetType(), static (_, it) => it.self.TryExamine(it.grain), (self: this, grain));
 
+    /// <summary>Whether a grain migrates, and gains from that: it has a persistent state, or its class asks.</summary>
+    public bool CarriesAnything(LocalGrain grain) => Of(grain) switch
+    {
+        { Migrates: false } => false,
+        { WayOut: WayOut.MigratesAsAsked } => true,
+        _ => HeldState.HasAny(grain),
+    };
+
     private GrainClass TryExamine(LocalGrain grain)
     {
         var type = grain.Instance.GetType();

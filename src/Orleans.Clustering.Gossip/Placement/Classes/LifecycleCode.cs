@@ -1,6 +1,4 @@
-using System.Buffers.Binary;
 using System.Reflection;
-using System.Reflection.Emit;
 
 namespace Orleans.Clustering.Gossip;
 
@@ -43,10 +41,14 @@ internal static class LifecycleCode
 
     private static string? FindParticipation(Type type)
     {
-        var constructors = ClassParts.OwnLevelsOf(type).SelectMany(static level => level.GetConstructors(Declared));
-        if (Implements(type, typeof(ILifecycleParticipant<IGrainLifecycle>), nameof(ILifecycleParticipant<>.Participate)) || constructors.Any(GetsLifecycle))
+        if (Implements(type, typeof(ILifecycleParticipant<IGrainLifecycle>), nameof(ILifecycleParticipant<>.Participate)))
         {
             return "its class takes part in the grain's lifecycle";
+        }
+
+        if (ConstructorCode.FindDoubtfulCall(type) is { } callee)
+        {
+            return $"its constructor calls {callee.DeclaringType!.Name}.{callee.Name}";
         }
 
         var facet = ClassParts.ParametersOf(type).FirstOrDefault(static parameter => ClassParts.IsFacet(parameter) && !ClassParts.IsPersistentState(parameter));
@@ -64,36 +66,5 @@ internal static class LifecycleCode
         var map = type.GetInterfaceMap(contract);
         var index = Array.FindIndex(map.InterfaceMethods, each => each.Name == method);
         return !TypeOrigin.IsPlatform(map.TargetMethods[index].DeclaringType!);
-    }
-
-    /// <summary>
-    /// Whether a constructor reads <see cref="IGrainContext.ObservableLifecycle"/>, whose subscribers Orleans does not show. Each byte is tried as an
-    /// instruction. A false find only makes a grain deactivate.
-    /// </summary>
-    private static bool GetsLifecycle(ConstructorInfo constructor)
-    {
-        var getter = typeof(IGrainContext).GetProperty(nameof(IGrainContext.ObservableLifecycle))!.GetMethod;
-        var code = constructor.GetMethodBody()?.GetILAsByteArray() ?? [];
-        for (var at = 0; at + sizeof(int) < code.Length; at++)
-        {
-            if (code[at] == OpCodes.Callvirt.Value && TryResolve(constructor.Module, BinaryPrimitives.ReadInt32LittleEndian(code.AsSpan(at + 1))) == getter)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    private static MethodBase? TryResolve(Module module, int token)
-    {
-        try
-        {
-            return module.ResolveMethod(token);
-        }
-        catch (Exception e) when (e is ArgumentException or BadImageFormatException)
-        {
-            return null;
-        }
     }
 }

@@ -43,15 +43,24 @@ internal sealed class SiloSetup(IServiceCollection registrations, IServiceProvid
     {
         var type = parameter.ParameterType;
         var key = parameter.GetCustomAttribute<FromKeyedServicesAttribute>()?.Key;
-        var registration = FindRegistration(type, key);
-        if (registration is null && type.IsGenericType)
+        if (FindRegistrations(type, key).LastOrDefault() is { } registration)
         {
-            registration = FindRegistration(type.GetGenericTypeDefinition(), key);
+            return registration.Lifetime == ServiceLifetime.Singleton;
         }
 
-        return registration is { Lifetime: ServiceLifetime.Singleton };
+        // The container provides these two without a registration.
+        if (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IEnumerable<>))
+        {
+            return FindRegistrations(type.GenericTypeArguments[0], key).All(static each => each.Lifetime == ServiceLifetime.Singleton);
+        }
+
+        return type == typeof(IServiceScopeFactory);
     }
 
-    private ServiceDescriptor? FindRegistration(Type type, object? key) =>
-        registrations.LastOrDefault(each => each.ServiceType == type && Equals(each.ServiceKey, key));
+    /// <summary>Lists the registrations of a type's generic definition first, because the container prefers those of the type itself.</summary>
+    private IEnumerable<ServiceDescriptor> FindRegistrations(Type type, object? key)
+    {
+        Type[] names = type.IsGenericType ? [type.GetGenericTypeDefinition(), type] : [type];
+        return names.SelectMany(name => registrations.Where(each => each.ServiceType == name && Equals(each.ServiceKey, key)));
+    }
 }

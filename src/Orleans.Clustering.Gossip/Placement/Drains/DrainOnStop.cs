@@ -9,7 +9,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>
 /// Migrates the grains of a stopping silo while it is still active, if <see cref="GossipPlacementOptions.DrainOnStop"/> is set. Grains that must save
-/// are deactivated meanwhile, and all others are left to Orleans' stop.
+/// are deactivated first, and all others are left to Orleans' stop.
 /// </summary>
 internal sealed partial class DrainOnStop(
     GossipNode node,
@@ -51,7 +51,7 @@ internal sealed partial class DrainOnStop(
         {
             if (await survey.IsWorthwhileAsync(end.Token).ConfigureAwait(false))
             {
-                await Task.WhenAll(MigrateAsync(stop, end), ReleaseSavingAsync(stop, end.Token)).ConfigureAwait(false);
+                await DrainAsync(stop, end.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
@@ -65,34 +65,29 @@ internal sealed partial class DrainOnStop(
         }
     }
 
-    private async Task MigrateAsync(SiloStop stop, CancellationTokenSource end)
+    private async Task DrainAsync(SiloStop stop, CancellationToken cancellationToken)
     {
-        try
+        // Migrations wait for the saves, because both need the processor.
+        var saves = ReleaseSavingAsync(stop, cancellationToken);
+        var run = new MoveRun(mover, grains.All.Where(classes.CarriesAnything), StayReason.Busy) { Tally = stop.Tally, After = saves };
+        var job = await drain.StartAsync(run, cancellationToken).ConfigureAwait(false);
+        if (await job.Result.WaitAsync(cancellationToken).ConfigureAwait(false) is { Moved: > 0 })
         {
-            var migrating = grains.All.Where(grain => classes.Of(grain).Migrates);
-            var job = await drain.StartAsync(new MoveRun(mover, migrating, StayReason.Busy) { Tally = stop.Tally }, end.Token).ConfigureAwait(false);
-            if (await job.Result.WaitAsync(end.Token).ConfigureAwait(false) is { Moved: > 0 })
-            {
-                await Task.Delay(LastCalls, TimeProvider.System, end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-        finally
-        {
-            await end.CancelAsync().ConfigureAwait(false);
+            await Task.Delay(LastCalls, TimeProvider.System, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task ReleaseSavingAsync(SiloStop stop, CancellationToken drainEnded)
+    private async Task ReleaseSavingAsync(SiloStop stop, CancellationToken cancellationToken)
     {
         try
         {
             // Without the cordon, this silo could place the waiting calls of those grains here again.
-            await node.WaitForViewAsync(static view => SiloMetadata.IsCordoned(view.Local), drainEnded).ConfigureAwait(false);
-            await saving.ReleaseAsync(stop, drainEnded).ConfigureAwait(false);
+            await node.WaitForViewAsync(static view => SiloMetadata.IsCordoned(view.Local), cancellationToken).ConfigureAwait(false);
+            await saving.ReleaseAsync(stop).ConfigureAwait(false);
         }
-        catch (OperationCanceledException)
+        catch (Exception e) when (e is not OperationCanceledException)
         {
-            // Orleans' stop goes on with them.
+            LogFailed(e);
         }
     }
 

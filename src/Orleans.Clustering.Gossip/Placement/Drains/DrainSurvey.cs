@@ -15,7 +15,7 @@ internal sealed partial class DrainSurvey(
         limit.CancelAfter(options.Value.ConfirmationTimeout);
         var byClass = grains.All.GroupBy(static grain => grain.Instance.GetType());
         var sample = byClass.SelectMany(static some => some.Take(GrainsOfEachClass)).ToList();
-        if (!await CarriesAnythingAsync(sample, limit.Token).ConfigureAwait(false))
+        if (!await CanAnyMigrateAsync(sample, limit.Token).ConfigureAwait(false))
         {
             LogNothingToMigrate();
             return false;
@@ -34,12 +34,11 @@ internal sealed partial class DrainSurvey(
         return true;
     }
 
-    private async Task<bool> CarriesAnythingAsync(List<LocalGrain> sample, CancellationToken cancellationToken)
+    private async Task<bool> CanAnyMigrateAsync(List<LocalGrain> sample, CancellationToken cancellationToken)
     {
-        foreach (var grain in sample.Where(grain => classes.Of(grain).Migrates))
+        foreach (var grain in sample.Where(classes.CarriesAnything))
         {
-            var plan = await planner.PlanAsync(grain, cancellationToken).ConfigureAwait(false);
-            if (plan is MovePlan.Migrate migrate && (migrate.Bytes > 0 || classes.Of(grain).WayOut == WayOut.MigratesAsAsked))
+            if (await planner.PlanAsync(grain, cancellationToken).ConfigureAwait(false) is MovePlan.Migrate)
             {
                 return true;
             }

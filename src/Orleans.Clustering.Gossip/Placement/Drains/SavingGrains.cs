@@ -2,47 +2,56 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Keeps a drain before a stop from taking time from the grains that save when they are deactivated.</summary>
+/// <summary>Takes the grains that save when they are deactivated off a stopping silo. They come first, so that a drain takes no time from them.</summary>
 internal sealed class SavingGrains(LocalGrains grains, GrainClasses classes, GrainMover mover, IOptions<GossipPlacementOptions> options)
 {
+    /// <summary>One at a time, about this many can migrate in the default time. Further ones would wait for their deactivation in vain.</summary>
+    private const int MaxMigrating = 1000;
+
     /// <summary>As many as Orleans' own stop deactivates at once.</summary>
     private static readonly int AtOnce = Environment.ProcessorCount * 512;
 
     private static readonly MoveOutcome.Deactivated Stop = new(DeactivationCause.Stop, "its silo is stopping, and it needs the time to save");
 
-    /// <summary>Whether the grains that remain will all have migrated in the time left, at the rate of the last interval.</summary>
-    public static bool WillFinish(int before, int remaining, TimeSpan interval, TimeSpan timeLeft) => remaining <= (before - remaining) * (timeLeft / interval);
-
-    /// <summary>
-    /// Deactivates those grains at once, as the stop would. Grains that ask for a migration are left to the drain, unless it is too slow for them.
-    /// </summary>
-    /// <param name="stop">The stop.</param>
-    /// <param name="drainEnded">Leaves the remaining grains to Orleans, whose stop begins then.</param>
-    public Task ReleaseAsync(SiloStop stop, CancellationToken drainEnded)
+    /// <summary>Deactivates those grains at once, as the stop would. It goes on beside Orleans' stop, which would mix them with all other grains.</summary>
+    public Task ReleaseAsync(SiloStop stop)
     {
-        var migrates = grains.AllWithWorkers.Where(grain => classes.Of(grain).MustSave).ToLookup(grain => !grain.IsWorker && classes.Of(grain).Migrates);
-        return Task.WhenAll(DeactivateAsync(migrates[false], stop, drainEnded), WatchAsync([.. migrates[true]], stop, drainEnded));
+        var saving = grains.AllWithWorkers.Where(grain => classes.Of(grain).MustSave).ToList();
+        var asking = saving.Where(grain => !grain.IsWorker && classes.Of(grain).Migrates).Take(MaxMigrating).ToList();
+        return Task.WhenAll(DeactivateAsync(saving.Except(asking), stop), MigrateOrDeactivateAsync(asking, stop));
     }
 
-    private async Task WatchAsync(List<LocalGrain> migrating, SiloStop stop, CancellationToken drainEnded)
+    private async Task MigrateOrDeactivateAsync(List<LocalGrain> asking, SiloStop stop)
     {
-        var interval = options.Value.ConfirmationTimeout; // the drain may wait that long for the cordon, before it moves a grain
-        while (migrating.Count > 0)
+        using var tooSlow = CancellationTokenSource.CreateLinkedTokenSource(stop.OutOfTime);
+        var active = asking.Where(static grain => grain.IsActive);
+        Task migrating = new MoveRun(mover, active, StayReason.Busy) { Tally = stop.Tally }.RunAsync(tooSlow.Token);
+        await WaitWhileFastEnoughAsync(migrating, active, stop).ConfigureAwait(false);
+        await tooSlow.CancelAsync().ConfigureAwait(false);
+        await migrating.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await DeactivateAsync(active, stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns as soon as the remaining grains would not all leave in the drain's time, at the rate of the last interval.</summary>
+    private async Task WaitWhileFastEnoughAsync(Task migrating, IEnumerable<LocalGrain> active, SiloStop stop)
+    {
+        var interval = options.Value.ConfirmationTimeout;
+        while (!migrating.IsCompleted)
         {
-            var before = migrating.Count;
-            await Task.Delay(interval, TimeProvider.System, drainEnded).ConfigureAwait(false);
-            migrating.RemoveAll(static grain => !grain.IsActive);
-            if (!WillFinish(before, migrating.Count, interval, stop.GetDrainTimeLeft()))
+            var before = active.Count();
+            await migrating.WaitAsync(interval, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var remaining = active.Count();
+            var possible = (before - remaining) * (stop.GetDrainTimeLeft() / interval);
+            if (remaining > possible)
             {
-                await DeactivateAsync(migrating, stop, drainEnded).ConfigureAwait(false);
                 return;
             }
         }
     }
 
-    private Task DeactivateAsync(IEnumerable<LocalGrain> saving, SiloStop stop, CancellationToken drainEnded)
+    private Task DeactivateAsync(IEnumerable<LocalGrain> saving, SiloStop stop)
     {
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = drainEnded };
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = stop.OutOfTime };
         return Parallel.ForEachAsync(saving, parallel, async (grain, cancellationToken) =>
         {
             var deactivation = new Deactivation(grain, classes.Of(grain).WhyDeactivated ?? Stop);

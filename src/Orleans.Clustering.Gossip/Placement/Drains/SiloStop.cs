@@ -22,6 +22,6 @@ internal sealed class SiloStop(long beganAt, TimeSpan timeout, CancellationToken
         }
 
         var left = (timeout / 2) - TimeProvider.System.GetElapsedTime(beganAt);
-        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
+        return TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, Forever.Ticks));
     }
 }

@@ -11,14 +11,7 @@ internal sealed class GrainMover(MovePlanner planner, GrainClasses classes, Move
     /// <summary>Completes when the other silos have forgotten the addresses of the grains that were deactivated so far.</summary>
     public Task Settled => recall.Answered;
 
-    /// <summary>Gets a grain's place in a run. Grains that must save come first, and those that move alone last, so that the others share batches.</summary>
-    public int RankOf(LocalGrain grain) => classes.Of(grain) switch
-    {
-        { MustSave: true, Migrates: true } => 0,
-        { MustSave: true } => 1,
-        { RunsCodeAtStart: true, Migrates: true } => 3,
-        _ => 2,
-    };
+    public bool MovesAlone(LocalGrain grain) => classes.Of(grain) is { RunsCodeAtStart: true, Migrates: true };
 
     public async Task<MoveOutcome> TryMoveAsync(LocalGrain grain, bool mayDeactivate, CancellationToken cancellationToken)
     {
@@ -61,7 +54,7 @@ internal sealed class GrainMover(MovePlanner planner, GrainClasses classes, Move
         return departure.TryBegin(CancellationToken.None) ? null : new MoveOutcome.AlreadyGone();
     }
 
-    private int PlacesFor(LocalGrain grain, MovePlan.Migrate plan) => classes.Of(grain).RunsCodeAtStart ? MoveGate.Places : MoveGate.ForMigration(plan.Bytes);
+    private int PlacesFor(LocalGrain grain, MovePlan.Migrate plan) => MovesAlone(grain) ? MoveGate.Places : MoveGate.ForMigration(plan.Bytes);
 
     private async Task<MoveOutcome> DepartAsync(LocalGrain grain, Departure departure, int places, CancellationToken cancellationToken)
     {

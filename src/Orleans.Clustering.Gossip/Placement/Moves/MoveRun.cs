@@ -20,11 +20,15 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<LocalGrain> due, par
 
     public MoveTally Tally { get; init; } = new();
 
+    /// <summary>Work that has priority. The run begins when that has ended, in whichever way.</summary>
+    public Task After { get; init; } = Task.CompletedTask;
+
     /// <summary>Any thread may read it.</summary>
     public MigrationReport Progress => Tally.ToReport(Volatile.Read(ref _waiting), []);
 
     public async Task<MigrationReport> RunAsync(CancellationToken cancellationToken)
     {
+        await After.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await RunRoundAsync(cancellationToken).ConfigureAwait(false);
         var since = TimeProvider.System.GetTimestamp();
         while (due.Any(IsOpen) && TimeProvider.System.GetElapsedTime(since) < Patience)
@@ -40,7 +44,7 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<LocalGrain> due, par
 
     private async Task RunRoundAsync(CancellationToken cancellationToken)
     {
-        var open = due.Where(IsOpen).OrderBy(mover.RankOf).ToList();
+        var open = due.Where(IsOpen).OrderBy(mover.MovesAlone).ToList(); // the quick ones first, so that they share batches
         Volatile.Write(ref _waiting, open.Count);
         var options = new ParallelOptions { MaxDegreeOfParallelism = MoveGate.Places, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(open, options, TryAsync).ConfigureAwait(false);

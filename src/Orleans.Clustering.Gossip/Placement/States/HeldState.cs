@@ -14,9 +14,11 @@ internal abstract class HeldState
     /// <summary>The <see cref="IPersistentState{TState}"/>, or null for the state of a <see cref="Grain{TGrainState}"/>.</summary>
     public abstract object? Facet { get; }
 
+    public static bool HasAny(LocalGrain grain) => grain.Facets.Length > 0 || InheritedKindOf(grain) is not null;
+
     public static HeldState[] AllOf(LocalGrain grain)
     {
-        var kind = InheritedKinds.GetOrAdd(grain.Instance.GetType(), FindInheritedKind);
+        var kind = InheritedKindOf(grain);
         return kind is null ? grain.Facets : [.. grain.Facets, (HeldState)Activator.CreateInstance(kind, grain.Instance)!];
     }
 
@@ -25,6 +27,8 @@ internal abstract class HeldState
 
     /// <summary>Gets the value that a migration would deliver.</summary>
     public abstract object? Read(Serializer serializer, byte[] bytes);
+
+    private static Type? InheritedKindOf(LocalGrain grain) => InheritedKinds.GetOrAdd(grain.Instance.GetType(), FindInheritedKind);
 
     private static Type? FindInheritedKind(Type grainClass) =>
         ClassParts.InheritedStateOf(grainClass) is { } state ? typeof(InheritedState<>).MakeGenericType(state) : null;

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Serialization;
 using Orleans.Serialization.Configuration;
 using Orleans.Serialization.Invocation;
 using Orleans.Serialization.Serializers;
@@ -18,6 +20,8 @@ internal sealed class TypeShapes
     public const int Length = 8;
 
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    private static readonly Type[] ReadCallbacks = [typeof(IJsonOnDeserialized), typeof(IJsonOnDeserializing), typeof(IDeserializationCallback)];
 
     private readonly ConcurrentDictionary<Type, string> _shapes = new();
     private readonly Dictionary<Type, Type> _surrogates = [];
@@ -70,6 +74,10 @@ internal sealed class TypeShapes
         select implemented.GenericTypeArguments;
 
     private static Type DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : type;
+
+    private static bool RunsCodeWhenRead(Type type) =>
+        Array.Exists(ReadCallbacks, type.IsAssignableTo)
+        || type.GetMethods(Declared).Any(static method => method.IsDefined(typeof(OnDeserializedAttribute)) || method.IsDefined(typeof(OnDeserializingAttribute)));
 
     private static void Describe(MemberInfo member, Type? type, StringBuilder text)
     {
@@ -129,6 +137,12 @@ internal sealed class TypeShapes
         if (type.IsEnum)
         {
             text.AppendJoin(',', type.GetFields(BindingFlags.Public | BindingFlags.Static).Select(static each => FormattableString.Invariant($"{each.Name}={each.GetRawConstantValue()}")));
+        }
+
+        // A migration skips what such code does at a read, such as an upgrade of old values. So only the same build has the same shape.
+        if (RunsCodeWhenRead(type))
+        {
+            text.Append(type.Module.ModuleVersionId);
         }
 
         return Hash(text.ToString());

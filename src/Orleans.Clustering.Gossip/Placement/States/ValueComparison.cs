@@ -40,6 +40,9 @@ internal sealed class ValueComparison
     /// <summary>The compiler names the field of a property <c>&lt;Name&gt;k__BackingField</c>.</summary>
     private static string NameOf(FieldInfo member) => $"{member.DeclaringType!.Name}.{member.Name.TrimStart('<').Split('>')[0]}";
 
+    /// <summary>The compiler's own list for <c>[a, b]</c> has only its items. Every serializer reads it back as another list.</summary>
+    private static bool IsCollectionExpression(Type type) => type.IsGenericType && type.Name.StartsWith("<>z__ReadOnly", StringComparison.Ordinal);
+
     private static ReadOnlySpan<byte> BytesOf(Array numbers) =>
         MemoryMarshal.CreateReadOnlySpan(ref MemoryMarshal.GetArrayDataReference(numbers), Buffer.ByteLength(numbers));
 
@@ -70,6 +73,11 @@ internal sealed class ValueComparison
         }
 
         var type = original.GetType();
+        if (IsCollectionExpression(type))
+        {
+            return copy is IList items && VisitItems((IEnumerable)original, items, pair.Member);
+        }
+
         if (type != copy.GetType())
         {
             return false;
@@ -94,22 +102,22 @@ internal sealed class ValueComparison
             _open.Push(new Pair(field.GetValue(original), field.GetValue(copy), member));
         }
 
+        foreach (var comparer in layout.Comparers)
+        {
+            _open.Push(new Pair(comparer.GetValue(original), comparer.GetValue(copy), pair.Member));
+        }
+
         return layout.Core switch
         {
             ValueCore.None => true,
             ValueCore.Numbers => BytesOf((Array)original).SequenceEqual(BytesOf((Array)copy)),
-            ValueCore.Collection => VisitItems((IEnumerable)original, (IEnumerable)copy, layout, pair.Member),
+            ValueCore.Collection => VisitItems((IEnumerable)original, (IEnumerable)copy, pair.Member),
             _ => false,
         };
     }
 
-    private bool VisitItems(IEnumerable original, IEnumerable copy, ValueLayout layout, FieldInfo? member)
+    private bool VisitItems(IEnumerable original, IEnumerable copy, FieldInfo? member)
     {
-        foreach (var comparer in layout.Comparers)
-        {
-            _open.Push(new Pair(comparer.GetValue(original), comparer.GetValue(copy), member));
-        }
-
         using var copied = ItemsOf(copy, copy.GetType()).Cast<object?>().GetEnumerator();
         foreach (var item in ItemsOf(original, original.GetType()))
         {
