@@ -34,8 +34,6 @@ internal interface ISavedCart : IGrainWithIntegerKey
 internal interface ICounter : IGrainWithIntegerKey
 {
     Task<int> IncrementAsync();
-
-    Task<int> GetAsync();
 }
 
 /// <summary>Its key is TAG/NAME, and the tag may be empty.</summary>
@@ -110,8 +108,6 @@ internal sealed class Counter([PersistentState("count", ShopProtocol.DatabaseSto
         await state.WriteStateAsync();
         return state.State;
     }
-
-    public Task<int> GetAsync() => Task.FromResult(state.State);
 }
 
 #if !RELEASED

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Serialization.Configuration;
 using StackExchange.Redis;
 
 namespace Gossip.Procedures.App;
@@ -17,8 +18,12 @@ internal static class Setup
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.AddSimpleConsole(static console => console.SingleLine = true)
             .AddFilter("Orleans", LogLevel.Warning)
+            .AddFilter("Polly", LogLevel.Warning)
             .AddFilter("Orleans.Clustering.Gossip", LogLevel.Information);
         builder.Services.AddHealthChecks();
+
+        // Orleans reads a stored state without attributes only if its type is allowed.
+        builder.Services.Configure<TypeManifestOptions>(static options => options.AllowedTypes.Add(typeof(JsonTotal).FullName!));
         var database = builder.Configuration.GetConnectionString(ShopProtocol.Database) ?? "";
         switch (role)
         {

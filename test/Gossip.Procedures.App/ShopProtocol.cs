@@ -6,6 +6,7 @@ internal static class ShopProtocol
     public const string Started = "@started";
     public const string Answer = "@answer ";
     public const string Tick = "@tick ";
+    public const string Activated = "@activated ";
     public const string Moving = "@moving";
     public const string Done = "Done";
     public const string Healthy = "Healthy";
@@ -76,7 +77,11 @@ internal enum Verb
     /// <summary>Waits for the running calls, and answers with a <see cref="CallReport"/>.</summary>
     StopCalls,
     IncrementCounters,
-    SumCounters,
+    CallIdleLedgers,
+    StartLedgerCalls,
+
+    /// <summary>Waits for the running calls, and answers with the ledger's key for each call that has succeeded, as JSON.</summary>
+    StopLedgerCalls,
 
     /// <summary>Activates new grains, and answers with the addresses of their silos.</summary>
     PlaceGrains,

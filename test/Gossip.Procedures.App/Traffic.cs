@@ -45,12 +45,6 @@ internal sealed class Traffic(IServiceProvider services)
         return ShopProtocol.Done;
     }
 
-    public async Task<int> SumAsync()
-    {
-        var counts = await Task.WhenAll(Keys.Select(key => Grains.GetGrain<ICounter>(key).GetAsync()));
-        return counts.Sum();
-    }
-
     public async Task<string> PlaceAsync(string tag)
     {
         var silos = await Task.WhenAll(Enumerable.Range(0, Placements).Select(_ => VisitAsync(tag)));

@@ -10,6 +10,7 @@ namespace Gossip.Procedures.App;
 internal sealed class Verbs(IServiceProvider services)
 {
     private readonly Traffic _traffic = new(services);
+    private readonly LedgerTraffic _ledgers = new(services);
 
     public void Serve()
     {
@@ -49,7 +50,9 @@ internal sealed class Verbs(IServiceProvider services)
         Verb.StartCalls => _traffic.Start(),
         Verb.StopCalls => await _traffic.StopAsync(),
         Verb.IncrementCounters => await _traffic.IncrementAllAsync(),
-        Verb.SumCounters => await _traffic.SumAsync(),
+        Verb.CallIdleLedgers => await _ledgers.CallIdleAsync(),
+        Verb.StartLedgerCalls => _ledgers.Start(),
+        Verb.StopLedgerCalls => await _ledgers.StopAsync(),
         Verb.PlaceGrains => await _traffic.PlaceAsync(tag: ""),
         Verb.PlaceGrainsByKey => await _traffic.PlaceAsync(ShopProtocol.Tag),
 #if !RELEASED

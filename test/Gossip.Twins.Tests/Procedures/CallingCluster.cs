@@ -3,7 +3,7 @@ using Xunit;
 namespace Gossip.Twins.Tests.Procedures;
 
 /// <summary>Three silos, of which the first two have the tag. As a web server would, each calls grains from its readiness until its stop.</summary>
-internal sealed class CallingCluster(ShopServer[] silos)
+internal sealed class CallingCluster(ShopSite site, ShopServer[] silos)
 {
     private readonly List<CallReport> _reports = [];
 
@@ -13,7 +13,7 @@ internal sealed class CallingCluster(ShopServer[] silos)
     {
         await site.OpenPortAndDistributeKeyAsync();
         await site.StartRedisAsync();
-        var cluster = new CallingCluster(await site.AddServersAsync(3));
+        var cluster = new CallingCluster(site, await site.AddServersAsync(3));
         await Task.WhenAll(cluster.Silos.Select(silo => silo.StartAsync(cluster.Adapt(release, silo))));
         await cluster.Silos.WaitForHealthAsync();
         await cluster.Silos[0].ExpectAsync(Verb.IncrementCounters, ShopProtocol.Done);
@@ -37,7 +37,7 @@ internal sealed class CallingCluster(ShopServer[] silos)
         await silos.WaitForHealthAsync();
         _reports.AddRange(await Task.WhenAll(silos.Select(static silo => silo.StopCallsAsync())));
         Assert.True(_reports.Sum(static report => report.Increments) > ShopProtocol.Counters, "No steady call has succeeded.");
-        await silos[0].ExpectAllWritesAsync(_reports);
+        await site.ExpectAllWritesAsync(_reports);
         return [.. _reports.SelectMany(static report => report.Failures)];
     }
 

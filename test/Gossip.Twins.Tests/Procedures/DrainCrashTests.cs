@@ -18,7 +18,7 @@ public sealed class DrainCrashTests
 
         Assert.StartsWith("GossipClusteringException: The silo ", answer, StringComparison.Ordinal);
         Assert.Contains(silos[1].Address, answer, StringComparison.Ordinal);
-        await RestartAndCheckStateAsync(silos, silos[1], release);
+        await RestartAndCheckStateAsync(site, silos, silos[1], release);
         await silos.ExpectAsync(Verb.ListCordons, "");
         await silos.ExpectAsync(Verb.PlaceGrains, silos.ListAddresses());
     }
@@ -33,7 +33,7 @@ public sealed class DrainCrashTests
         var answer = await DrainAndCrashAsync(silos, victim: silos[2]);
 
         Assert.Matches(@"^\d+ moved", answer);
-        await RestartAndCheckStateAsync(silos, silos[2], release);
+        await RestartAndCheckStateAsync(site, silos, silos[2], release);
         await silos.ExpectAsync(Verb.ListCordons, silos[1].Address);
         await silos.ExpectAsync(Verb.PlaceGrains, new[] { silos[0], silos[2] }.ListAddresses());
     }
@@ -63,7 +63,7 @@ public sealed class DrainCrashTests
         return await drain;
     }
 
-    private static async Task RestartAndCheckStateAsync(ShopServer[] silos, ShopServer victim, Release release)
+    private static async Task RestartAndCheckStateAsync(ShopSite site, ShopServer[] silos, ShopServer victim, Release release)
     {
         await victim.StartAsync(release);
         await silos.WaitForHealthAsync();
@@ -71,6 +71,6 @@ public sealed class DrainCrashTests
 
         // A write also shows that a grain has the latest ETag.
         await silos[0].ExpectAsync(Verb.IncrementCounters, ShopProtocol.Done);
-        await victim.ExpectAllWritesAsync([await silos[0].StopCallsAsync()]);
+        await site.ExpectAllWritesAsync([await silos[0].StopCallsAsync()]);
     }
 }

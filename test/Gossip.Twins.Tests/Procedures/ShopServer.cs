@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Text.Json;
 using System.Threading.Channels;
 using Gossip.Tests;
@@ -21,6 +20,9 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
     public TestProcess Process { get; private set; } = null!;
 
     public ConcurrentQueue<string> Ticks { get; } = new();
+
+    /// <summary>Gets the key of each ledger that a process of this server has activated.</summary>
+    public ConcurrentQueue<string> Activations { get; } = new();
 
     /// <summary>Starts the process, and does not wait for its host.</summary>
     public async Task LaunchAsync(Release release)
@@ -73,15 +75,6 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
 
     public async Task<CallReport> StopCallsAsync() => JsonSerializer.Deserialize<CallReport>(await AskAsync(Verb.StopCalls))!;
 
-    /// <summary>Checks that the counters have each confirmed write once. A call that has failed may have written too.</summary>
-    public async Task ExpectAllWritesAsync(IReadOnlyList<CallReport> reports)
-    {
-        Assert.Empty(reports.SelectMany(static report => report.Setbacks));
-        var confirmed = reports.Sum(static report => report.Increments);
-        var failed = reports.Sum(static report => report.Failures.Length);
-        Assert.InRange(int.Parse(await AskAsync(Verb.SumCounters), CultureInfo.InvariantCulture), confirmed, confirmed + failed);
-    }
-
     /// <summary>Asks once.</summary>
     public async Task ExpectAsync(Verb verb, object expected)
     {
@@ -115,6 +108,10 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
         else if (line.StartsWith(ShopProtocol.Tick, StringComparison.Ordinal))
         {
             Ticks.Enqueue(line);
+        }
+        else if (line.StartsWith(ShopProtocol.Activated, StringComparison.Ordinal))
+        {
+            Activations.Enqueue(line[ShopProtocol.Activated.Length..]);
         }
     }
 }

@@ -1,4 +1,6 @@
+using System.Globalization;
 using Gossip.Tests;
+using Xunit;
 
 namespace Gossip.Twins.Tests.Procedures;
 
@@ -9,6 +11,7 @@ internal sealed class ShopSite : IAsyncDisposable
     private readonly List<string> _environment = ["DOTNET_hostBuilder__reloadConfigOnChange=false"];
     private readonly Launcher _launcher;
     private RoutedNetwork _network = null!;
+    private RedisServer _redis = null!;
 
     private ShopSite(string folder) => _launcher = new Launcher(folder);
 
@@ -34,10 +37,24 @@ internal sealed class ShopSite : IAsyncDisposable
         return ChangeFirewallAsync($"add rule ip site forward th dport {TwinCluster.GossipPort} accept");
     }
 
-    public Task StartRedisAsync()
+    public async Task StartRedisAsync()
     {
         SetDatabase(RoutedNetwork.RouterAddress);
-        return RedisServer.StartAsync(_network.Router);
+        _redis = await RedisServer.StartAsync(_network.Router);
+    }
+
+    public Task<StoredState[]> ReadStatesAsync() => _redis.ReadStatesAsync();
+
+    /// <summary>Checks that Redis has each confirmed write of the counters once. A call that has failed may have written too.</summary>
+    /// <remarks>It asks no grain, because Orleans can leave a second activation with an old count until that one writes.</remarks>
+    public async Task ExpectAllWritesAsync(IReadOnlyList<CallReport> reports)
+    {
+        Assert.Empty(reports.SelectMany(static report => report.Setbacks));
+        var confirmed = reports.Sum(static report => report.Increments);
+        var failed = reports.Sum(static report => report.Failures.Length);
+        var counters = Array.FindAll(await ReadStatesAsync(), static state => state.GrainType == "counter");
+        var stored = counters.Sum(static state => int.Parse(state.Json, CultureInfo.InvariantCulture));
+        Assert.InRange(stored, confirmed, confirmed + failed);
     }
 
     public async Task StartAzuriteAsync() => SetDatabase(await AzuriteServer.StartAsync(_network.Router));
