@@ -4,58 +4,38 @@ using Xunit;
 
 namespace Gossip.Twins.Tests.Procedures;
 
-/// <summary>Two clusters go from version 0.5 to this one and back. Only one of them turns on <c>AddGossipPlacement</c>.</summary>
+/// <summary>Two clusters go from a released version to this one and back. Only one of them turns on <c>AddGossipPlacement</c>.</summary>
 [Long]
 public sealed class PlacementRolloutTests(ITestOutputHelper output)
 {
-    private const string PlacementError = "requires the tag|are compatible|[Pp]lacement";
-
-    /// <summary>Orleans fails a few calls that reach a silo just as it stops. They are so rare that one run of the control can miss them.</summary>
-    private static readonly string[] FailuresOfAnyStop =
-    [
-        "OrleansMessageRejectionException: Silo stopping",
-        "SiloUnavailableException: The target silo became unavailable for message",
-    ];
+    private const string HasMoved = @"The drain of this silo has ended: [1-9]\d* moved";
 
     private static readonly Release Plain = new Release(ChosenIn.Code).Choose(Call.RedisClustering).Choose(Call.RedisStorage).Add(Call.AddGossip);
+    private static readonly Release Draining = Plain.Add(Call.GossipPlacement).Set("Placement:DrainOnStop", "true").Set("Gossip:AllowLeaveRequests", "true");
 
     [Fact(Explicit = true)]
-    public async Task Rollout_beside_released_silos_and_back_adds_no_kind_of_failure()
+    public Task Rollout_from_0_5_and_back_fails_calls_only_as_the_control_does() => CompareAsync("b48185ed", PlayFromNoPlacementAsync);
+
+    [Fact(Explicit = true)]
+    public Task Rollout_from_0_6_and_back_fails_calls_only_as_the_control_does() => CompareAsync("5d15f8a9", PlayFromOldDrainsAsync);
+
+    private static async Task<string[]> PlayControlAsync(ShopSite site, string program)
     {
-        await using var ourSite = await ShopSite.CreateAsync("ours");
-        await using var controlSite = await ShopSite.CreateAsync("control");
-        using var source = await ReleasedSource.BuildAsync("b48185ed", "Gossip.Procedures.App");
-        var released = Plain with { Program = source.Assembly };
-
-        var failures = await Task.WhenAll(PlayWithPlacementAsync(ourSite, released), PlayControlAsync(controlSite, released));
-
-        var ours = failures[0];
-        var control = failures[1];
-        output.WriteLine($"{ours.Length} calls have failed, and {control.Length} in the control.");
-        Assert.All(ours, static failure => Assert.DoesNotMatch(PlacementError, failure));
-        var unexplained = ours.ExceptBy(control.Concat(FailuresOfAnyStop).Select(KindOf), KindOf).ToList();
-        Assert.True(unexplained.Count == 0, $"No call of the control has failed like these:\n{string.Join('\n', unexplained)}");
-    }
-
-    /// <summary>Gets the type and the first two words, because Orleans has one type for a stop and for a call that was forwarded too often.</summary>
-    private static string KindOf(string failure) => string.Join(' ', failure.Split(' ').Take(3));
-
-    private static async Task<string[]> PlayControlAsync(ShopSite site, Release released)
-    {
+        var released = Plain with { Program = program };
         var cluster = await CallingCluster.StartAsync(site, released);
         await cluster.ReplaceAsync(.., Plain);
         await cluster.ReplaceAsync(.., released);
         return await cluster.FinishAsync();
     }
 
-    private static async Task<string[]> PlayWithPlacementAsync(ShopSite site, Release released)
+    private static async Task<string[]> PlayFromNoPlacementAsync(ShopSite site, string program)
     {
+        var released = Plain with { Program = program };
         var cluster = await CallingCluster.StartAsync(site, released);
         var silos = cluster.Silos;
-        var next = Plain.Add(Call.GossipPlacement).Set("Placement:DrainOnStop", "true").Set("Gossip:AllowLeaveRequests", "true");
 
         // The last silo is still of 0.5. It takes no order, and ignores cordons and rules.
-        await cluster.ReplaceAsync(..2, next);
+        await cluster.ReplaceAsync(..2, Draining);
         await silos.WaitForHealthAsync();
         await silos[0].WaitForAsync(Verb.PlaceGrainsByKey, silos[..2].ListAddresses());
         Assert.Contains("AddGossipPlacement", await silos[0].AskAsync(Verb.Cordon, silos[2].Address), StringComparison.Ordinal);
@@ -63,13 +43,56 @@ public sealed class PlacementRolloutTests(ITestOutputHelper output)
         await silos[..2].ExpectAsync(Verb.PlaceGrains, silos[1..].ListAddresses());
         await silos[2].ExpectAsync(Verb.PlaceGrainsByKey, silos.ListAddresses());
 
-        await cluster.ReplaceAsync(2.., next);
+        await cluster.ReplaceAsync(2.., Draining);
         await silos.WaitForHealthAsync();
         await silos.ExpectAsync(Verb.PlaceGrainsByKey, silos[1].Address);
 
-        var draining = Array.ConvertAll(silos, static silo => silo.Process);
-        await cluster.ReplaceAsync(.., released);
-        Assert.All(draining, static process => Assert.Matches(@"The drain of this silo has ended: [1-9]\d* moved", process.Output));
+        await GoBackAsync(cluster, released);
         return await cluster.FinishAsync();
+    }
+
+    private static async Task<string[]> PlayFromOldDrainsAsync(ShopSite site, string program)
+    {
+        var released = Draining with { Program = program };
+        var cluster = await CallingCluster.StartAsync(site, released);
+
+        // A silo of 0.6 migrates its grains to any silo, so the last one sends them all to this version.
+        var logs = await ReplaceAllAsync(cluster, Draining);
+        Assert.All(logs, static log => Assert.Matches(HasMoved, log));
+
+        await GoBackAsync(cluster, released);
+        return await cluster.FinishAsync();
+    }
+
+    /// <summary>States migrate only to silos of this version, and the last silo finds none.</summary>
+    private static async Task GoBackAsync(CallingCluster cluster, Release released)
+    {
+        var logs = await ReplaceAllAsync(cluster, released);
+        Assert.All(logs[..^1], static log => Assert.Matches(HasMoved, log));
+        Assert.Contains("This silo stops without a drain, because it has found no grain", logs[^1], StringComparison.Ordinal);
+    }
+
+    /// <summary>Returns the logs of the processes that have stopped.</summary>
+    private static async Task<string[]> ReplaceAllAsync(CallingCluster cluster, Release release)
+    {
+        var stopping = Array.ConvertAll(cluster.Silos, static silo => silo.Process);
+        await cluster.ReplaceAsync(.., release);
+        return Array.ConvertAll(stopping, static process => process.Output);
+    }
+
+    private async Task CompareAsync(string commit, Func<ShopSite, string, Task<string[]>> playOurs)
+    {
+        await using var ourSite = await ShopSite.CreateAsync("ours");
+        await using var controlSite = await ShopSite.CreateAsync("control");
+        using var source = await ReleasedSource.BuildAsync(commit, "Gossip.Procedures.App");
+
+        var failures = await Task.WhenAll(playOurs(ourSite, source.Assembly), PlayControlAsync(controlSite, source.Assembly));
+
+        var ours = failures[0];
+        var control = failures[1];
+        var summary = $"Failed calls: {CallFailures.Summarize(ours)}. In the control: {CallFailures.Summarize(control)}.";
+        output.WriteLine(summary);
+        var unexplained = CallFailures.FindUnexplained(ours, control).ToList();
+        Assert.True(unexplained.Count == 0, $"{summary} The control does not explain these:\n{string.Join('\n', unexplained)}");
     }
 }
