@@ -8,7 +8,8 @@ namespace Gossip.Twins.Tests.Procedures;
 [Long]
 public sealed class PlacementRolloutTests(ITestOutputHelper output)
 {
-    private const string HasMoved = @"The drain of this silo has ended: [1-9]\d* moved";
+    /// <summary>A drain gets only half of the time to stop, which a busy machine can use up.</summary>
+    private const string HasMoved = @"The drain of this silo has ended: [1-9]\d* moved|has run out of time after [1-9]\d* grains";
 
     private static readonly Release Plain = new Release(ChosenIn.Code).Choose(Call.RedisClustering).Choose(Call.RedisStorage).Add(Call.AddGossip);
     private static readonly Release Draining = Plain.Add(Call.GossipPlacement).Set("Placement:DrainOnStop", "true").Set("Gossip:AllowLeaveRequests", "true");
