@@ -189,6 +189,25 @@ public sealed class DrainTests : IAsyncDisposable
         await Awaiting.UntilAsync(() => _cluster.CountOn(1) > 0);
     }
 
+    [Fact]
+    public async Task Repartitioner_moves_nothing_until_the_cordon_is_lifted()
+    {
+#pragma warning disable ORLEANSEXP001 // the repartitioner is experimental
+        await _cluster.StartAsync(3, static silo => silo.AddActivationRepartitioner().Configure<ActivationRepartitionerOptions>(static options =>
+            (options.MinRoundPeriod, options.MaxRoundPeriod, options.RecoveryPeriod) = (TimeSpan.FromSeconds(0.3), TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(0.1))));
+#pragma warning restore ORLEANSEXP001
+        await _cluster.CordonAsync(0);
+        var grains = await _cluster.FillAsync<PlainTally>(1, 20);
+
+        // The calls come from the cordoned silo, so the repartitioner wants the grains there.
+        await Awaiting.UntilAsync(async () =>
+            await _cluster.FindAsync(grains) is not [1] || _cluster.Hosts.Warnings.Lines.Count(static line => line.Contains("exchange", StringComparison.Ordinal)) >= 3);
+        Assert.Equal([1], await _cluster.FindAsync(grains));
+
+        await Silos.UncordonAsync(_cluster[0].Address(), Token);
+        await Awaiting.UntilAsync(async () => (await _cluster.FindAsync(grains)).Contains(0));
+    }
+
     private sealed class OlderVersion : IGrainInterfacePropertiesProvider
     {
         public void Populate(Type interfaceType, GrainInterfaceType grainInterfaceType, Dictionary<string, string> properties)

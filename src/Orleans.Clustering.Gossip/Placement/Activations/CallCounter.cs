@@ -4,9 +4,11 @@ using Orleans.Configuration;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Tells each <see cref="LocalGrain"/> about its calls and timer ticks. A filter is the only public way to see whether a grain is busy.</summary>
-internal sealed class CallCounter(LocalGrains grains, IOptions<SiloMessagingOptions> messaging) : IIncomingGrainCallFilter
+internal sealed class CallCounter(LocalGrains grains, RepartitionerPause pause, IOptions<SiloMessagingOptions> messaging) : IIncomingGrainCallFilter
 {
-    public Task Invoke(IIncomingGrainCallContext context) => grains.Find(context.TargetContext) is { } grain ? CountAsync(grain, context) : context.Invoke();
+    /// <summary>The pause has no filter of its own, because each filter costs every grain call some time.</summary>
+    public Task Invoke(IIncomingGrainCallContext context) =>
+        grains.Find(context.TargetContext) is { } grain ? CountAsync(grain, context) : pause.InvokeAsync(context);
 
     private async Task CountAsync(LocalGrain grain, IIncomingGrainCallContext call)
     {

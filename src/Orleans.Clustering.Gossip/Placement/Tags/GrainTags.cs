@@ -84,7 +84,7 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
 
     private KeptTag? FindKept(IGrainContext grain) => _typesThatReadContext.ContainsKey(grain.GrainId.Type) ? grain.GetComponent<KeptTag>() : null;
 
-    /// <summary>Keeping a tag makes an activation about a tenth dearer, so it is done only where the key is not enough.</summary>
+    /// <summary>Keeping a tag makes an activation dearer, so it is done only where the key is not enough.</summary>
     private bool NeedsContext(GrainId grain)
     {
         if (_typesThatReadContext.ContainsKey(grain.Type))
