@@ -17,7 +17,9 @@ public sealed class GossipPlacementOptions
     /// implements <see cref="IGrainMigrationParticipant"/>, or is nothing but its stored state. A state that would not arrive whole is never sent, and
     /// <c>[Immovable]</c> grains always stay. The function is called once for each class. Default: none.
     /// </summary>
-    /// <remarks>A migrated grain is activated without a call, so it has no <see cref="RequestContext"/>. Its old instance may be disposed only afterwards.</remarks>
+    /// <remarks>
+    /// A migrated grain is activated without a call, so it has no <see cref="RequestContext"/>. Its old instance may be disposed only afterwards.
+    /// </remarks>
     public Func<Type, bool?>? ShouldMigrate { get; set; }
 
     /// <summary>How long a silent silo may hold up an order or a stop. Tests on busy machines raise it.</summary>

@@ -17,7 +17,8 @@ internal sealed class ChosenSilo(string name, GossipNode node, ClusterMember mem
 
     public SiloOrders Orders => orders;
 
-    public static Argument<string> CreateArgument() => new("NAME") { Description = "The silo: its name, its address or its node, as `gossip silos` shows them" };
+    public static Argument<string> CreateArgument() =>
+        new("NAME") { Description = "The silo: its name, its address or its node, as `gossip silos` shows them" };
 
     public static async Task<ChosenSilo> FindAsync(Call call, string name)
     {

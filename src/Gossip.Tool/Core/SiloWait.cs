@@ -8,6 +8,12 @@ internal static class SiloWait
     /// <summary>The limit that the table's calls have too. A timer refuses a timeout of months.</summary>
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(2);
 
+    /// <summary>A client that has forgotten the members must first join again, which takes longer than a short timeout allows for one call.</summary>
+    private static readonly TimeSpan RejoinTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Waits until the tool knows the members and their metadata. Without them, it would take the table for missing.</summary>
+    public static Task UntilMembersAreKnownAsync(Call call, GossipNode node) => WaitAsync(call, node, view => HasAllMembers(node, view), RejoinTimeout);
+
     /// <summary>Gets the first view that has all members and the nodes of all living rows. After the timeout, it gets the current view.</summary>
     public static async Task<ClusterView> GetViewAsync(Call call, GossipNode node, List<SiloEntry> rows)
     {
@@ -18,16 +24,7 @@ internal static class SiloWait
         }
 
         call.Output.Hint("Waiting for gossip to show all silos.");
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Token);
-        timeout.CancelAfter(call.Timeout < MaxTimeout ? call.Timeout : MaxTimeout);
-        try
-        {
-            return await node.WaitForViewAsync(IsComplete, timeout.Token);
-        }
-        catch (OperationCanceledException) when (!call.Token.IsCancellationRequested)
-        {
-            return node.View;
-        }
+        return await WaitAsync(call, node, IsComplete, call.Timeout < MaxTimeout ? call.Timeout : MaxTimeout);
 
         bool IsComplete(ClusterView view) => HasAllMembers(node, view) && HasNodesOf(rows, view);
     }
@@ -37,6 +34,20 @@ internal static class SiloWait
     {
         var hasMembers = MemberHelpers.IsMember(node) || view.Members.Any(static member => !member.IsLocal);
         return hasMembers && !view.Present.Any(MessageHostLink.LacksMetadata);
+    }
+
+    private static async Task<ClusterView> WaitAsync(Call call, GossipNode node, Func<ClusterView, bool> isComplete, TimeSpan limit)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Token);
+        timeout.CancelAfter(limit);
+        try
+        {
+            return await node.WaitForViewAsync(isComplete, timeout.Token);
+        }
+        catch (OperationCanceledException) when (!call.Token.IsCancellationRequested)
+        {
+            return node.View;
+        }
     }
 
     /// <summary>A dead node counts, because the row of a crashed silo can stay active for minutes.</summary>

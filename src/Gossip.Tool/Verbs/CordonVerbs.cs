@@ -6,7 +6,8 @@ namespace Gossip.Tool;
 /// <summary>The verbs that cordon a silo and lift its cordon.</summary>
 internal static class CordonVerbs
 {
-    public static Command Cordon() => Create("cordon", "Keep new grains away from a silo, if it allows that. It keeps the grains that it has.", isCordoned: true);
+    public static Command Cordon() =>
+        Create("cordon", "Keep new grains away from a silo, if it allows that. It keeps the grains that it has.", isCordoned: true);
 
     public static Command Uncordon() => Create("uncordon", "Let a silo take new grains again, and cancel its drain.", isCordoned: false);
 

@@ -83,6 +83,11 @@ internal static class DoctorVerb
             yield return finding;
         }
 
+        if (!MemberHelpers.SeesOthers(node))
+        {
+            yield break;
+        }
+
         foreach (var finding in await MemberCheck.RunAsync(node, options, call.Timeout, call.Token))
         {
             yield return finding;

@@ -19,7 +19,12 @@ internal static class DrainVerb
         var name = ChosenSilo.CreateArgument();
         var limit = CommonOptions.Duration("--time-limit", "End the drain after this time, and keep the cordon. Default: none");
         const string Description = "Cordon a silo, and migrate or deactivate its grains. The exit code is 1 if grains stay.";
-        return new Verb("drain", Description, call => RunAsync(call, call.Get(name), call.Get(limit)), "gossip silos drain web-3", "gossip silos drain web-3 --time-limit 20s")
+        return new Verb(
+            "drain",
+            Description,
+            call => RunAsync(call, call.Get(name), call.Get(limit)),
+            "gossip silos drain web-3",
+            "gossip silos drain web-3 --time-limit 20s")
         {
             name,
             limit,

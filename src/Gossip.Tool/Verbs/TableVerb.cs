@@ -31,8 +31,11 @@ internal static class TableVerb
     public static ToolException CoordinationNotUsedError() => new(ExitCode.Failed, "No node has used a lock or the store yet.");
 
     /// <summary>Whether silos serve although no member has a table. Another provider then keeps their membership.</summary>
-    public static async Task<bool> AreSilosWithoutStoreAsync(Call call, GossipNode node) =>
-        SiloMembers.Serving(node.View).Any() && !(await node.GetTableStatusAsync(call.Token)).IsFounded;
+    public static async Task<bool> AreSilosWithoutStoreAsync(Call call, GossipNode node)
+    {
+        await SiloWait.UntilMembersAreKnownAsync(call, node);
+        return SiloMembers.Serving(node.View).Any() && !(await node.GetTableStatusAsync(call.Token)).IsFounded;
+    }
 
     /// <summary>Reads from the table and the lock store, because only a read proves a majority. Returns the errors of the reads.</summary>
     public static async Task<(string? Table, string? LockStore)> ProbeAsync(Call call, GossipNode node, bool isLocksOnly)
@@ -74,8 +77,9 @@ internal static class TableVerb
             var node = await call.JoinForTableAsync();
             var errors = await ProbeAsync(call, node, call.Get(locksOption));
             var error = errors.Table ?? errors.LockStore;
+            var hasNoStore = await AreSilosWithoutStoreAsync(call, node);
             var status = await node.GetTableStatusAsync(call.Token);
-            if (await AreSilosWithoutStoreAsync(call, node))
+            if (hasNoStore)
             {
                 call.Output.Line(status, NoStore);
                 return ExitCode.Unavailable; // scripts wait for a store by this code

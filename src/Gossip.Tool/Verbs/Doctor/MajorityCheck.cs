@@ -8,17 +8,14 @@ internal static class MajorityCheck
     /// <param name="expectsTable">Whether the application's options have a table. Otherwise a cluster without one is fine.</param>
     public static async Task<IEnumerable<Finding>> RunAsync(Call call, GossipNode node, bool expectsTable)
     {
-        if (!MemberHelpers.SeesOthers(node))
-        {
-            return [];
-        }
-
+        await SiloWait.UntilMembersAreKnownAsync(call, node);
         if (!expectsTable && !(await node.GetTableStatusAsync(call.Token)).IsFounded)
         {
             return [new(TableVerb.Table, Verdict.Note, "No member has a table. That is fine unless gossip must keep locks, the store or Orleans' table.")];
         }
 
         var errors = await TableVerb.ProbeAsync(call, node, isLocksOnly: false);
+        await SiloWait.UntilMembersAreKnownAsync(call, node);
         var status = await node.GetTableStatusAsync(call.Token);
         Finding[] table = [Describe(TableVerb.Table, status, isRead: errors.Table is null), .. FindCrowdedZone(status)];
         return status.Coordination is { } lockStore ? [.. table, Describe(TableVerb.LockStore, lockStore, isRead: errors.LockStore is null)] : table;

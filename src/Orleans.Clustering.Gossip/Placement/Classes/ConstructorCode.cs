@@ -31,7 +31,8 @@ internal static class ConstructorCode
             return false;
         }
 
-        var getsGrain = callee.GetParameters().Any(static each => each.ParameterType == typeof(IGrainContext) || each.ParameterType.IsAssignableTo(typeof(IGrainBase)));
+        var getsGrain = callee.GetParameters()
+            .Any(static each => each.ParameterType == typeof(IGrainContext) || each.ParameterType.IsAssignableTo(typeof(IGrainBase)));
         return getsGrain || !callee.IsSpecialName;
     }
 

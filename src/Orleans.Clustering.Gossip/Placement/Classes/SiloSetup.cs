@@ -35,7 +35,8 @@ internal sealed class SiloSetup(IServiceCollection registrations, IServiceProvid
     {
         var director = services.GetRequiredKeyedService<IPlacementDirector>(grain.Strategy.GetType());
         var filters = services.GetRequiredService<PlacementFilterStrategyResolver>().GetPlacementFilterStrategies(grain.Id.Type);
-        var own = filters.Select(static filter => filter.GetType()).Prepend(director.GetType()).FirstOrDefault(static type => !TypeOrigin.IsOrleansOrOurs(type));
+        var types = filters.Select(static filter => filter.GetType()).Prepend(director.GetType());
+        var own = types.FirstOrDefault(static type => !TypeOrigin.IsOrleansOrOurs(type));
         return own is null ? null : $"{own.Name} places it";
     }
 

@@ -9,7 +9,8 @@ namespace Orleans.Clustering.Gossip;
 /// activates the grain here without a placement. Thread-safe.
 /// </summary>
 /// <remarks>The addresses go only after the deactivation. Until then they make calls wait for a grain that is still saving while it is disposed.</remarks>
-internal sealed class AddressRecall(GossipNode node, AddressCaches caches, SiloManifests manifests, ILocalSiloDetails self, IOptions<GossipPlacementOptions> options)
+internal sealed class AddressRecall(
+    GossipNode node, AddressCaches caches, SiloManifests manifests, ILocalSiloDetails self, IOptions<GossipPlacementOptions> options)
 {
     /// <summary>A quarter of <see cref="SiloOrderDesk.MaxOrderBytes"/>, which leaves room for Base64 and a long last key.</summary>
     private const int BatchBytes = SiloOrderDesk.MaxOrderBytes / 4;

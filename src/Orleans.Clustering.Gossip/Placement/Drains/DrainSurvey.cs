@@ -5,7 +5,12 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>Decides whether a stopping silo drains. It looks at a few grains of each class, because the stop waits for the answer.</summary>
 internal sealed partial class DrainSurvey(
-    LocalGrains grains, GrainClasses classes, MovePlanner planner, Destinations destinations, IOptions<GossipPlacementOptions> options, ILogger<DrainSurvey> logger)
+    LocalGrains grains,
+    GrainClasses classes,
+    MovePlanner planner,
+    Destinations destinations,
+    IOptions<GossipPlacementOptions> options,
+    ILogger<DrainSurvey> logger)
 {
     private const int GrainsOfEachClass = 16;
 

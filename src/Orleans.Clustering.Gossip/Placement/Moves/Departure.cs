@@ -42,14 +42,15 @@ internal sealed class Deactivation(LocalGrain grain, MoveOutcome.Deactivated cau
 }
 
 /// <summary>Migrates a grain, if its state can still be sent after its last code has run.</summary>
-internal sealed class Migration(LocalGrain grain, MovePlanner planner) : Departure(grain, Failed)
+internal sealed class Migration(LocalGrain grain, SiloAddress planned, MovePlanner planner) : Departure(grain, Failed)
 {
-    private static readonly MoveOutcome.Deactivated Failed = new(DeactivationCause.MigrationFailed, "its deactivation has failed. Orleans has logged the cause");
+    private static readonly MoveOutcome.Deactivated Failed = new(
+        DeactivationCause.MigrationFailed, "its deactivation has failed. Orleans has logged the cause");
 
     public override async Task<SiloAddress?> ChooseDestinationAsync()
     {
         var cargo = planner.Inspect(Grain);
-        var plan = await planner.PlanTransferAsync(Grain, cargo).ConfigureAwait(true); // Orleans goes on in the grain's turn
+        var plan = await planner.PlanTransferAsync(Grain, cargo, planned).ConfigureAwait(true); // Orleans goes on in the grain's turn
         if (plan is MovePlan.Deactivate deactivate)
         {
             Outcome = deactivate.Cause;

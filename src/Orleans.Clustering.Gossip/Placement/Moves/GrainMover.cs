@@ -24,7 +24,9 @@ internal sealed class GrainMover(MovePlanner planner, GrainClasses classes, Move
         return await planner.PlanAsync(grain, cancellationToken).ConfigureAwait(false) switch
         {
             MovePlan.Leave leave => leave.Obstacle,
-            MovePlan.Migrate migrate => await DepartAsync(grain, new Migration(grain, planner), PlacesFor(grain, migrate), cancellationToken).ConfigureAwait(false),
+            MovePlan.Migrate migrate =>
+                await DepartAsync(grain, new Migration(grain, migrate.Destination, planner), PlacesFor(grain, migrate), cancellationToken)
+                    .ConfigureAwait(false),
             MovePlan.Deactivate deactivate when mayDeactivate =>
                 await DepartAsync(grain, new Deactivation(grain, deactivate.Cause), MoveGate.ForDeactivation, cancellationToken).ConfigureAwait(false),
             _ => CannotMigrate,

@@ -22,7 +22,8 @@ internal sealed class MovePlanner(GrainClasses classes, Destinations destination
     private static readonly MoveOutcome.Deactivated OtherVersion = new(
         DeactivationCause.OtherVersion, "no other silo is known to have the same version of its class and state");
 
-    private static readonly MoveOutcome.Deactivated Outdated = new(DeactivationCause.MigrationFailed, "its silo was declared dead, so its state may be outdated");
+    private static readonly MoveOutcome.Deactivated Outdated = new(
+        DeactivationCause.MigrationFailed, "its silo was declared dead, so its state may be outdated");
 
     /// <summary>A large state keeps a thread busy, and the other grains need the threads too.</summary>
     private readonly SemaphoreSlim _inspections = new(Environment.ProcessorCount);
@@ -40,7 +41,7 @@ internal sealed class MovePlanner(GrainClasses classes, Destinations destination
         }
 
         var cargo = await InspectInTurnAsync(grain, cancellationToken).ConfigureAwait(false);
-        return await PlanTransferAsync(grain, cargo).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await PlanTransferAsync(grain, cargo, planned: null).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Gets the reason for which a grain can neither migrate nor be deactivated, or null. It does not look at the grain's calls.</summary>
@@ -68,7 +69,10 @@ internal sealed class MovePlanner(GrainClasses classes, Destinations destination
     public Cargo Inspect(LocalGrain grain) => inspector.Inspect(grain, classes.Of(grain).WayOut);
 
     /// <summary>Plans a migration with some states, or else a deactivation.</summary>
-    public async Task<MovePlan> PlanTransferAsync(LocalGrain grain, Cargo cargo)
+    /// <param name="grain">The grain.</param>
+    /// <param name="cargo">Its states.</param>
+    /// <param name="planned">The first destination of a grain that has begun to leave. It takes the grain if all silos have been cordoned since.</param>
+    public async Task<MovePlan> PlanTransferAsync(LocalGrain grain, Cargo cargo, SiloAddress? planned)
     {
         if (status.CurrentStatus == SiloStatus.Dead)
         {
@@ -82,8 +86,15 @@ internal sealed class MovePlanner(GrainClasses classes, Destinations destination
 
         // A class that asks, and sends no state, answers for itself what it carries.
         var fitsAnywhere = cargo.Bytes == 0 && classes.Of(grain).WayOut == WayOut.MigratesAsAsked;
-        var destination = await destinations.ChooseAsync(grain, silo => fitsAnywhere || manifests.CanTake(silo, grain, cargo)).ConfigureAwait(false);
-        return destination is null ? new MovePlan.Deactivate(OtherVersion) : new MovePlan.Migrate(destination, cargo.Bytes);
+        if (await destinations.ChooseAsync(grain, Fits).ConfigureAwait(false) is { } destination)
+        {
+            return new MovePlan.Migrate(destination, cargo.Bytes);
+        }
+
+        var isPlanGood = planned is not null && status.GetApproximateSiloStatus(planned) == SiloStatus.Active && Fits(planned);
+        return isPlanGood ? new MovePlan.Migrate(planned!, cargo.Bytes) : new MovePlan.Deactivate(OtherVersion);
+
+        bool Fits(SiloAddress silo) => fitsAnywhere || manifests.CanTake(silo, grain, cargo);
     }
 
     private async Task<Cargo> InspectInTurnAsync(LocalGrain grain, CancellationToken cancellationToken)

@@ -49,7 +49,10 @@ internal sealed class SiloOperator(GossipNode node, IServiceProvider services)
     }
 
     private static MigrationReport ToReport(OrderReply reply) =>
-        new(reply.Moved, reply.Waiting, Array.ConvertAll(reply.Stayed ?? [], ToStayed)) { Deactivated = Array.ConvertAll(reply.Deactivated ?? [], ToDeactivated) };
+        new(reply.Moved, reply.Waiting, Array.ConvertAll(reply.Stayed ?? [], ToStayed))
+        {
+            Deactivated = Array.ConvertAll(reply.Deactivated ?? [], ToDeactivated),
+        };
 
     private static DeactivatedGrains ToDeactivated(GrainRow row)
     {

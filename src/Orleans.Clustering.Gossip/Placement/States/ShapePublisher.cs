@@ -17,7 +17,8 @@ internal interface IStateShapes;
 /// Writes into this silo's manifest which states it can take. Orleans spreads manifests itself, also while gossip is blocked. <see cref="SiloManifests"/>
 /// reads them.
 /// </summary>
-internal sealed partial class ShapePublisher(IServiceProvider services, ILogger<ShapePublisher> logger) : IGrainPropertiesProvider, IGrainInterfacePropertiesProvider
+internal sealed partial class ShapePublisher(IServiceProvider services, ILogger<ShapePublisher> logger)
+    : IGrainPropertiesProvider, IGrainInterfacePropertiesProvider
 {
     /// <summary>The id of <see cref="IStateShapes"/>, and its property with all shapes in a row.</summary>
     public const string Shapes = "gossip.shapes";
@@ -27,7 +28,8 @@ internal sealed partial class ShapePublisher(IServiceProvider services, ILogger<
 
     public static void Register(IServiceCollection services)
     {
-        services.AddSingleton(static provider => new TypeShapes(provider.GetRequiredService<IOptions<Serialization.Configuration.TypeManifestOptions>>().Value));
+        services.AddSingleton(static provider =>
+            new TypeShapes(provider.GetRequiredService<IOptions<Serialization.Configuration.TypeManifestOptions>>().Value));
         services.AddSingleton<IGrainPropertiesProvider, ShapePublisher>().AddSingleton<IGrainInterfacePropertiesProvider, ShapePublisher>();
         services.PostConfigure<GrainTypeOptions>(static options => options.Interfaces.Add(typeof(IStateShapes)));
     }

@@ -39,7 +39,8 @@ internal sealed class SiloManifests(IClusterManifestProvider manifests, GrainInt
     /// <summary>Whether a silo's class declares the same states as this silo's, and all types in them have the same shape there.</summary>
     public bool CanTake(SiloAddress silo, LocalGrain grain, Cargo cargo)
     {
-        if (Find(silo) is not { } manifest || SignatureOf(manifest, grain) is not { } signature || signature != SignatureOf(manifests.LocalGrainManifest, grain))
+        var ours = SignatureOf(manifests.LocalGrainManifest, grain);
+        if (ours is null || Find(silo) is not { } manifest || SignatureOf(manifest, grain) != ours)
         {
             return false;
         }

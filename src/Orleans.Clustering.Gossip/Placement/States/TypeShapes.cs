@@ -34,8 +34,10 @@ internal sealed class TypeShapes
             _surrogates[DefinitionOf(arguments[0])] = arguments[1];
         }
 
-        var written = ArgumentsOf(manifest.Serializers, typeof(Serialization.Codecs.IFieldCodec<>)).Concat(ArgumentsOf(manifest.Serializers, typeof(IBaseCodec<>)));
-        _serializable = [.. written.Select(static arguments => arguments[0]).Where(static type => !type.IsAssignableTo(typeof(IInvokable))), .. _surrogates.Keys];
+        var written = ArgumentsOf(manifest.Serializers, typeof(Serialization.Codecs.IFieldCodec<>))
+            .Concat(ArgumentsOf(manifest.Serializers, typeof(IBaseCodec<>)));
+        var values = written.Select(static arguments => arguments[0]).Where(static type => !type.IsAssignableTo(typeof(IInvokable)));
+        _serializable = [.. values, .. _surrogates.Keys];
     }
 
     public static string Hash(string description) => Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(description)))[..Length];
@@ -77,7 +79,8 @@ internal sealed class TypeShapes
 
     private static bool RunsCodeWhenRead(Type type) =>
         Array.Exists(ReadCallbacks, type.IsAssignableTo)
-        || type.GetMethods(Declared).Any(static method => method.IsDefined(typeof(OnDeserializedAttribute)) || method.IsDefined(typeof(OnDeserializingAttribute)));
+        || type.GetMethods(Declared)
+            .Any(static method => method.IsDefined(typeof(OnDeserializedAttribute)) || method.IsDefined(typeof(OnDeserializingAttribute)));
 
     private static void Describe(MemberInfo member, Type? type, StringBuilder text)
     {
@@ -105,11 +108,12 @@ internal sealed class TypeShapes
 
             Array.ForEach(next.GenericTypeArguments, open.Push);
             var definition = DefinitionOf(next);
-            if (next.IsGenericParameter || next.IsFunctionPointer || TypeOrigin.IsPlatform(definition) || !seen.Add(definition))
+            if (next.IsGenericParameter || next.IsFunctionPointer || TypeOrigin.IsPlatform(definition) || seen.Contains(definition))
             {
                 continue;
             }
 
+            seen.Add(definition);
             open.Push(definition.BaseType ?? typeof(object));
             open.Push(_surrogates.GetValueOrDefault(definition, typeof(object)));
         }
@@ -128,7 +132,8 @@ internal sealed class TypeShapes
             Describe(field, field.FieldType, text);
         }
 
-        foreach (var property in type.GetProperties(Declared).Where(static each => each.IsDefined(typeof(IdAttribute))).OrderBy(static each => each.MetadataToken))
+        var numbered = type.GetProperties(Declared).Where(static each => each.IsDefined(typeof(IdAttribute)));
+        foreach (var property in numbered.OrderBy(static each => each.MetadataToken))
         {
             Describe(property, property.PropertyType, text);
         }
@@ -136,7 +141,8 @@ internal sealed class TypeShapes
         // A storage may keep the name of an enum's value, and a migration sends its number.
         if (type.IsEnum)
         {
-            text.AppendJoin(',', type.GetFields(BindingFlags.Public | BindingFlags.Static).Select(static each => FormattableString.Invariant($"{each.Name}={each.GetRawConstantValue()}")));
+            var values = type.GetFields(BindingFlags.Public | BindingFlags.Static);
+            text.AppendJoin(',', values.Select(static each => FormattableString.Invariant($"{each.Name}={each.GetRawConstantValue()}")));
         }
 
         // A migration skips what such code does at a read, such as an upgrade of old values. So only the same build has the same shape.
