@@ -28,16 +28,11 @@ internal class GossipReminderTable(SiloStore store) : IReminderTable
     /// <summary>Lists one prefix after the other, because Orleans already asks for all of a silo's ranges at once.</summary>
     public virtual async Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken)
     {
-        if (store is { IsFoundThroughOrleans: true, WasReadable: false })
-        {
-            await StartAsync(cancellationToken).ConfigureAwait(false); // Orleans would repeat a failed first read only after 30 s
-        }
-
         List<ReminderEntry> reminders = [];
         foreach (var prefix in ReminderRow.PrefixesOf(begin, end))
         {
-            reminders.AddRange((await ListAsync(prefix, cancellationToken).ConfigureAwait(false))
-                .Where(reminder => ReminderRow.IsBetween(reminder.GrainId.GetUniformHashCode(), begin, end)));
+            var entries = await TranslateErrorsAsync(ListPatientlyAsync(prefix, cancellationToken)).ConfigureAwait(false);
+            reminders.AddRange(Parse(entries).Where(reminder => ReminderRow.IsBetween(reminder.GrainId.GetUniformHashCode(), begin, end)));
         }
 
         return new(reminders);
@@ -71,10 +66,28 @@ internal class GossipReminderTable(SiloStore store) : IReminderTable
         }
     }
 
+    private static IEnumerable<ReminderEntry> Parse(IEnumerable<StoreEntry> entries) =>
+        entries.Select(static entry => ReminderRow.TryRead(entry, out var reminder) ? reminder : null).OfType<ReminderEntry>();
+
     private async Task<IEnumerable<ReminderEntry>> ListAsync(string prefix, CancellationToken cancellationToken) =>
-        (await TranslateErrorsAsync(store.Entries.ListAsync(prefix, cancellationToken)).ConfigureAwait(false))
-            .Select(static entry => ReminderRow.TryRead(entry, out var reminder) ? reminder : null)
-            .OfType<ReminderEntry>();
+        Parse(await TranslateErrorsAsync(store.Entries.ListAsync(prefix, cancellationToken)).ConfigureAwait(false));
+
+    /// <summary>
+    /// Waits for the store if it does not answer. Orleans repeats a silo's first read only after 30 s, and takes no new reminder meanwhile. It repeats a
+    /// later one after minutes.
+    /// </summary>
+    private async Task<IReadOnlyList<StoreEntry>> ListPatientlyAsync(string prefix, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await store.Entries.ListAsync(prefix, cancellationToken).ConfigureAwait(false);
+        }
+        catch (CoordinationUnavailableException)
+        {
+            return await store.ReadWhenAvailableAsync(token => store.Entries.ListAsync(prefix, token), store.InitializationTimeout, cancellationToken)
+                .ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Converts store errors to Orleans' <c>ReminderException</c>, which grains catch whatever the provider is.</summary>
     private static async Task<T> TranslateErrorsAsync<T>(Task<T> call)
@@ -83,7 +96,7 @@ internal class GossipReminderTable(SiloStore store) : IReminderTable
         {
             return await call.ConfigureAwait(false);
         }
-        catch (GossipException e)
+        catch (Exception e) when (e is GossipException or GossipClusteringException)
         {
             throw new ReminderException($"The reminders of the gossip cluster could not be read or written. {e.Message}");
         }

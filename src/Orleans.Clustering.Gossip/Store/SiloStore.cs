@@ -19,7 +19,6 @@ internal sealed class SiloStore(IServiceProvider services)
             + "call AddGossip() on the silo, which keeps its clustering provider.");
 
     private volatile bool _isLarge;
-    private volatile bool _wasReadable;
 
     public GossipStore Entries => _silo.Node.Store;
 
@@ -30,9 +29,6 @@ internal sealed class SiloStore(IServiceProvider services)
 
     /// <inheritdoc cref="SiloNode.CanBeFound"/>
     public bool CanBeFound => _silo.CanBeFound;
-
-    /// <summary>Whether a wait for the store has ever succeeded.</summary>
-    public bool WasReadable => _wasReadable;
 
     public TimeSpan InitializationTimeout => services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value.InitializationTimeout;
 
@@ -55,7 +51,12 @@ internal sealed class SiloStore(IServiceProvider services)
     /// start before that majority exists.
     /// </summary>
     /// <exception cref="GossipClusteringException">The store could not be read in time.</exception>
-    public async Task WaitUntilReadableAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    public Task WaitUntilReadableAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        ReadWhenAvailableAsync(token => Entries.GetAsync(KeyPrefix, token), timeout, cancellationToken);
+
+    /// <summary>Repeats a read until the store answers.</summary>
+    /// <exception cref="GossipClusteringException">The store could not be read in time.</exception>
+    public async Task<T> ReadWhenAvailableAsync<T>(Func<CancellationToken, Task<T>> read, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _silo.Stopping);
         deadline.CancelAfter(timeout);
@@ -63,32 +64,25 @@ internal sealed class SiloStore(IServiceProvider services)
         try
         {
             await _silo.StartAsync(deadline.Token).ConfigureAwait(false);
-            while (!await IsReadableAsync().ConfigureAwait(false))
+            while (true)
             {
+                try
+                {
+                    return await read(deadline.Token).ConfigureAwait(false);
+                }
+                catch (CoordinationUnavailableException e)
+                {
+                    lastError = e;
+                }
+
                 await Task.Delay(RetryPause, TimeProvider.System, deadline.Token).ConfigureAwait(false); // some reads fail immediately
             }
-
-            _wasReadable = true;
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
             var limit = _silo.Stopping.IsCancellationRequested ? "before the silo stopped" : $"within {timeout}";
             throw new GossipClusteringException(
                 $"The cluster's store could not be read {limit}. {lastError?.Message ?? "No node answered."}", lastError ?? (Exception)e);
-        }
-
-        async Task<bool> IsReadableAsync()
-        {
-            try
-            {
-                await Entries.GetAsync(KeyPrefix, deadline.Token).ConfigureAwait(false);
-                return true;
-            }
-            catch (CoordinationUnavailableException e)
-            {
-                lastError = e;
-                return false;
-            }
         }
     }
 

@@ -61,6 +61,26 @@ public sealed class StoreStartTests : IAsyncDisposable
             AddStore(silo, number).UseGossipReminders().AddGossip(static options => options.InitializationTimeout = TimeSpan.FromSeconds(18)));
     }
 
+    [Fact]
+    public async Task Read_of_a_range_of_reminders_outlasts_a_timeout_of_the_store()
+    {
+        var grain = GrainId.Create("cart", "7");
+        var voter = await AddVoterAsync();
+        await voter.Get<IReminderTable>().UpsertRow(new() { GrainId = grain, ReminderName = "expire", StartAt = DateTime.UtcNow.AddDays(1), Period = TimeSpan.FromDays(1) }, Token);
+        var reader = await _cluster.AddSiloAsync(static silo => silo.UseGossipReminders().AddGossip(static options =>
+            (options.Table!.InitialNodes, options.Table.Votes, options.Table.OperationTimeout, options.InitializationTimeout) = (1, false, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(2))));
+        var table = reader.Get<IReminderTable>();
+        await _cluster.StopAsync(voter);
+
+        var reading = table.ReadRows(0, 0, Token);
+        await Assert.ThrowsAsync<ReminderException>(() => table.ReadRow(grain, "expire", Token));
+        await AddVoterAsync();
+
+        Assert.Equal(grain, Assert.Single((await reading).Reminders).GrainId);
+
+        Task<IHost> AddVoterAsync() => _cluster.AddSiloAsync(silo => AddStore(silo, 0).UseGossipReminders().AddGossip(static options => options.Table!.InitialNodes = 1));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

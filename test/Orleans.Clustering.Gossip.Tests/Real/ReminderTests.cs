@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Gossip;
-using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -64,10 +63,8 @@ public sealed class ReminderTests
         }
     }
 
-    /// <summary>If the first read times out on a busy machine, Orleans repeats it later than a new reminder waits.</summary>
     private static void AddReminders(ISiloBuilder silo) =>
-        silo.UseGossipReminders(static options => options.AcceptLoss = true).Configure<ReminderOptions>(static options => options.MinimumReminderPeriod = AlarmGrain.Period)
-            .Configure<GossipClusteringOptions>(static options => options.Table!.OperationTimeout = Awaiting.Silence);
+        silo.UseGossipReminders(static options => options.AcceptLoss = true).Configure<ReminderOptions>(static options => options.MinimumReminderPeriod = AlarmGrain.Period);
 
     private static void Alone(GossipClusteringOptions options)
     {
