@@ -9,7 +9,7 @@ internal static class CreationConditions
         { Witness.Notice.IsObserver: false } => CreationReason.OtherRegister,
         { Witness: not null } when facts.OnlyObserversFor < facts.Timing.ObserverDelay => CreationReason.ObserverRemembers,
         { Parent.IsNone: true, Setup.ReplacesDamagedStore: true } => CreationReason.OwnCopyDamaged,
-        { Witness: null, Caller: not null } => CreationReason.Called,
+        { Caller: not null } => CreationReason.Called,
         { Parent.IsNone: true, Setup.BootstrapObstacle: not null } => CreationReason.Obstacle,
         { Unannounced: not null } => CreationReason.MemberUnannounced,
         _ => null,

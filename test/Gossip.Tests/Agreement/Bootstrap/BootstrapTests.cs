@@ -108,6 +108,22 @@ public sealed class BootstrapTests
     }
 
     [Fact]
+    public void Old_report_of_an_observer_hides_no_caller()
+    {
+        var founding = Of(Founder(0, Listed(3)));
+        AgreementPeer[] peers = [Peer(1, Listed(3)), Peer(2, Listed(3)), Peer(Founder(5, BootstrapPlan.Never, offersSeat: false)).Knows(Other)];
+        Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, peers));
+        _now += Timing.ObserverDelay.Ticks;
+
+        founding.OnCalled(_now, Peer(6, Listed(3)).Address);
+
+        Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, peers));
+        Assert.Contains("127.0.0.1:7006 has a table", founding.WaitReason, StringComparison.Ordinal);
+        _now += Timing.MissingNodesTimeout.Ticks;
+        Assert.Equal(BootstrapStep.Bind, Look(founding, isBound: false, peers));
+    }
+
+    [Fact]
     public void Bootstrap_waits_briefly_for_a_member_without_a_notice()
     {
         var founding = Of(Founder(0, Listed(3)));
