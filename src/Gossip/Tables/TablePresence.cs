@@ -22,14 +22,21 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     private readonly AgreementHost _table;
     private readonly TimeProvider _time;
     private readonly TimeSpan _lookupInterval;
+
+    /// <summary>Half of the time for which a new node listens. A provider may call a platform's API, so it is asked less often than a name is looked up.</summary>
+    private readonly TimeSpan _providerInterval;
+
     private volatile OwnTable? _own;
     private volatile bool _areSeedsAway;
+    private bool _hasHadSeeds;
     private Task _lookups = Task.CompletedTask;
+    private Task _providerPolls = Task.CompletedTask;
     private (ClusterView? View, Lineage Lineage, Configuration? Voters, IReadOnlyList<NodeEndpoint>? Seeds) _input;
 
     public TablePresence(NodeRuntime runtime, NodeTable table, ProtocolTiming timing, TimeProvider time)
     {
         (_runtime, _table, _time, _lookupInterval) = (runtime, table.Agreement, time, timing.CallInterval * CallsPerLookup);
+        _providerInterval = timing.ReconnectMin;
         _own = table.StoredLineage.IsNone ? null : new OwnTable(table.StoredLineage.ToMark(), HasMajority: true, []);
         _table.BatchHandled = Update;
         runtime.Seeds.Resolved = () => _table.Pump.Post(static (_, _) => { });
@@ -42,7 +49,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
 
     public void OnCalled(NodeEndpoint from) => _table.Pump.TryPost((engine, now) => engine.OnCalled(now, from), bytes: 0);
 
-    public async ValueTask DisposeAsync() => await _lookups.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    public async ValueTask DisposeAsync() => await Task.WhenAll(_lookups, _providerPolls).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private void Update(AgreementEngine engine, ClusterView view)
     {
@@ -57,8 +64,10 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
             .Where(static notice => notice?.BootstrapIndex >= 0).Select(static notice => notice!.BootstrapList).ToHashSet();
         var away = seeds.Where(seed => !_runtime.Seeds.IsAlive(view, seed)).ToList();
 
+        _hasHadSeeds |= _runtime.Seeds.IsConfigured; // a provider's list is empty while no node runs
+
         // A bootstrap node that restarts finds the cluster by itself while a seed and another bootstrap node run.
-        _areSeedsAway = _runtime.Seeds.IsConfigured && away.Count == seeds.Count;
+        _areSeedsAway = _hasHadSeeds && away.Count == seeds.Count;
         NodeEndpoint[] founders =
             [.. FindLoneFounders(engine, view, running).Union(FindRival(view)).Union(_areSeedsAway || running.Count == 0 ? away : []).Take(MaxFounders)];
         var own = new OwnTable(engine.Lineage.ToMark(), engine.IsQuorate, _own is { } last && last.Founders.SequenceEqual(founders) ? last.Founders : founders);
@@ -69,6 +78,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
         }
 
         _lookups = _areSeedsAway && _lookups.IsCompleted ? Task.Run(LookUpAsync) : _lookups;
+        _providerPolls = _areSeedsAway && _providerPolls.IsCompleted ? Task.Run(PollProvidersAsync) : _providerPolls;
     }
 
     /// <summary>Finds the absent bootstrap nodes whose list has no running node. Their seeds can differ from this node's, and they may have none.</summary>
@@ -94,5 +104,15 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
             await Task.Delay(_lookupInterval, _time, _runtime.Stopped).ConfigureAwait(false);
         }
         while (_areSeedsAway);
+    }
+
+    /// <summary>It runs beside the lookups, which a slow provider must not delay.</summary>
+    private async Task PollProvidersAsync()
+    {
+        while (_areSeedsAway)
+        {
+            await _runtime.Seeds.PollProvidersAsync(_runtime.Stopped).ConfigureAwait(false);
+            await Task.Delay(_providerInterval, _time, _runtime.Stopped).ConfigureAwait(false);
+        }
     }
 }

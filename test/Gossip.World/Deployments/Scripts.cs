@@ -210,8 +210,6 @@ internal static class Scripts
         var cut = cluster.Faults.CutAsync([1, 2, 3], [site.Machine, 5, 6, 7], seconds: 60);
         await cluster.World.PassAsync(20);
         old.ForEach(cluster.DeleteByForce);
-        await cluster.World.PassAsync(0.5);
-        await site.Node.JoinAsync([$"{cluster.World.Network.AddressOf(cluster[0].Machine)}"]); // its next poll of the seeds may come too late
         await cut;
         await cluster.World.PassAsync(40);
 
