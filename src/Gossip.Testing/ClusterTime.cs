@@ -5,7 +5,7 @@ namespace Gossip.Testing;
 /// when the test process is slow or suspended, fast-forwarding waits for packets in flight and for busy nodes. Steps that follow real time are capped for the
 /// same reason.
 /// </summary>
-internal sealed class ClusterTime : IAsyncDisposable
+internal sealed class ClusterTime : IClusterTime
 {
     /// <summary>The interval between two steps while the clock follows real time.</summary>
     private static readonly TimeSpan RealTimeStepInterval = TimeSpan.FromMilliseconds(5);

@@ -26,7 +26,7 @@ public sealed class GossipTestCluster : IAsyncDisposable
     private static int _clusterCount;
 
     private readonly InMemoryNetwork _network = new();
-    private readonly ClusterTime _time;
+    private readonly IClusterTime _time;
     private readonly Action<GossipOptions>? _configure;
     private readonly ILoggerFactory? _loggerFactory;
     private readonly ConcurrentDictionary<string, GossipNode> _nodes = new(StringComparer.Ordinal);
@@ -39,10 +39,10 @@ public sealed class GossipTestCluster : IAsyncDisposable
     private readonly string _name = string.Create(CultureInfo.InvariantCulture, $"test-{Interlocked.Increment(ref _clusterCount)}");
     private int _lastAddressNumber;
 
-    private GossipTestCluster(string[] names, Action<GossipOptions>? configure, ILoggerFactory? loggerFactory)
+    private GossipTestCluster(string[] names, Action<GossipOptions>? configure, ILoggerFactory? loggerFactory, IClusterTime? time)
     {
         (_initialNames, _configure, _loggerFactory) = (names, configure, loggerFactory);
-        _time = new ClusterTime(_network, _nodes.Select(static pair => pair.Value).Concat(_stopping.Select(static pair => pair.Key)));
+        _time = time ?? new ClusterTime(_network, _nodes.Select(static pair => pair.Value).Concat(_stopping.Select(static pair => pair.Key)));
     }
 
     /// <summary>Gets the clock of the cluster, for code under test that takes a <see cref="TimeProvider"/>.</summary>
@@ -94,11 +94,16 @@ public sealed class GossipTestCluster : IAsyncDisposable
     /// <returns>The cluster.</returns>
     /// <exception cref="GossipOptionsException">An option is not valid.</exception>
     /// <exception cref="ArgumentException">A name is empty, or occurs twice.</exception>
-    public static async Task<GossipTestCluster> StartAsync(
-        IEnumerable<string> names, Action<GossipOptions>? configure, ILoggerFactory? loggerFactory = null, CancellationToken cancellationToken = default)
+    public static Task<GossipTestCluster> StartAsync(
+        IEnumerable<string> names, Action<GossipOptions>? configure, ILoggerFactory? loggerFactory = null, CancellationToken cancellationToken = default) =>
+        StartAsync(names, configure, loggerFactory, time: null, cancellationToken);
+
+    /// <summary>The library's own tests give the time, because they own the thread pool, and so know exactly when the nodes are idle.</summary>
+    internal static async Task<GossipTestCluster> StartAsync(
+        IEnumerable<string> names, Action<GossipOptions>? configure, ILoggerFactory? loggerFactory, IClusterTime? time, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(names);
-        var cluster = new GossipTestCluster([.. names], configure, loggerFactory);
+        var cluster = new GossipTestCluster([.. names], configure, loggerFactory, time);
         try
         {
             foreach (var name in cluster._initialNames)

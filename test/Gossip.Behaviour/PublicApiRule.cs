@@ -8,8 +8,11 @@ internal sealed class PublicApiRule(Assembly tests)
     private const BindingFlags Declared =
         BindingFlags.DeclaredOnly | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static;
 
-    /// <summary>It uses a few internals to play an operator, as for a crash. Without this exception, few tests with faults would be left.</summary>
-    private const string Harness = "LocalCluster";
+    /// <summary>What the test projects share, from version 0.7 on.</summary>
+    private const string Kit = "Gossip.TestKit.dll";
+
+    /// <summary>They use a few internals to play an operator or a machine, as for a crash. Without this exception, few tests with faults would be left.</summary>
+    private static readonly string[] Harnesses = ["LocalCluster", "MemoryNodes", "VirtualRun"];
 
     private readonly Dictionary<MemberInfo, MemberInfo[]> _uses = [];
 
@@ -44,7 +47,7 @@ internal sealed class PublicApiRule(Assembly tests)
     /// <summary>The simulation is made of internals. Tests that read the repository compare the library with their own version's files.</summary>
     private bool IsForbidden(MemberInfo member)
     {
-        if (member.Module.Assembly == tests)
+        if (IsOfTests(member))
         {
             return member is Type { Name: "RepositoryFile" };
         }
@@ -53,6 +56,8 @@ internal sealed class PublicApiRule(Assembly tests)
         var isOurs = module.Contains("Gossip", StringComparison.Ordinal);
         return module == "Gossip.Simulation.dll" || (isOurs && !IsVisible(member));
     }
+
+    private bool IsOfTests(MemberInfo member) => member.Module.Assembly == tests || member.Module.Name == Kit;
 
     private MemberInfo[] UsesOf(MemberInfo member)
     {
@@ -77,8 +82,8 @@ internal sealed class PublicApiRule(Assembly tests)
     /// <summary>Virtual methods count with their type, because no instruction of the test names them. The bodies of async methods are among them.</summary>
     private MemberInfo?[] CodeOf(MemberInfo member) => member switch
     {
-        _ when member.Module.Assembly != tests => [],
-        { DeclaringType.Name: Harness } => [],
+        _ when !IsOfTests(member) => [],
+        _ when Harnesses.Contains(member.DeclaringType?.Name) => [],
         Type { IsTypeDefinition: true } type =>
             [type.BaseType, type.TypeInitializer, .. type.GetInterfaces(), .. type.GetMethods(Declared).Where(static method => method.IsVirtual)],
         MethodBase method => [.. MethodCode.References(method)],

@@ -13,6 +13,7 @@ internal static class Program
             return await ConsoleRunner.Run(arguments);
         }
 
+        SpareThreads.Reserve();
         var type = Type.GetType(typeName, throwOnError: true)!;
         var method = type.GetMethod(methodName, BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static)!;
         var owner = method.IsStatic ? null : Activator.CreateInstance(type);

@@ -44,6 +44,8 @@ internal class StubContext : INodeContext, INodeHooks
 
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
+    public TimeProvider ThreadTime { get; } = VirtualRun.TimeOfTest;
+
     public ILogger Logger { get; set => field = new SafeLogger(value); } = NullLogger.Instance;
 
     public INodeHooks Hooks => this;

@@ -12,13 +12,14 @@ using ZiggyCreatures.Caching.Fusion;
 
 namespace Gossip.WebFarm.Tests;
 
-[Real]
+[Virtual]
 public sealed class FusionCacheTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     [Smoke]
+    [Real]
     public async Task Removal_reaches_the_same_cache_on_another_node_and_no_other_cache()
     {
         await using var cluster = new LocalCluster();
@@ -47,7 +48,7 @@ public sealed class FusionCacheTests
     [Fact]
     public async Task Stalled_node_is_waited_for_once_and_catches_up()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
         using var meter = new Meter("fusion");
         using var sender = new NotificationBus(cluster["a"], cluster["a"].Messages, meter, NullLogger.Instance, cluster.Time);
         using var receiver = new NotificationBus(cluster["b"], cluster["b"].Messages, meter, NullLogger.Instance, cluster.Time);
@@ -66,7 +67,7 @@ public sealed class FusionCacheTests
     [Fact]
     public async Task Node_that_was_cut_off_gets_the_notifications_that_it_missed()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
         using var meter = new Meter("fusion");
         using var sender = new NotificationBus(cluster["a"], cluster["a"].Messages, meter, NullLogger.Instance, cluster.Time);
         using var receiver = new NotificationBus(cluster["b"], cluster["b"].Messages, meter, NullLogger.Instance, cluster.Time);

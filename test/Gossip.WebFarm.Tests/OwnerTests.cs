@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.WebFarm.Tests;
 
-[Real]
+[Virtual]
 public sealed class OwnerTests
 {
     private const int Type = MessageTypeNumber.FirstUser;
@@ -37,7 +37,7 @@ public sealed class OwnerTests
     [Fact]
     public async Task Messages_and_requests_reach_the_owner_also_when_that_is_the_sender()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(["a", "b"], static options => options.Tags.Add("worker"), cancellationToken: Token);
+        await using var cluster = await MemoryNodes.StartAsync(["a", "b"], static options => options.Tags.Add("worker"), cancellationToken: Token);
         await cluster.AddAsync("untagged", static options => options.Tags.Clear(), Token);
         await cluster.UntilAsync(() => cluster.Nodes.Values.All(static node => node.View.GetOwners("worker").Members.Length == 2), cancellationToken: Token);
         foreach (var node in cluster.Nodes.Values)
@@ -61,7 +61,7 @@ public sealed class OwnerTests
     [Fact]
     public async Task Own_handler_fails_and_times_out_as_another_does()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await using var cluster = await MemoryNodes.StartAsync("a");
         var (messages, cancelled) = (cluster["a"].Messages, new TaskCompletionSource());
         await Assert.ThrowsAsync<NoHandlerException>(() => AskAsync(Type));
         messages.HandleRequest(Type, static (_, _) => throw new IOException("no paper"));
@@ -84,7 +84,7 @@ public sealed class OwnerTests
     [InlineData(true)]
     public async Task Inline_handler_replies_and_fails_in_the_same_way_with_middleware_and_without(bool hasMiddleware)
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
         using var middleware = hasMiddleware ? cluster["b"].Messages.Use(static (context, next, token) => next(context, token)) : null;
         var wasInline = false;
         var registration = cluster["b"].Messages.HandleRequestInline(Type, (request, _) =>
@@ -107,7 +107,7 @@ public sealed class OwnerTests
     [Fact]
     public async Task Watch_yields_only_when_the_owners_change()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
         await using var watch = cluster["a"].WatchOwnersAsync("worker", Token).GetAsyncEnumerator(Token);
         Assert.Empty(await NextAsync());
         await cluster["b"].SetMetadataAsync("load", 1, Token);

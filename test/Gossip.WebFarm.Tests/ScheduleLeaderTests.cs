@@ -9,7 +9,7 @@ using Xunit;
 namespace Gossip.WebFarm.Tests;
 
 /// <summary>A schedule passes from one leader to the next.</summary>
-[Real]
+[Virtual]
 public sealed class ScheduleLeaderTests : IAsyncLifetime
 {
     private readonly Meter _meter = new("schedules");
@@ -21,7 +21,7 @@ public sealed class ScheduleLeaderTests : IAsyncLifetime
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    public async ValueTask InitializeAsync() => _cluster = await GossipTestCluster.StartAsync("a", "b");
+    public async ValueTask InitializeAsync() => _cluster = await MemoryNodes.StartAsync("a", "b");
 
     public async ValueTask DisposeAsync()
     {
@@ -81,6 +81,7 @@ public sealed class ScheduleLeaderTests : IAsyncLifetime
     }
 
     [Fact]
+    [Real]
     public async Task Watch_takes_back_the_record_and_then_ends_the_term_off_the_pool()
     {
         var (term, wasUndone) = (new Term(TimeSpan.Zero, _cluster.Time), false);

@@ -13,7 +13,7 @@ using Xunit;
 
 namespace Gossip.WebFarm.Tests;
 
-[Real]
+[Virtual]
 public sealed class ScheduleTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -48,7 +48,7 @@ public sealed class ScheduleTests
     [Fact]
     public async Task Each_occurrence_starts_once_with_a_rising_token_through_a_cut_and_a_crash()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
         using var meter = new Meter("schedules");
         using var pool = new PoolWatch();
         ConcurrentQueue<(string Node, Occurrence Occurrence)> runs = [];
@@ -88,6 +88,7 @@ public sealed class ScheduleTests
 
     [Fact]
     [Smoke]
+    [Real]
     public async Task Failing_job_on_one_node_without_options_runs_again_and_degrades_its_health_check()
     {
         await using var cluster = new LocalCluster();

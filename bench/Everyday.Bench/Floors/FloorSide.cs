@@ -18,7 +18,7 @@ internal sealed class FloorSide : Side
 {
     private readonly Dictionary<Work, Call> _calls = []; // the collector would close the sockets of a forgotten one
     private readonly Dictionary<Work, IFloorWork> _works = [];
-    private readonly WorkChain _callers = new();
+    private readonly WorkChain _callers = new(TimeProvider.System);
     private AgentSettings _settings = null!;
 
     /// <summary>Collects for as long as the process runs.</summary>

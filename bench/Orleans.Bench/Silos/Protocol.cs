@@ -11,20 +11,16 @@ namespace Orleans.Bench.Silos;
 /// <param name="GatewayPort">The port for clients.</param>
 /// <param name="Address">The address of its gossip node.</param>
 /// <param name="Seeds">The nodes that make the table.</param>
-/// <param name="DataDirectory">The directory that keeps its part of the table over a restart, or null for none.</param>
 /// <param name="MissedProbes">How many of Orleans' own probes a silo may miss, or null for Orleans' default.</param>
 /// <param name="Network">The network namespace in which the process runs, or null for that of its parent.</param>
 internal sealed record SiloSettings(
-    string Name, string ClusterId, int SiloPort, int GatewayPort, string Address, string[] Seeds, string? DataDirectory = null, int? MissedProbes = null, string? Network = null)
+    string Name, string ClusterId, int SiloPort, int GatewayPort, string Address, string[] Seeds, int? MissedProbes = null, string? Network = null)
 {
     /// <summary>The argument that starts a program as a silo. Its settings follow as JSON.</summary>
     public const string Argument = "--silo";
 
     /// <summary>The key of the gossip node, or null. A silo with a key runs as in production, with metrics.</summary>
     public string? Key { get; init; }
-
-    /// <summary>The option of that name, or null for the default rule.</summary>
-    public TimeSpan? ReportDeathsAfter { get; init; }
 
     /// <summary>Whether Orleans' <c>EnableConnectionLivenessCheck</c> is off, which makes its probes quicker.</summary>
     public bool IgnoresConnections { get; init; }
@@ -69,15 +65,6 @@ internal static class Verb
     /// <summary>Returns the time when the silo first saw the silo of an address as dead, or null.</summary>
     public const string Death = "death";
 
-    /// <summary>Reads the table, and returns its version.</summary>
-    public const string Read = "read";
-
-    /// <summary>Adds a row of a dead silo to the table, and returns whether it was added.</summary>
-    public const string Write = "write";
-
-    /// <summary>Calls the grain with a key, and returns the address of its silo.</summary>
-    public const string Call = "call";
-
     /// <summary>Returns the number of active silos. Unlike a report, it needs no gossip node.</summary>
     public const string Count = "count";
 
@@ -121,11 +108,9 @@ internal sealed record Answer(int Number, JsonElement? Result, string? Error);
 /// <summary>The address of a silo, and its view of the cluster and the table.</summary>
 /// <param name="Silo">The address.</param>
 /// <param name="View">The state of each silo, by address.</param>
-/// <param name="IsInCharge">Whether its node is the coordinator of the table.</param>
-/// <param name="HasSeat">Whether its node is a voter of the table.</param>
 /// <param name="Acceptors">The number of voters.</param>
 /// <param name="Diagnosis">The problem of the table, or an empty text.</param>
-internal sealed record SiloReport(string Silo, Dictionary<string, string> View, bool IsInCharge, bool HasSeat, int Acceptors, string Diagnosis)
+internal sealed record SiloReport(string Silo, Dictionary<string, string> View, int Acceptors, string Diagnosis)
 {
     public int Active => View.Values.Count(static state => state == "Active");
 }

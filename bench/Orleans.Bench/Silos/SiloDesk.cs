@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using System.Text.Json;
 using Gossip;
 using Gossip.Bench.Machine;
@@ -13,11 +12,9 @@ using Orleans.Placement;
 namespace Orleans.Bench.Silos;
 
 /// <summary>Runs the commands of a silo.</summary>
-internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo, IClusterMembershipService membership, IMembershipTable table, IGrainFactory grains, DeathWatch deaths)
+internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo, IClusterMembershipService membership, IGrainFactory grains, DeathWatch deaths)
 {
-    private const int NoPort = 1;
     private static readonly TimeSpan CallAgain = TimeSpan.FromMilliseconds(250);
-    private static int _lastGeneration;
 
     public async Task<Answer> AnswerAsync(Command command)
     {
@@ -35,9 +32,6 @@ internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo
     {
         Verb.Report => await ReportAsync(),
         Verb.Death => deaths.Find(command.Word),
-        Verb.Read => (await table.ReadAllAsync(CancellationToken.None)).Version.Version,
-        Verb.Write => await WriteAsync(),
-        Verb.Call => await grains.GetGrain<IPlaceGrain>(long.Parse(command.Word, CultureInfo.InvariantCulture)).WhereAsync(),
         Verb.Count => membership.CurrentSnapshot.Members.Values.Count(static member => member.Status == SiloStatus.Active),
         Verb.CallAll => (await Task.WhenAll(Enumerable.Range(0, NumberOf(command)).Select(CallUntilAnsweredAsync))).Distinct(StringComparer.Ordinal).Count(),
         Verb.CallNew => await FirstCalls.CallAsync(grains, command.Word),
@@ -84,25 +78,8 @@ internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo
         return new SiloReport(
             silo.SiloAddress.ToParsableString(),
             membership.CurrentSnapshot.Members.Values.ToDictionary(static member => member.SiloAddress.ToParsableString(), static member => member.Status.ToString()),
-            status.IsCoordinator,
-            status.IsVoter,
             status.Voters.Length,
             status.Diagnosis);
-    }
-
-    private async Task<bool> WriteAsync()
-    {
-        var read = await table.ReadAllAsync(CancellationToken.None);
-        var entry = new MembershipEntry
-        {
-            SiloAddress = SiloAddress.New(new IPEndPoint(IPAddress.Loopback, NoPort), Interlocked.Increment(ref _lastGeneration)),
-            Status = SiloStatus.Dead,
-            HostName = "nobody",
-            SiloName = "nobody",
-            StartTime = DateTime.UtcNow,
-            IAmAliveTime = DateTime.UtcNow,
-        };
-        return await table.InsertRowAsync(entry, read.Version.Next(), CancellationToken.None);
     }
 }
 

@@ -101,14 +101,8 @@ internal static class SiloHost
     private static ISiloBuilder UseGossip(ISiloBuilder silo, SiloSettings settings) => silo.AddGossipHandler<PriceHandler>().AddGossipHandler<NoteHandler>().UseGossipClustering(options =>
     {
         options.BindAddress = settings.Address;
-        options.Table!.DataDirectory = settings.DataDirectory;
         options.Tags.Add(PriceSender.Tag);
         Array.ForEach(settings.Seeds, options.Seeds.Add);
-        if (settings.ReportDeathsAfter is { } after)
-        {
-            options.ReportDeathsAfter = after;
-        }
-
         if (settings.Key is { } key)
         {
             options.EncryptionKeys.Add(key);

@@ -24,17 +24,15 @@ internal sealed class SiloProcess : IAsyncDisposable
     private int _lastNumber;
     private volatile bool _hasEnded;
 
-    private SiloProcess(SiloSettings settings, Process process, Action<string>? onLog)
+    private SiloProcess(SiloSettings settings, Process process)
     {
         (Settings, _process) = (settings, process);
-        _reading = Task.WhenAll(Task.Run(ReadAsync), Task.Run(() => ReadLogAsync(onLog)));
+        _reading = Task.WhenAll(Task.Run(ReadAsync), Task.Run(ReadLogAsync));
     }
 
     public SiloSettings Settings { get; }
 
     public int ProcessId => _process.Id;
-
-    public bool HasEnded => _process.HasExited;
 
     /// <summary>Gets the log of the silo, with warnings and errors.</summary>
     public string Log
@@ -48,13 +46,10 @@ internal sealed class SiloProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts a silo.</summary>
-    /// <param name="program">The assembly of this program.</param>
-    /// <param name="settings">The settings of the silo.</param>
-    /// <param name="onLog">Gets each line of its log.</param>
-    public static SiloProcess Start(string program, SiloSettings settings, Action<string>? onLog = null)
+    /// <summary>Starts a silo with this program.</summary>
+    public static SiloProcess Start(SiloSettings settings)
     {
-        string[] command = ["dotnet", "exec", program, SiloSettings.Argument, JsonSerializer.Serialize(settings)];
+        string[] command = ["dotnet", "exec", typeof(SiloProcess).Assembly.Location, SiloSettings.Argument, JsonSerializer.Serialize(settings)];
         command = settings.Network is { } network ? ["ip", "netns", "exec", network, .. command] : command;
         var start = new ProcessStartInfo(command[0], command[1..])
         {
@@ -62,11 +57,8 @@ internal sealed class SiloProcess : IAsyncDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        return new SiloProcess(settings, Process.Start(start)!, onLog);
+        return new SiloProcess(settings, Process.Start(start)!);
     }
-
-    /// <summary>Starts a silo with this program.</summary>
-    public static SiloProcess Start(SiloSettings settings) => Start(typeof(SiloProcess).Assembly.Location, settings);
 
     /// <summary>Sends a command, and returns its result.</summary>
     /// <exception cref="InvalidOperationException">The command failed, with its error as the message, or the process has ended.</exception>
@@ -182,11 +174,10 @@ internal sealed class SiloProcess : IAsyncDisposable
         }
     }
 
-    private async Task ReadLogAsync(Action<string>? onLog)
+    private async Task ReadLogAsync()
     {
         while (await _process.StandardError.ReadLineAsync() is { } text)
         {
-            onLog?.Invoke(text);
             lock (_log)
             {
                 _log.AppendLine(text);

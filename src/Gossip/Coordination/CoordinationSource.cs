@@ -34,7 +34,7 @@ internal static class CoordinationSourceExtensions
         await node.WaitUntilStartedAsync(static _ => true, cancellationToken).ConfigureAwait(false);
         while (!await IsAvailableAsync(source, cancellationToken).ConfigureAwait(false))
         {
-            await Task.Delay(RetryDelay, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(RetryDelay, node.TimeProvider, cancellationToken).ConfigureAwait(false);
         }
 
         var coordination = await source(cancellationToken).ConfigureAwait(false);

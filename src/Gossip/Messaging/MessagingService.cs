@@ -59,8 +59,8 @@ internal sealed class MessagingService : INodeService
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
         _invocation = new HandlerInvocation(host, Pipeline, Hosted, Sender.Readers, compression, Sender.Parts, maxMessageSize, stopped, Counters, Instruments);
         var libraryLimits = new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency, HandlerBytes = MessageLimits.DefaultHandlerBytes };
-        _dispatcher = new HandlerDispatcher(Overload, _invocation.RunAsync) { DescribeNode = () => silos.Audience.Describe(host.Self) };
-        _libraryDispatcher = new HandlerDispatcher(new OverloadRule(libraryLimits, Overload.LetsMessagesWait), _invocation.RunAsync);
+        _dispatcher = new HandlerDispatcher(Overload, host.ThreadTime, _invocation.RunAsync) { DescribeNode = () => silos.Audience.Describe(host.Self) };
+        _libraryDispatcher = new HandlerDispatcher(new OverloadRule(libraryLimits, Overload.LetsMessagesWait), host.ThreadTime, _invocation.RunAsync);
         var sweeper = Overload.LetsMessagesWait ? new QueueSweeper(_dispatcher, _invocation, host.TimeProvider) : null;
         Queue = new HandlerQueue(host, _dispatcher, _invocation, Counters, stopTimeout) { Sweeper = sweeper };
         Handlers = new HandlerTable(Queue, types);

@@ -54,6 +54,7 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         var time = options.Machine?.Time ?? timeProvider ?? TimeProvider.System;
         _context = new NodeContext((loggerFactory ?? NullLoggerFactory.Instance).CreateLogger("Gossip"), time, meterFactory)
         {
+            ThreadTime = options.Machine?.Time ?? TimeProvider.System,
             SpreadsFacts = !options.Client,
             MayRelay = options.Tls is null,
         };

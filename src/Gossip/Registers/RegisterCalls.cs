@@ -3,12 +3,12 @@ using Gossip.Agreement;
 namespace Gossip.Registers;
 
 /// <summary>Passes reads, changes and turns to a register's engine, and completes each one when the engine's output has its ticket.</summary>
-internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, AgreementSetup setup, AgreementPump pump)
+internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, AgreementSetup setup, AgreementPump pump, TimeProvider threadTime)
 {
     private readonly Dictionary<long, PendingCall> _calls = [];
     private readonly Dictionary<long, Action<ClientResult>> _changeCallbacks = [];
     private readonly Dictionary<long, TurnHandle> _turns = [];
-    private readonly ResumingCallers _callers = new(pump.RunHere);
+    private readonly ResumingCallers _callers = new(threadTime, pump.RunHere);
     private long _lastTicket;
 
     /// <summary>Makes a call that <paramref name="begin"/> passes to the engine with the time and a ticket. Throws unless the call is done.</summary>

@@ -6,10 +6,11 @@ namespace Gossip.Registers;
 /// Resumes the callers whose results have arrived, and lets their next calls leave together. Otherwise each of the callers that one round has served would run
 /// the pump alone, send its own packet, and begin a round for a single change. Thread-safe.
 /// </summary>
+/// <param name="threadTime">See <see cref="Runtime.INodeContext.ThreadTime"/>.</param>
 /// <param name="runPump">Runs the pump if it has work.</param>
-internal sealed class ResumingCallers(Action runPump)
+internal sealed class ResumingCallers(TimeProvider threadTime, Action runPump)
 {
-    private readonly WorkChain _chain = new(afterBurst: runPump);
+    private readonly WorkChain _chain = new(threadTime, afterBurst: runPump);
 
     public void Add(IChainedWork caller) => _chain.Add(caller);
 

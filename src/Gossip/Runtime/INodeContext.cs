@@ -43,6 +43,9 @@ internal interface INodeContext
 
     TimeProvider TimeProvider { get; }
 
+    /// <summary>The clock that times the work of threads. It is the real one, also in a node with a virtual clock, unless the machine is simulated.</summary>
+    TimeProvider ThreadTime { get; }
+
     /// <summary>The logger of the node. It never throws.</summary>
     ILogger Logger { get; }
 

@@ -28,6 +28,8 @@ internal sealed class NodeContext : INodeContext
 
     public GossipNodeState State => _state;
 
+    public TimeProvider ThreadTime { get; init; } = TimeProvider.System;
+
     public NodeRuntime? RuntimeOrNull => _runtime;
 
     public NodeRuntime Runtime => _runtime ?? throw new GossipStateException("This operation", _state);

@@ -11,7 +11,7 @@ using Xunit;
 namespace Gossip.Tests.Api;
 
 /// <summary>Users can create every status, result, event and exception in their tests, and return all but exceptions from a web endpoint.</summary>
-[Real]
+[Virtual]
 public sealed partial class ResultTypeTests
 {
     /// <summary>The public types that are no results: services, the arguments of calls, and the event that holds the options.</summary>
@@ -54,7 +54,7 @@ public sealed partial class ResultTypeTests
     [Fact]
     public async Task Results_of_a_running_node_are_written_as_JSON()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(["a", "b"], static options => options.Table = new TableOptions(), cancellationToken: Token);
+        await using var cluster = await MemoryNodes.StartAsync(["a", "b"], static options => options.Table = new TableOptions(), cancellationToken: Token);
         var node = cluster["a"];
         using var held = await cluster.RunAsync(node.Locks.AcquireAsync("job", Token), Token);
         var failed = await cluster.RunAsync(node.Messages.RequestEachAsync(Target.All, 200, MessagePayload.Empty, cancellationToken: Token).SingleAsync(Token).AsTask(), Token);

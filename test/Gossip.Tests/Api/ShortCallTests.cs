@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Api;
 
 /// <summary>The calls that a new user tries first: without options, and without type numbers.</summary>
-[Real]
+[Virtual]
 public sealed class ShortCallTests
 {
     private const int Ask = 200;
@@ -103,7 +103,7 @@ public sealed class ShortCallTests
     [Fact]
     public async Task Members_of_a_test_cluster_stand_for_silos()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
         foreach (var (name, node) in cluster.Nodes)
         {
             node.Messages.HandleRequest<AskName, string>((_, _, _) => ValueTask.FromResult(name));
@@ -135,7 +135,7 @@ public sealed class ShortCallTests
     [Fact]
     public async Task Publication_needs_no_registered_type()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
         List<object> heard = [];
         await SubscribeAsync<string>("text");
         await SubscribeAsync<int>("number");
@@ -191,7 +191,7 @@ public sealed class ShortCallTests
         Assert.Equal("7", rows[1].Etag);
     }
 
-    private static Task<GossipTestCluster> StartAsync(params string[] more) => GossipTestCluster.StartAsync(
+    private static Task<GossipTestCluster> StartAsync(params string[] more) => MemoryNodes.StartAsync(
         ["a", "b", .. more],
         static options =>
         {

@@ -4,7 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Codecs;
 
 /// <summary>The choice of the codec for a message, and the error when the receiver lacks it.</summary>
-[Real]
+[Virtual]
 public sealed class CodecChoiceTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -7,7 +7,7 @@ namespace Gossip.Tests.Codecs;
 
 /// <summary>Mutated payloads throw only PayloadException, and allocate no more than their size allows.</summary>
 [Long(IsPatient = true, IsSampled = true)]
-[Real]
+[Virtual]
 public sealed class CodecFuzzTests
 {
     /// <summary>A message of an error, with the place where it was thrown, and what a list takes when it grows.</summary>

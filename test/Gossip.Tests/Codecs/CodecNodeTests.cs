@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Codecs;
 
 /// <summary>Codecs and compression of a <c>MessagePayload</c> between real nodes.</summary>
-[Real]
+[Virtual]
 public sealed class CodecNodeTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

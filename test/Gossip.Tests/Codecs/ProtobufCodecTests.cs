@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Codecs;
 
-[Real]
+[Virtual]
 public sealed class ProtobufCodecTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -11,7 +11,7 @@ namespace Gossip.Tests.Compatibility;
 
 /// <summary>Nodes of a released version and of this one are one cluster: a running one can be upgraded node by node.</summary>
 [Long]
-public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<ReleasedBuild>
+public sealed class MixedClusterTests
 {
     private const string Released = "aaeff4e"; // version 0.1
     private const string ReleasedWithStore = "09ecb2bd"; // version 0.2
@@ -34,7 +34,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     [Fact]
     public async Task Released_and_current_nodes_share_messages_topics_and_the_table()
     {
-        var assembly = await source.GetAssemblyAsync(Released);
+        var assembly = await ReleasedSource.BuildAsync(Released);
         foreach (var key in new[] { "", GossipKeys.Generate() })
         {
             await using var cluster = new LocalCluster();
@@ -65,7 +65,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     [InlineData(ReleasedWithLifelines)]
     public async Task Released_nodes_share_locks_and_the_store_and_are_replaced_one_by_one(string commit)
     {
-        var (assembly, key) = (await source.GetAssemblyAsync(commit), GossipKeys.Generate());
+        var (assembly, key) = (await ReleasedSource.BuildAsync(commit), GossipKeys.Generate());
         await using var cluster = new LocalCluster();
         await using var first = await ReleasedNode.StartAsync(assembly, cluster.Name, key);
         await using var second = await ReleasedNode.StartAsync(assembly, cluster.Name, key, first.Address);
@@ -111,7 +111,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     [InlineData(ReleasedWithLifelines, true)]
     public async Task Released_client_that_has_only_joined_answers_in_the_format_it_announced(string commit, bool hasLanes)
     {
-        var assembly = await source.GetAssemblyAsync(commit);
+        var assembly = await ReleasedSource.BuildAsync(commit);
         await using var cluster = new LocalCluster();
         await using var first = await ReleasedNode.StartAsync(assembly, cluster.Name, "");
         var ours = await StartAsync(cluster, "", first.Address, []);
@@ -129,7 +129,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     [InlineData(ReleasedWithLifelines, DateTimeKind.Unspecified)]
     public async Task Request_and_reply_keep_the_form_of_Orleans_from_0_5_on(string commit, DateTimeKind expected)
     {
-        var assembly = await source.GetAssemblyAsync(commit);
+        var assembly = await ReleasedSource.BuildAsync(commit);
         await using var cluster = new LocalCluster();
         await using var released = await ReleasedNode.StartAsync(assembly, cluster.Name, "");
         var ours = await StartAsync(cluster, "", released.Address, []);
@@ -145,7 +145,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     public async Task Voters_evict_as_0_3_does_until_its_last_one_has_stopped()
     {
         await using var cluster = new LocalCluster();
-        await using var old = await ReleasedNode.StartAsync(await source.GetAssemblyAsync(ReleasedWithShares), cluster.Name, "");
+        await using var old = await ReleasedNode.StartAsync(await ReleasedSource.BuildAsync(ReleasedWithShares), cluster.Name, "");
         GossipNode[] ours = [await StartAsync(cluster, "", old.Address, []), await StartAsync(cluster, "", old.Address, [])];
         await ours[0].Store.SetAsync("cache/first", "own", new() { TimeToLive = TimeSpan.FromHours(1) }, Token);
         await Awaiting.UntilAsync(async () => await ours[0].GetCoordinationStatusAsync(Token) is { Voters.Length: Voters, MissingVoters: 0 });
@@ -176,7 +176,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
     [InlineData(ReleasedWithLifelines)]
     public async Task Released_and_current_listed_nodes_heal_together_with_their_store(string commit)
     {
-        var old = await source.GetAssemblyAsync(commit);
+        var old = await ReleasedSource.BuildAsync(commit);
         var today = ListedPods.Today;
 
         await Task.WhenAll(LoseTwoOfThreeAsync(old, old), LoseTwoOfThreeAsync(old, today), LoseTwoOfThreeAsync(today, old));
@@ -199,7 +199,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
 
     [Fact]
     public async Task Released_node_follows_the_fallback_from_UDP() =>
-        await NetworkNamespace.RunAsync(typeof(MixedClusterTests), nameof(Behind_a_firewall), argument: await source.GetAssemblyAsync(Released));
+        await NetworkNamespace.RunAsync(typeof(MixedClusterTests), nameof(Behind_a_firewall), argument: await ReleasedSource.BuildAsync(Released));
 
     internal static async Task Behind_a_firewall()
     {
@@ -369,6 +369,7 @@ public sealed class MixedClusterTests(ReleasedBuild source) : IClassFixture<Rele
         }
 
         configure(options);
+        options.Table?.OperationTimeout = Awaiting.Silence;
     });
 
     private static ValueTask Hear(ConcurrentQueue<string> heard, Note note)

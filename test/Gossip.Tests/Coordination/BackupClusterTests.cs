@@ -5,7 +5,7 @@ using static Gossip.Tests.Coordination.BackupFormatTests;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Backups of real nodes: an export while others write, an import of large values, and a cold copy of all data directories.</summary>
-[Real]
+[Virtual]
 public sealed class BackupClusterTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

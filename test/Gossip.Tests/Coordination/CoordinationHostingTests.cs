@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Tests how <c>LockStoreOpener</c> creates and opens the lock store on real nodes.</summary>
-[Real]
+[Virtual]
 public sealed class CoordinationHostingTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -60,6 +60,7 @@ public sealed class CoordinationHostingTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Real]
     public async Task Leases_read_the_boot_clock_unless_the_user_gives_a_clock(bool isSystemClock)
     {
         await using var cluster = new LocalCluster();
@@ -133,6 +134,7 @@ public sealed class CoordinationHostingTests
 
     /// <summary>Some watches begin while the node stops, and read before the watches learn of it.</summary>
     [Fact]
+    [Real]
     public async Task Many_watches_end_with_their_node()
     {
         const int Watches = 1000;

@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Real nodes with a store that fits no frame.</summary>
-[Real]
+[Virtual]
 public sealed class LargeStoreTests
 {
     private const int Values = 6;
@@ -14,6 +14,7 @@ public sealed class LargeStoreTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Real]
     public async Task Voters_are_replaced_one_by_one_while_writes_go_on()
     {
         await using var nodes = await CoordinationNodes.StartAsync();

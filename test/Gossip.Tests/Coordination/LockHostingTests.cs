@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Locks on real nodes, where <c>NodeLocks</c> completes the requests.</summary>
-[Real]
+[Virtual]
 public sealed class LockHostingTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -36,7 +36,7 @@ public sealed class LockHostingTests
         var waiting = CoordinationNodes.LockAsync(nodes.Nodes.First(node => node != coordinator));
         await nodes.KillAsync(coordinator);
         Assert.True(first.Lost.IsCancellationRequested);
-        var second = await waiting.WaitAsync(TimeSpan.FromMinutes(1), Token); // TakeoverTests measures the time that it takes
+        var second = await waiting.WaitAsync(TimeSpan.FromMinutes(1), VirtualRun.TimeOfTest, Token); // TakeoverTests measures the time that it takes
         Assert.True(second.Token > first.Token);
     }
 
@@ -102,6 +102,7 @@ public sealed class LockHostingTests
 
     /// <summary>The pump publishes a view, and then tells the registers. It is held between the two here.</summary>
     [Fact]
+    [Real]
     public async Task Status_and_recovery_know_a_death_as_soon_as_the_view_shows_it()
     {
         await using var nodes = await CoordinationNodes.StartAsync();

@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>A node that stops or leaves while its application uses a lock.</summary>
-[Real]
+[Virtual]
 public sealed class LockStopTests
 {
     private readonly TaskCompletionSource _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);

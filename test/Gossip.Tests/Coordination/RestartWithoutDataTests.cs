@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Voters without data directories restart, so the lock store is replaced, while a client keeps running.</summary>
-[Real]
+[Virtual]
 public sealed class RestartWithoutDataTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -10,7 +10,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>The step to a large store and the reports of its usage, on whole nodes in virtual time. An outdated node here only announces fewer features.</summary>
-[Real]
+[Virtual]
 public sealed class StoreGrowthTests
 {
     internal const NodeFeatures Outdated = NodeFeatures.All & ~NodeFeatures.LargeStore;
@@ -25,7 +25,7 @@ public sealed class StoreGrowthTests
     public async Task Store_grows_only_when_a_write_needs_it()
     {
         using var log = new LogLines();
-        await using var cluster = await GossipTestCluster.StartAsync(["a"], null, log, Token);
+        await using var cluster = await MemoryNodes.StartAsync(["a"], null, log, Token);
 
         await WriteAsync(cluster, "a", "small", Small, count: 43);
         var usage = await UsageAsync(cluster, "a", static _ => true);
@@ -41,7 +41,7 @@ public sealed class StoreGrowthTests
     [Fact]
     public async Task Own_entries_in_the_prefix_of_the_cache_outgrow_it_on_all_voters()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
         var expiring = new SetOptions { TimeToLive = TimeSpan.FromHours(1) };
         await cluster.RunAsync(Task.WhenAll(Enumerable.Range(0, 6).Select(i => cluster["a"].Store.SetAsync($"cache/{i}", new byte[MiB], expiring, Token))), Token);
 
@@ -56,7 +56,7 @@ public sealed class StoreGrowthTests
     [Fact]
     public async Task Client_commits_the_largest_transaction_to_three_voters()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
         var client = await cluster.AddAsync("client", static options => options.Client = true, Token);
         var sizes = new[] { MiB, MiB, StoreTransaction.MaxSize - (2 * MiB) - (3 * (1 + CoordinationLimits.Overhead)) };
 
@@ -69,7 +69,7 @@ public sealed class StoreGrowthTests
     [Fact]
     public async Task Outdated_member_keeps_the_old_limits_and_is_named()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await using var cluster = await MemoryNodes.StartAsync("a");
         await AddOutdatedAsync(cluster, "old", static options => options.Table = null);
 
         var value = await Assert.ThrowsAsync<CoordinationLimitException>(() => WriteAsync(cluster, "a", "large", Small + 1));
@@ -90,7 +90,7 @@ public sealed class StoreGrowthTests
     [Fact]
     public async Task Outdated_client_of_a_voter_keeps_the_store_small()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await using var cluster = await MemoryNodes.StartAsync("a");
         await cluster.AddAsync("writer", static options => options.Client = true, Token);
         await cluster.AddAsync("old", static options => (options.Client, options.Features) = (true, Outdated), Token);
         await WriteAsync(cluster, "old", "small", 1);
@@ -104,7 +104,7 @@ public sealed class StoreGrowthTests
     [Fact]
     public async Task Outdated_voter_keeps_the_store_small_while_it_is_dead()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(
+        await using var cluster = await MemoryNodes.StartAsync(
             ["a", "b", "old"], static options => options.Features = options.NodeId == "old" ? Outdated : NodeFeatures.All, cancellationToken: Token);
         await WriteAsync(cluster, "a", "small", 1);
         await cluster.UntilAsync(() => cluster["a"].Coordination.Host!.Agreement.Voters?.Acceptors.Length == 3, cancellationToken: Token);
@@ -120,7 +120,7 @@ public sealed class StoreGrowthTests
     public async Task Outdated_members_get_no_vote_on_a_large_store_and_are_reported()
     {
         using var log = new LogLines();
-        await using var cluster = await GossipTestCluster.StartAsync(["a"], null, log, Token);
+        await using var cluster = await MemoryNodes.StartAsync(["a"], null, log, Token);
         await WriteAsync(cluster, "a", "large", Small + 1);
 
         await AddOutdatedAsync(cluster, "old1");
@@ -138,7 +138,7 @@ public sealed class StoreGrowthTests
     [Fact]
     public async Task Lock_that_meets_a_full_store_makes_it_large()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await using var cluster = await MemoryNodes.StartAsync("a");
         await WriteAsync(cluster, "a", "small", Small, count: 43);
 
         for (var i = 0; i < 600; i++)
@@ -152,7 +152,7 @@ public sealed class StoreGrowthTests
     [Fact]
     public async Task Nearly_full_share_degrades_every_node_and_shows_in_the_metrics()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("measured-voter");
+        await using var cluster = await MemoryNodes.StartAsync("measured-voter");
         await cluster.AddAsync("measured-reader", static options => options.Table!.Votes = false, Token);
         await WriteAsync(cluster, "measured-voter", "orleans/state/", MiB, count: 42);
         await UsageAsync(cluster, "measured-reader", static usage => usage.Shares.Any(static share => share is { Name: "grain-state", Percent: 79 }));

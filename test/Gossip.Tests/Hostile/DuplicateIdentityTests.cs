@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>Tests two running processes with the same node id. The first keeps it, the second is refused, and both log the cause.</summary>
-[Real]
+[Virtual]
 public sealed class DuplicateIdentityTests
 {
     private const string Id = "01960f9b72ca7a519efa47c12f42a138";

@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>A refused join leaves no member behind on either side.</summary>
-[Real]
+[Virtual]
 public sealed class JoinRefusalTests
 {
     private const long Token = 7;

@@ -9,7 +9,7 @@ namespace Gossip.Tests.Hostile;
 
 /// <summary>Fuzzes the receiver of application messages. The memory for a packet is bounded, and packets of another cluster reach no handler.</summary>
 [Long(IsPatient = true, IsSampled = true)]
-[Real]
+[Virtual]
 public sealed class MessagingMutationTests
 {
     /// <summary>A message that is taken has a context, headers and a window. Now and then the table of windows, which has a cap, doubles for it.</summary>

@@ -1,13 +1,11 @@
 using System.Diagnostics;
-using Gossip.Tests.Performance;
 using Microsoft.Extensions.Logging;
 using Xunit;
 
 namespace Gossip.Tests.Messaging;
 
 /// <summary>An exception from the transport, the log provider or a trace listener costs no message and no handler slot. A client that disconnected costs no memory.</summary>
-[Collection(MeasuredAlone.Name)] // a listener changes how all nodes of the process send and handle
-[Real]
+[Virtual]
 public class ContainmentTests
 {
     private const int Type = TestCluster.Type;

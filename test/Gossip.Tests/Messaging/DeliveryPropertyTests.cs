@@ -7,7 +7,7 @@ namespace Gossip.Tests.Messaging;
 /// <summary>
 /// The delivery guarantees under random network faults. The first two seeds have nodes without lanes, which send through <c>LegacySender</c>.
 /// </summary>
-[Real]
+[Virtual]
 public class DeliveryPropertyTests
 {
     private const int Type = TestCluster.Type;

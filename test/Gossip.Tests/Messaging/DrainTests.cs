@@ -2,7 +2,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging;
 
-[Real]
+[Virtual]
 public class DrainTests
 {
     private const int Type = TestCluster.Type;
@@ -36,6 +36,7 @@ public class DrainTests
     }
 
     [Fact]
+    [Real]
     public async Task Draining_waits_for_an_inline_handler_and_sends_its_answer()
     {
         var cluster = TestCluster.Of(2);

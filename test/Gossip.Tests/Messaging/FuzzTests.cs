@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging;
 
-[Real]
+[Virtual]
 public class FuzzTests
 {
     private const int Rounds = 100_000;

@@ -1,14 +1,12 @@
 using System.Diagnostics;
 using Gossip.Messaging;
 using Gossip.Tests.Node;
-using Gossip.Tests.Performance;
 using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Gossip.Tests.Messaging;
 
-[Collection(MeasuredAlone.Name)] // a listener changes how all nodes of the process send and handle
-[Real]
+[Virtual]
 public sealed class GossipTracingTests
 {
     private const int TextType = 300;

@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging;
 
 /// <summary>Metrics count every call, and record a sample of the durations.</summary>
-[Real]
+[Virtual]
 public sealed class MessageSeriesTests : IDisposable
 {
     private const int Type = TestCluster.Type, Count = 4000;

@@ -12,16 +12,12 @@ internal sealed class TestCluster
 
     private const int FirstPort = 10_000;
 
-    /// <summary>How often the clock waits for a busy node before it takes a step. There is a limit, because a handler may block its thread on purpose.</summary>
-    private const int BusyWaits = 200;
-
-    /// <summary>How often in a row the nodes must be found idle after a packet. A thread shows no work between taking it from the pool and beginning it.</summary>
-    private const int IdleWaits = 3;
-
-    /// <summary>A far timer is approached in steps, because another thread may be about to set a nearer one, such as that of the next attempt.</summary>
+    /// <summary>A far timer is approached in steps, because a real thread may be about to set a nearer one, such as that of the next attempt.</summary>
     private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(1);
 
-    private readonly TestThreads _threads = TestThreads.OfThisTest();
+    /// <summary>Null in virtual time, where the only thread shows whether work is left.</summary>
+    private readonly TestThreads? _threads = VirtualRun.Current is null ? TestThreads.OfThisTest() : null;
+
     private long _version;
 
     public TestCluster(int seed = 1) => Network = new TestNetwork(seed);
@@ -112,22 +108,47 @@ internal sealed class TestCluster
         await RunUntil(condition);
     }
 
-    public async Task RunUntil(Func<bool> condition)
+    public Task RunUntil(Func<bool> condition) => _threads is null ? RunAloneAsync(condition) : RunBesideThreadsAsync(_threads, condition);
+
+    private async Task RunAloneAsync(Func<bool> condition)
     {
+        var pool = VirtualRun.Current!.Clock;
+        while (!condition())
+        {
+            TestContext.Current.CancellationToken.ThrowIfCancellationRequested();
+            if (TryCarry())
+            {
+                continue;
+            }
+
+            await pool.WhenQuietAsync();
+            if (!condition() && !TryCarry())
+            {
+                Assert.False(HoldsTime, "The condition waits for the clock, which this test holds.");
+                Clock.AdvanceToNext(LongestStep);
+            }
+        }
+    }
+
+    /// <summary>For the tests whose subject is threads. It can only guess when the nodes are idle.</summary>
+    private async Task RunBesideThreadsAsync(TestThreads threads, Func<bool> condition)
+    {
+        const int BusyWaits = 200; // a handler may block its thread on purpose
+        const int IdleWaits = 3; // a thread shows no work between taking it from the pool and beginning it
         var (idle, busy) = (0, 0);
         while (true)
         {
             // First, so that the checks below see all that another thread did before it ended.
             var hasHandlers = Nodes.Any(static node => node.Messages.Service.RunningHandlers > node.Hanging);
             var isBusy = Network.IsEmpty
-                && (Nodes.Any(static node => node.Messages.Service.IsBusy || node.Messages.Service.IsResumingCallers) || _threads.HasOtherWork);
+                && (Nodes.Any(static node => node.Messages.Service.IsBusy || node.Messages.Service.IsResumingCallers) || threads.HasOtherWork);
             if (condition())
             {
                 return;
             }
 
             TestContext.Current.CancellationToken.ThrowIfCancellationRequested();
-            if (Nodes.Any(static node => node.DoDeferred()) || Network.Step())
+            if (TryCarry())
             {
                 (idle, busy) = (0, 0);
                 continue;
@@ -144,6 +165,8 @@ internal sealed class TestCluster
             (idle, busy) = (IdleWaits - 1, 0);
         }
     }
+
+    private bool TryCarry() => Nodes.Any(static node => node.DoDeferred()) || Network.Step();
 
     private TestNode Add(NodeInstance instance, int number, string[] tags, MessagingOptions? options)
     {

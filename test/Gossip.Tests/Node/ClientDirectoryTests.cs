@@ -9,7 +9,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Tests the list of a member's clients, and its events.</summary>
-[Real]
+[Virtual]
 public sealed class ClientDirectoryTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -51,7 +51,7 @@ public sealed class ClientDirectoryTests
     public async Task Every_member_that_a_client_sends_to_lists_it_and_no_member()
     {
         string[] members = ["a", "b", "c", "d", "e", "f", "g"]; // more than its seeds and its contact
-        await using var cluster = await GossipTestCluster.StartAsync(members);
+        await using var cluster = await MemoryNodes.StartAsync(members);
         var client = await cluster.AddAsync("client", options => OnlySeed(options, cluster["a"]), Token);
         await cluster.RunAsync(client.Messages.SendAsync(Target.All, MessageTypeNumber.FirstUser, MessagePayload.Empty, Token).AsTask(), Token);
 
@@ -63,7 +63,7 @@ public sealed class ClientDirectoryTests
     [Fact]
     public async Task Contact_that_a_client_has_not_joined_through_sends_on_a_lane()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
         var client = await cluster.AddAsync("client", options => OnlySeed(options, cluster["a"]), Token);
         await cluster.UntilAsync(() => client.View.Find(cluster["b"].Id) is not null, cancellationToken: Token);
         cluster.Cut("a");
@@ -79,7 +79,7 @@ public sealed class ClientDirectoryTests
     [Fact]
     public async Task Cut_client_is_removed_and_returns()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await using var cluster = await MemoryNodes.StartAsync("a");
         await cluster.AddAsync("client", options => OnlySeed(options, cluster["a"]), Token);
         await cluster.UntilAsync(() => cluster["a"].Clients.Count == 1, cancellationToken: Token);
 
@@ -93,7 +93,7 @@ public sealed class ClientDirectoryTests
     [Fact]
     public async Task Contact_removes_a_silent_client_whose_connection_stays_open()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await using var cluster = await MemoryNodes.StartAsync("a");
         var client = await cluster.AddAsync("client", options => OnlySeed(options, cluster["a"]), Token);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(30), Token);
         Assert.Single(cluster["a"].Clients);
@@ -108,7 +108,7 @@ public sealed class ClientDirectoryTests
     [Fact]
     public async Task Client_stays_reachable_when_the_newer_of_two_connections_closes()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await using var cluster = await MemoryNodes.StartAsync("a");
         var client = await cluster.AddAsync("client", options => OnlySeed(options, cluster["a"]), Token);
         var links = cluster["a"].Runtime.Pump.Links;
         await cluster.UntilAsync(() => cluster["a"].Clients.Count == 1, cancellationToken: Token);

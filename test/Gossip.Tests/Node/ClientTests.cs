@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Nodes that talk to a cluster without being members of it.</summary>
-[Real]
+[Virtual]
 public class ClientTests
 {
     private const int Type = MessageTypeNumber.FirstUser;
@@ -29,6 +29,7 @@ public class ClientTests
     }
 
     [Fact]
+    [Real]
     public async Task Client_sends_messages_requests_and_broadcasts()
     {
         await using var cluster = await LocalCluster.StartAsync(3);
@@ -168,6 +169,7 @@ public class ClientTests
     }
 
     [Fact]
+    [Real]
     public async Task Client_reads_and_writes_the_table_without_a_vote()
     {
         await using var cluster = new LocalCluster();

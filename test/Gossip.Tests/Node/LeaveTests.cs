@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node;
 
-[Real]
+[Virtual]
 public class LeaveTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Every message that a node sends or handles passes its middleware in the order of registration.</summary>
-[Real]
+[Virtual]
 public sealed class MiddlewareOfEveryVerbTests
 {
     private const int Type = 300;

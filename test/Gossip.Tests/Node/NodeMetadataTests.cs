@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Tags and metadata that change at run time.</summary>
-[Real]
+[Virtual]
 public class NodeMetadataTests
 {
     private const int LargeValue = 40_000;
@@ -37,6 +37,7 @@ public class NodeMetadataTests
     }
 
     [Fact]
+    [Real]
     public async Task Tag_with_a_comma_is_one_tag_and_logged()
     {
         var logs = new LogLines();
@@ -48,6 +49,7 @@ public class NodeMetadataTests
     }
 
     [Fact]
+    [Real]
     public async Task Variable_that_no_shell_replaced_is_logged_with_its_option()
     {
         var logs = new LogLines();
@@ -69,6 +71,7 @@ public class NodeMetadataTests
     }
 
     [Fact]
+    [Real]
     public async Task Advertised_address_without_BindAddress_is_logged_with_the_remedy()
     {
         var logs = new LogLines();
@@ -130,6 +133,7 @@ public class NodeMetadataTests
     }
 
     [Fact]
+    [Real]
     public async Task Metadata_change_sends_only_the_changed_value()
     {
         await using var cluster = new LocalCluster();
@@ -150,6 +154,7 @@ public class NodeMetadataTests
     }
 
     [Fact]
+    [Real]
     public async Task Metadata_that_all_members_know_is_not_sent_again()
     {
         await using var cluster = new LocalCluster();

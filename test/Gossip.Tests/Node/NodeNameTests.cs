@@ -6,12 +6,13 @@ using Xunit;
 
 namespace Gossip.Tests.Node;
 
-[Real]
+[Virtual]
 public sealed class NodeNameTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Real]
     public async Task Name_appears_in_members_logs_and_errors()
     {
         await using var cluster = new LocalCluster();
@@ -31,6 +32,7 @@ public sealed class NodeNameTests
     }
 
     [Fact]
+    [Real]
     public async Task Uuid_is_no_name()
     {
         await using var cluster = new LocalCluster();

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>The calls that each state of a node allows, the start and stop of its <c>NodeRuntime</c>, and how enumerations end with the node.</summary>
-[Real]
+[Virtual]
 public class NodeStateTests
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(10);
@@ -65,6 +65,7 @@ public class NodeStateTests
     }
 
     [Fact]
+    [Real]
     public async Task Start_on_a_port_in_use_fails_with_the_cause()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
@@ -75,6 +76,7 @@ public class NodeStateTests
     }
 
     [Fact]
+    [Real]
     public async Task Start_can_be_repeated_when_the_port_is_free_again()
     {
         await using var cluster = await LocalCluster.StartAsync(1);
@@ -157,6 +159,7 @@ public class NodeStateTests
     }
 
     [Fact]
+    [Real]
     public async Task A_cancelled_start_leaves_the_port_free()
     {
         await using var cluster = await LocalCluster.StartAsync(1);

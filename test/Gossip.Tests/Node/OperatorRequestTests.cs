@@ -14,7 +14,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>A client removes a dead member, makes a member leave, and has a leadership handed over.</summary>
-[Real]
+[Virtual]
 public sealed class OperatorRequestTests
 {
     private const string Election = "billing";
@@ -24,7 +24,7 @@ public sealed class OperatorRequestTests
     [Fact]
     public async Task Client_removes_a_dead_member_from_all_views_but_no_live_one()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(
+        await using var cluster = await MemoryNodes.StartAsync(
             ["a", "b", "c"], static options => (options.Table, options.AllowUpdates) = (null, options.NodeId == "a"), cancellationToken: Token);
         var (client, dead) = (await AddClientAsync(cluster, "tool"), cluster.IdOf("c"));
         var id = new byte[NodeId.Size];
@@ -42,7 +42,7 @@ public sealed class OperatorRequestTests
     [Fact]
     public async Task Without_AllowUpdates_only_a_member_itself_removes_a_dead_one()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(["a", "b"], static options => options.Table = null, cancellationToken: Token);
+        await using var cluster = await MemoryNodes.StartAsync(["a", "b"], static options => options.Table = null, cancellationToken: Token);
         var (client, dead) = (await AddClientAsync(cluster, "tool"), cluster.IdOf("b"));
         await cluster.KillAsync("b");
         await cluster.UntilAsync(() => cluster.Nodes.Values.All(node => node.View.Find(dead)!.State == MemberState.Dead), cancellationToken: Token);
@@ -59,7 +59,7 @@ public sealed class OperatorRequestTests
     [InlineData(true)]
     public async Task Client_forgets_in_its_own_view_if_no_member_does(bool isAlone)
     {
-        await using var cluster = await GossipTestCluster.StartAsync(["a", "b"], static options => options.Table = null, cancellationToken: Token);
+        await using var cluster = await MemoryNodes.StartAsync(["a", "b"], static options => options.Table = null, cancellationToken: Token);
         var (client, dead) = (await AddClientAsync(cluster, "tool"), cluster.IdOf("b"));
         await cluster.KillAsync("b");
         await cluster.UntilAsync(() => cluster.Nodes.Values.All(node => node.View.Find(dead)!.State == MemberState.Dead), cancellationToken: Token);
@@ -78,7 +78,7 @@ public sealed class OperatorRequestTests
     [Fact]
     public async Task Member_leaves_only_with_AllowLeaveRequests()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(
+        await using var cluster = await MemoryNodes.StartAsync(
             ["a", "b"], static options => (options.AllowUpdates, options.AllowLeaveRequests) = (true, options.NodeId == "a"), cancellationToken: Token);
         var client = await AddClientAsync(cluster, "tool");
         await cluster.RunAsync(client.Store.SetAsync("color", "blue", Token), Token);
@@ -94,6 +94,7 @@ public sealed class OperatorRequestTests
     }
 
     [Fact]
+    [Real]
     public async Task Hosted_member_signals_its_host_and_is_unhealthy_until_that_stops()
     {
         await using var cluster = new LocalCluster();
@@ -120,7 +121,7 @@ public sealed class OperatorRequestTests
     [InlineData(true)]
     public async Task Work_ends_before_the_named_leader_begins_and_the_former_stays_a_candidate(bool isLeaderClient)
     {
-        await using var cluster = await GossipTestCluster.StartAsync(["a", "b", "c"], static options => options.AllowUpdates = true, cancellationToken: Token);
+        await using var cluster = await MemoryNodes.StartAsync(["a", "b", "c"], static options => options.AllowUpdates = true, cancellationToken: Token);
         var (client, first) = (await AddClientAsync(cluster, "tool"), isLeaderClient ? await AddClientAsync(cluster, "job") : cluster["a"]);
         ConcurrentQueue<string> steps = [];
         await LeadAsync(cluster, first, "first", steps);
@@ -144,7 +145,7 @@ public sealed class OperatorRequestTests
     [Fact]
     public async Task Hand_over_is_refused_without_AllowUpdates_and_for_a_lock()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(["a", "b"], static options => options.AllowUpdates = options.NodeId == "b", cancellationToken: Token);
+        await using var cluster = await MemoryNodes.StartAsync(["a", "b"], static options => options.AllowUpdates = options.NodeId == "b", cancellationToken: Token);
         var client = await AddClientAsync(cluster, "tool");
         ConcurrentQueue<string> steps = [];
         await LeadAsync(cluster, await AddClientAsync(cluster, "job"), "job", steps);
@@ -164,7 +165,7 @@ public sealed class OperatorRequestTests
     [Fact]
     public async Task Malformed_request_is_refused()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(
+        await using var cluster = await MemoryNodes.StartAsync(
             ["a", "b"], static options => options.AllowUpdates = options.AllowLeaveRequests = true, cancellationToken: Token);
 
         foreach (var type in new[] { Removals.ForgetMessageType, LeaveRequests.LeaveMessageType, HandOverRequests.HandOverMessageType })

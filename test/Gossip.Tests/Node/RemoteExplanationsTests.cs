@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Explanations that a client gets from a member.</summary>
-[Real]
+[Virtual]
 public sealed class RemoteExplanationsTests
 {
     private static readonly ClusterMember Subject = new()

@@ -4,7 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>A "shut down" message: its handler stops the node that runs it.</summary>
-[Real]
+[Virtual]
 public class StopInHandlerTests
 {
     private const int Type = MessageTypeNumber.FirstUser;
@@ -16,6 +16,7 @@ public class StopInHandlerTests
     [InlineData("request")]
     [InlineData("topic")]
     [InlineData("stream")]
+    [Real]
     public async Task StopAsync_in_a_handler_waits_for_other_handlers_only(string kind)
     {
         await using var cluster = new LocalCluster();

@@ -4,7 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Real nodes switch to another version of the protocol while they exchange messages.</summary>
-[Real]
+[Virtual]
 public sealed class UpgradeTests
 {
     private const int Type = 300;

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>What whole nodes do for the programs of version 0.4.</summary>
-[Real]
+[Virtual]
 public sealed class Version04OptionTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Primitives;
 
 /// <summary>Text from other nodes must not start a new log line, control a terminal, or change the text direction.</summary>
-[Real]
+[Virtual]
 public sealed class UntrustedTextTests
 {
     private const int Type = TestCluster.Type;

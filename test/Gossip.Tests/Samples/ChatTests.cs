@@ -4,7 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Samples;
 
 [Long]
-[Collection(SamplesAlone.Name)]
+[Collection<SamplesAlone>]
 public sealed partial class ChatTests
 {
     private const string Sample = "Chat";

@@ -8,7 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Samples;
 
 [Long]
-[Collection(SamplesAlone.Name)]
+[Collection<SamplesAlone>]
 public sealed partial class NodeTourTests
 {
     private const string Sample = "Tour";

@@ -4,7 +4,7 @@ namespace Gossip.Tests.Samples;
 
 /// <summary>Runs the samples that take no input and end by themselves.</summary>
 [Long]
-[Collection(SamplesAlone.Name)]
+[Collection<SamplesAlone>]
 public sealed class PlainSampleTests
 {
     [Theory]

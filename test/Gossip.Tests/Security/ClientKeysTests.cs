@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Security;
 
 /// <summary>Tests that key changes reach connected clients.</summary>
-[Real]
+[Virtual]
 public sealed class ClientKeysTests
 {
     private const string Old = SealBench.Key, Next = SealBench.OtherKey;
@@ -64,7 +64,7 @@ public sealed class ClientKeysTests
         Assert.Single(client.Keys.Ids);
     }
 
-    private static Task<GossipTestCluster> StartAsync(bool allowsChanges = true) => GossipTestCluster.StartAsync(["a", "b"], options =>
+    private static Task<GossipTestCluster> StartAsync(bool allowsChanges = true) => MemoryNodes.StartAsync(["a", "b"], options =>
     {
         options.EncryptionKeys.Add(Old);
         options.AllowKeyChanges = allowsChanges;

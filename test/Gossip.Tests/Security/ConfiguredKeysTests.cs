@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Security;
 
 /// <summary>Tests the health of a node whose keys differ from its configuration.</summary>
-[Real]
+[Virtual]
 public sealed class ConfiguredKeysTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -17,7 +17,7 @@ public sealed class ConfiguredKeysTests
     [InlineData("Orleans:Clustering:EncryptionKeys")]
     public async Task Node_is_degraded_until_its_configuration_has_the_key_in_use(string setting)
     {
-        await using var cluster = await GossipTestCluster.StartAsync(["a", "b"], static options =>
+        await using var cluster = await MemoryNodes.StartAsync(["a", "b"], static options =>
         {
             options.Table = null;
             options.EncryptionKeys.Add(SealBench.Key);

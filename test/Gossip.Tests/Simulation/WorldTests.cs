@@ -88,6 +88,15 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
         Assert.Equal(here[2..10], alone.Output.Split('\n')[..8]);
     }
 
+    [Fact]
+    [Long(IsPatient = true)]
+    public async Task Seed_of_the_cache_gives_the_same_run_each_time()
+    {
+        var (first, second) = (await PlayAsync("caches 1 3"), await PlayAsync("caches 1 3"));
+
+        Assert.Equal(first[..3], second[..3]);
+    }
+
     private async Task<string[]> PlayAsync(string arguments)
     {
         var (exitCode, output) = await world.RunAsync(arguments);

@@ -4,7 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Tables;
 
 /// <summary>Turns over real nodes.</summary>
-[Real]
+[Virtual]
 public sealed class TableTurnTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -15,7 +15,7 @@ public sealed class TableTurnTests
     [Fact]
     public async Task Writes_within_a_turn_never_lose()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
         Assert.True(await cluster.RunAsync(InsertAsync(cluster["a"].Table, "first"), Token));
 
         Assert.DoesNotContain(false, await WriteInTurnsAsync(cluster, cluster.Nodes.Values));
@@ -25,7 +25,7 @@ public sealed class TableTurnTests
     [Fact]
     public async Task New_node_shares_the_queue_after_the_coordinator_changed()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
         Assert.True(await cluster.RunAsync(InsertAsync(cluster["a"].Table, "first"), Token));
         var first = await FindFirstVoterAsync(cluster);
         var other = cluster.Nodes.Keys.First(name => name != first);
@@ -43,7 +43,7 @@ public sealed class TableTurnTests
     [Fact]
     public async Task Turns_work_while_the_first_voter_is_dead()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
         Assert.True(await cluster.RunAsync(InsertAsync(cluster["a"].Table, "first"), Token));
         var first = await FindFirstVoterAsync(cluster);
         await cluster.KillAsync(first);
@@ -59,7 +59,7 @@ public sealed class TableTurnTests
     [Fact]
     public async Task Client_gets_its_turn()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
         var client = await cluster.AddAsync("client", static options => options.Client = true, Token);
         Assert.True(await cluster.RunAsync(InsertAsync(client.Table, "first"), Token));
 
@@ -84,20 +84,17 @@ public sealed class TableTurnTests
         return cluster.Nodes.Keys.Single(name => cluster.IdOf(name) == status.Acceptors[0].Node);
     }
 
-    /// <summary>Writes from all nodes at the same time. The clock stands still meanwhile, so no turn expires on a busy machine.</summary>
+    /// <summary>Writes from all nodes at the same time. That must take no time, so that no turn has merely expired.</summary>
     private static async Task<bool[]> WriteInTurnsAsync(GossipTestCluster cluster, IEnumerable<GossipNode> nodes)
     {
-        bool[]? wins = null;
-
-        // The cluster does not advance its clock while it evaluates a condition.
-        await cluster.UntilAsync(() => (wins = WriteAllAsync().GetAwaiter().GetResult()) is not null, cancellationToken: Token);
-        return wins!;
-
-        Task<bool[]> WriteAllAsync() => Task.WhenAll(Enumerable.Repeat(nodes, 8).SelectMany(static all => all).Select(async (node, i) =>
+        var start = cluster.Time.GetTimestamp();
+        var wins = await Task.WhenAll(Enumerable.Repeat(nodes, 8).SelectMany(static all => all).Select(async (node, i) =>
         {
             await using var turn = await node.Table.TakeTurnAsync(Token);
             return await InsertAsync(node.Table, $"row-{i}");
-        })).WaitAsync(TimeSpan.FromMinutes(1), Token);
+        }));
+        Assert.Equal(TimeSpan.Zero, cluster.Time.GetElapsedTime(start));
+        return wins;
     }
 
     private static async Task<bool> InsertAsync(ITableClient table, string key) =>

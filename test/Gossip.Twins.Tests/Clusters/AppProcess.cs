@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Gossip.Tests;
-using Gossip.Tests.Wire;
 
 namespace Gossip.Twins.Tests;
 
@@ -35,12 +34,7 @@ internal sealed class AppProcess
     /// <summary>Gets the time from which a fault explains the end of this process, or null while it is healthy.</summary>
     public TimeSpan? RetiredAt { get; private set; }
 
-    public static string[] CommandOf(Role role)
-    {
-        var output = new DirectoryInfo(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
-        var program = Path.Combine(RepositoryFile.Folder, "test", "Gossip.Twins.App", "bin", output.Parent!.Name, output.Name, "Gossip.Twins.App.dll");
-        return ["dotnet", program, role.ToString()];
-    }
+    public static string[] CommandOf(Role role) => ["dotnet", BuiltProgram.OfSilos, Protocol.Application, role.ToString()];
 
     public static async Task<AppProcess> StartAsync(Role role, Machine machine, IEnumerable<string> settings)
     {

@@ -85,9 +85,9 @@ public sealed class PlacementRolloutTests(ITestOutputHelper output)
     {
         await using var ourSite = await ShopSite.CreateAsync("ours");
         await using var controlSite = await ShopSite.CreateAsync("control");
-        using var source = await ReleasedSource.BuildAsync(commit, "Gossip.Procedures.App");
+        var program = await ReleasedSource.BuildAsync(commit, "Gossip.SiloProgram");
 
-        var failures = await Task.WhenAll(playOurs(ourSite, source.Assembly), PlayControlAsync(controlSite, source.Assembly));
+        var failures = await Task.WhenAll(playOurs(ourSite, program), PlayControlAsync(controlSite, program));
 
         var ours = failures[0];
         var control = failures[1];

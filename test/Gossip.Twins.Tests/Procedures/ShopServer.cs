@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Threading.Channels;
 using Gossip.Tests;
-using Gossip.Tests.Wire;
 using Xunit;
 
 namespace Gossip.Twins.Tests.Procedures;
@@ -28,8 +27,8 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
     public async Task LaunchAsync(Release release)
     {
         await File.WriteAllTextAsync(Path.Combine(folder, "appsettings.json"), JsonSerializer.Serialize(release.Settings));
-        string[] arguments = [release.Role.ToString(), .. release.Calls.Select(static call => call.ToString())];
-        var program = release.Program ?? FindProgram("test", "Gossip.Procedures.App");
+        string[] arguments = [ShopProtocol.Application, release.Role.ToString(), .. release.Calls.Select(static call => call.ToString())];
+        var program = release.Program ?? BuiltProgram.OfSilos;
         Process = await machine.StartAsync(release.Role.ToString(), CommandOf(program, arguments), OnLine);
     }
 
@@ -88,14 +87,7 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
         Polling.UntilAsync($"readiness of {Address}", () => AskAsync(Verb.Ready), static answer => answer.Split(' ')[0] is ShopProtocol.Healthy or "Degraded");
 
     /// <summary>Runs the tool in the application's folder, with its environment. The tool must succeed.</summary>
-    public Task<string> RunToolAsync(params string[] arguments) => machine.RunAsync(CommandOf(FindProgram("src", "Gossip.Tool"), arguments));
-
-    private static string FindProgram(string parent, string project)
-    {
-        var program = Path.Combine(RepositoryFile.Folder, parent, project, "bin", "Debug", "net10.0", $"{project}.dll");
-        Assert.True(File.Exists(program), $"{project} is not built. Run .ci/run procedures.");
-        return program;
-    }
+    public Task<string> RunToolAsync(params string[] arguments) => machine.RunAsync(CommandOf(BuiltProgram.Find("src", "Gossip.Tool"), arguments));
 
     private string[] CommandOf(string program, string[] arguments) => ["env", $"--chdir={folder}", .. environment, "dotnet", program, .. arguments];
 

@@ -30,7 +30,7 @@ internal sealed class CacheScript(GossipTestCluster cluster, GossipCacheOptions 
 
     public static async Task<CacheScript> StartAsync(string names, GossipCacheOptions? options = null)
     {
-        var script = new CacheScript(await GossipTestCluster.StartAsync([.. names.Select(static name => $"{name}")]), options ?? new());
+        var script = new CacheScript(await MemoryNodes.StartAsync([.. names.Select(static name => $"{name}")]), options ?? new());
         foreach (var name in script.Cluster.Nodes.Keys)
         {
             script.Attach(name);

@@ -10,7 +10,7 @@ using Xunit;
 
 namespace Gossip.WebFarm.Tests.Caching;
 
-[Real]
+[Virtual]
 public sealed class ClusterCacheTests
 {
     private const int Keys = 200;
@@ -69,6 +69,7 @@ public sealed class ClusterCacheTests
     }
 
     [Fact]
+    [Real]
     public async Task Concurrent_writes_leave_all_copies_equal()
     {
         await using var script = await CacheScript.StartAsync("abc");
@@ -187,6 +188,7 @@ public sealed class ClusterCacheTests
     }
 
     [Fact]
+    [Real] // after the cut, the two seats move partitions back and forth until the next beat, which needs a network that takes time
     public async Task Node_that_was_cut_off_drops_its_entries_if_a_node_that_knew_of_writes_has_gone()
     {
         await using var script = await CacheScript.StartAsync("abc", new() { Copies = 1 });
@@ -204,7 +206,7 @@ public sealed class ClusterCacheTests
     [Fact]
     public async Task Node_of_release_0_3_is_named_in_the_log_and_finds_no_cache_here()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("new", "old");
+        await using var cluster = await MemoryNodes.StartAsync("new", "old");
         using var meter = new Meter("old-cache");
         using var log = new LogLines();
         using var oldCache = cluster["old"].Messages.HandleRequest(CacheWire.StatusType, static (_, _) => new(MessagePayload.Empty));
@@ -257,6 +259,7 @@ public sealed class ClusterCacheTests
     }
 
     [Fact]
+    [Real]
     public async Task Writer_that_blocks_does_not_hold_up_those_that_shared_its_request()
     {
         await using var script = await CacheScript.StartAsync("ab");
@@ -305,6 +308,7 @@ public sealed class ClusterCacheTests
     /// <summary>Each key has one writer, which counts up. A read that begins after a write has returned must not get a lower number.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Real]
     public async Task No_read_is_stale_or_lost_while_nodes_come_go_and_crash(int seed)
     {
         await using var script = await CacheScript.StartAsync("abc", new() { Timeout = TimeSpan.FromMinutes(10) });

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Gossip.WebFarm.Tests.Caching;
 
-[Real]
+[Virtual]
 public sealed class GossipHybridCacheTests
 {
     private static readonly HybridCacheEntryOptions CopyOnly =

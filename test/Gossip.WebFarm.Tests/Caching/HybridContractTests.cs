@@ -11,7 +11,7 @@ using ZiggyCreatures.Caching.Fusion;
 namespace Gossip.WebFarm.Tests.Caching;
 
 /// <summary>Code that was written for .NET's own HybridCache.</summary>
-[Real]
+[Virtual]
 public sealed class HybridContractTests : IAsyncLifetime
 {
     private static readonly HybridCacheEntryOptions Local = new() { Flags = HybridCacheEntryFlags.DisableDistributedCache };
@@ -117,6 +117,7 @@ public sealed class HybridContractTests : IAsyncLifetime
     }
 
     [Fact]
+    [Real]
     public async Task Blocking_factory_blocks_no_caller()
     {
         using var database = new ManualResetEventSlim();

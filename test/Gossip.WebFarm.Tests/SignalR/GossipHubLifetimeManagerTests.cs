@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.WebFarm.Tests.SignalR;
 
 /// <summary>The behaviours that ASP.NET Core demands of a backplane. The sender is on node a, and the client on the same node or on b.</summary>
-[Real]
+[Virtual]
 public sealed class GossipHubLifetimeManagerTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -32,7 +32,7 @@ internal sealed class HubScript(GossipTestCluster cluster) : IAsyncDisposable
 
     public static async Task<HubScript> StartAsync(string names)
     {
-        var script = new HubScript(await GossipTestCluster.StartAsync([.. names.Select(static name => $"{name}")]));
+        var script = new HubScript(await MemoryNodes.StartAsync([.. names.Select(static name => $"{name}")]));
         script.Cluster.Nodes.Keys.ToList().ForEach(script.Attach);
 
         // In a host the backplanes exist before the nodes start. Here they must first find each other.

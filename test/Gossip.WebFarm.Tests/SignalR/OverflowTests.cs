@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Gossip.WebFarm.Tests.SignalR;
 
-[Real]
+[Virtual]
 public sealed class OverflowTests
 {
     private const int Half = Overflow.MaxBytes / 2;

@@ -2,7 +2,7 @@ using Xunit;
 
 namespace Gossip.WebFarm.Tests.SignalR;
 
-[Real]
+[Virtual]
 public sealed class SickNodeTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

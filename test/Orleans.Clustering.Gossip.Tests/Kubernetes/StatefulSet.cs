@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Security.Cryptography;
+using Gossip.Tests;
 using Gossip.Tests.Discovery.Dns;
-using Gossip.Tests.Wire;
 using Node;
 using Xunit;
 
@@ -18,7 +18,7 @@ internal sealed class StatefulSet : IAsyncDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly Manifest _manifest;
-    private readonly string _program;
+    private readonly string _program = BuiltProgram.Find("samples", "Node");
     private readonly DirectoryInfo _volumes = Directory.CreateTempSubdirectory("gossip-pods-");
     private readonly string _secret = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
     private readonly ConcurrentDictionary<int, Pod> _pods = [];
@@ -28,9 +28,6 @@ internal sealed class StatefulSet : IAsyncDisposable
 
     public StatefulSet(Manifest manifest)
     {
-        // From test/Orleans.Clustering.Gossip.Tests/bin/<configuration>/<framework> to samples/Node/bin/<configuration>/<framework>.
-        var here = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
-        _program = Path.Combine(RepositoryFile.Folder, "samples", "Node", "bin", here.Parent!.Name, here.Name, "Node.dll");
         _manifest = manifest;
         _dns = new FakeDns((query, _) => [Answer(query)]);
     }

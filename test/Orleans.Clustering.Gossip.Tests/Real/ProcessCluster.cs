@@ -1,6 +1,5 @@
-using Gossip.Tests;
-using Gossip.Tests.Wire;
-using Orleans.Bench.Silos;
+using Gossip.SiloProgram.Table;
+using Samples;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -8,23 +7,30 @@ namespace Orleans.Clustering.Gossip.Tests;
 /// <summary>Silos in processes of their own, with the options as they are shipped. Each starts again with the ports and the directory that it had.</summary>
 internal sealed class ProcessCluster : IAsyncDisposable
 {
+    private const int Seeds = 3;
+
     /// <summary>The timeout of every wait. It is longer than the 60 s after which a silo that cannot start gives up.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(150);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-silos-");
-    private readonly SiloSettings[] _settings;
+    private readonly List<SiloProcess> _started = [];
     private readonly SiloProcess[] _silos;
 
     private ProcessCluster(int silos, bool isDurable, Func<SiloSettings, SiloSettings> configure)
     {
-        _settings = [.. SiloGroup.Settings(silos).Select(settings => configure(settings with { DataDirectory = isDurable ? Path.Combine(_directory.FullName, settings.Name) : null }))];
-        _silos = [.. _settings.Select(Start)];
+        var addresses = Array.ConvertAll(FreePorts.Find(silos), static port => $"127.0.0.1:{port}");
+        var cluster = $"{Guid.NewGuid():N}";
+        _silos = [.. addresses.Select((address, i) => Start(configure(
+            new SiloSettings($"silo-{i}", cluster, FreePorts.FindConsecutive(1), FreePorts.FindConsecutive(1), address, [.. addresses.Take(Seeds)])
+            {
+                DataDirectory = isDurable ? Path.Combine(_directory.FullName, $"{i}") : null,
+            })))];
     }
 
     public IReadOnlyList<SiloProcess> Silos => _silos;
 
     /// <summary>The silos whose processes run.</summary>
-    public IEnumerable<SiloProcess> Running => _silos.Where(static silo => !silo.HasEnded);
+    public IEnumerable<SiloProcess> Running => _silos.Where(static silo => !silo.Process.HasExited);
 
     /// <summary>Starts all silos at once, and waits until all believe that all are active.</summary>
     public static async Task<ProcessCluster> StartAsync(int silos, bool isDurable = false, Func<SiloSettings, SiloSettings>? configure = null)
@@ -61,21 +67,20 @@ internal sealed class ProcessCluster : IAsyncDisposable
     public SiloProcess StartAgain(SiloProcess killed)
     {
         var index = Array.IndexOf(_silos, killed);
-        return _silos[index] = Start(_settings[index]);
+        return _silos[index] = Start(killed.Settings);
     }
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_silos.Select(static silo => silo.DisposeAsync().AsTask()));
+        await Task.WhenAll(_started.Select(static silo => silo.Process.DisposeAsync().AsTask()));
         _directory.Delete(recursive: true);
     }
 
-    private static SiloProcess Start(SiloSettings settings)
+    private SiloProcess Start(SiloSettings settings)
     {
-        // From test/Orleans.Clustering.Gossip.Tests/bin/<configuration>/<framework> to bench/Orleans.Bench/bin/<configuration>/<framework>.
-        var here = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
-        var program = Path.Combine(RepositoryFile.Folder, "bench", "Orleans.Bench", "bin", here.Parent!.Name, here.Name, "Orleans.Bench.dll");
-        return SiloProcess.Start(program, settings, new ProcessLog(settings.Name).Add);
+        var silo = new SiloProcess(settings);
+        _started.Add(silo);
+        return silo;
     }
 
     private async Task WithinAsync(Func<CancellationToken, Task> wait)
@@ -88,7 +93,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
         }
         catch (OperationCanceledException) when (!TestContext.Current.CancellationToken.IsCancellationRequested)
         {
-            Assert.Fail($"What was waited for did not come within {Patience}.\n{string.Join('\n', Running.Select(static silo => $"{silo.Settings.Name}: {silo.Log}"))}");
+            Assert.Fail($"What was waited for did not come within {Patience}.\n{string.Join('\n', Running.Select(static silo => $"{silo.Settings.Name}: {silo.Process.Output}"))}");
         }
     }
 }

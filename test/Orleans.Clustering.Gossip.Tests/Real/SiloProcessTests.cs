@@ -1,13 +1,13 @@
 using System.Diagnostics;
+using Gossip.SiloProgram.Table;
 using Gossip.Tests;
 using Gossip.Tests.Samples;
-using Orleans.Bench.Silos;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests silos in processes, some of which are killed. They start whole clusters, so no other tests run beside them.</summary>
-[Collection(SamplesAlone.Name)]
+[Collection<SamplesAlone>]
 [Long]
 public sealed class SiloProcessTests
 {
@@ -32,7 +32,7 @@ public sealed class SiloProcessTests
         {
             var victim = await FindAsync(cluster, role);
 
-            var processor = new ProcessorWait([Environment.ProcessId, .. cluster.Silos.Where(silo => silo != victim).Select(static silo => silo.ProcessId)]);
+            var processor = new ProcessorWait([Environment.ProcessId, .. cluster.Silos.Where(silo => silo != victim).Select(static silo => silo.Process.Id)]);
 
             var time = await cluster.KillAsync(victim); // by its own probes Orleans would never know
 
@@ -57,19 +57,16 @@ public sealed class SiloProcessTests
         var victim = await FindAsync(cluster, Role.InCharge);
         var address = (await victim.ReportAsync(Token)).Silo;
 
-        await victim.SignalAsync("STOP");
+        victim.Process.Signal("STOP");
         await Task.Delay(TimeSpan.FromSeconds(5), Token); // less than ReportDeathsAfter
-        await victim.SignalAsync("CONT");
+        victim.Process.Signal("CONT");
         await cluster.AwaitAsync(static report => report is { Active: Silos, Acceptors: Seats, Diagnosis: "" });
 
-        await victim.SignalAsync("STOP");
+        victim.Process.Signal("STOP");
         await Task.WhenAll(cluster.Silos.Where(silo => silo != victim).Select(silo => silo.WhenDeadAsync(address, Token)));
-        await victim.SignalAsync("CONT");
+        victim.Process.Signal("CONT");
         var clock = Stopwatch.StartNew();
-        while (!victim.HasEnded)
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(50), Token);
-        }
+        await victim.Process.WaitForExitAsync();
 
         Assert.InRange(clock.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(15)); // 2 s of them are Orleans' own; its next regular read may take a minute
         TestContext.Current.SendDiagnosticMessage($"the process that was declared dead ended {clock.Elapsed.TotalSeconds:0.0} s after its pause");
@@ -142,7 +139,7 @@ public sealed class SiloProcessTests
                     return address;
                 }
             }
-            catch (InvalidOperationException) when (!silo.HasEnded)
+            catch (InvalidOperationException) when (!silo.Process.HasExited)
             {
                 failed++;
             }

@@ -8,7 +8,7 @@ namespace Gossip.Messaging;
 /// enforce its handler's ordering and concurrency limit. Handlers get slots in turn, and extra slots are reserved for handlers with no running message. A slow
 /// or hanging handler therefore cannot starve the others, unless the extra slots run out, too.
 /// </remarks>
-internal sealed class HandlerDispatcher(OverloadRule rule, Func<InboundMessage, ValueTask> run)
+internal sealed class HandlerDispatcher(OverloadRule rule, TimeProvider threadTime, Func<InboundMessage, ValueTask> run)
 {
     private readonly HandlerRoom _room = new(rule);
     private readonly int _maxRunning = rule.Options.HandlerConcurrency;
@@ -27,7 +27,7 @@ internal sealed class HandlerDispatcher(OverloadRule rule, Func<InboundMessage, 
     private TaskCompletionSource? _idle;
 
     /// <summary>Gives threads to the slots that have got a message.</summary>
-    private readonly WorkChain _chain = new(HandlerSlot.FlushAnswers) { Patience = BlockingCheck.DelayAt };
+    private readonly WorkChain _chain = new(threadTime, HandlerSlot.FlushAnswers) { Patience = BlockingCheck.DelayAt };
 
     /// <summary>Names this node in a refusal.</summary>
     public Func<string> DescribeNode { get; init; } = static () => "the target";

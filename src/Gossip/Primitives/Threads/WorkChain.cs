@@ -13,7 +13,6 @@ internal interface IChainedWork
 /// Runs the application's code on the thread pool, in the order in which it was added. Work that may block gets a thread each, as from the pool itself. But
 /// while calls take only microseconds, one thread makes them all: a second one would cost more than it does, to wake and to share locks with. Thread-safe.
 /// </summary>
-/// <remarks>The subject is threads, so this uses real time, also in a node with a virtual clock.</remarks>
 internal sealed class WorkChain : IThreadPoolWorkItem
 {
     /// <summary>The number of calls in a row from which a thread judges whether calls are quick.</summary>
@@ -28,6 +27,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
     private static readonly TimeSpan ShortPatience = TimeSpan.FromMilliseconds(1);
 
     private readonly ConcurrentQueue<IChainedWork> _queue = new();
+    private readonly TimeProvider _time;
     private readonly Action? _afterBurst;
     private readonly ITimer _watchdog;
     private int _runner; // the thread that began last, while it runs; earlier ones may be blocked
@@ -37,12 +37,14 @@ internal sealed class WorkChain : IThreadPoolWorkItem
     private volatile int _trust; // above zero while calls are quick
     private bool _hasMoved; // work was taken since the watchdog was set
 
+    /// <param name="time">The clock by which threads work. It is the real one, also in a node with a virtual clock, unless the threads are simulated too.</param>
     /// <param name="afterBurst">Runs on each thread that has run out of work.</param>
-    public WorkChain(Action? afterBurst = null)
+    public WorkChain(TimeProvider time, Action? afterBurst = null)
     {
+        _time = time;
         _afterBurst = afterBurst;
         using var flow = ExecutionContext.IsFlowSuppressed() ? default : ExecutionContext.SuppressFlow();
-        _watchdog = TimeProvider.System.CreateTimer(_ => OnWatchdog(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _watchdog = time.CreateTimer(_ => OnWatchdog(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Gets, from the current time, the wait until work gets another thread if a quick thread blocks. Timers on Windows take 16 ms.</summary>
@@ -92,7 +94,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
         else if (!Volatile.Read(ref _isWatched) && HasWaiting && !Interlocked.Exchange(ref _isWatched, true))
         {
             _hasMoved = false;
-            _watchdog.Change(HasSeveralThreads ? ShortPatience : Patience(TimeProvider.System.GetTicks()), Timeout.InfiniteTimeSpan);
+            _watchdog.Change(HasSeveralThreads ? ShortPatience : Patience(_time.GetTicks()), Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -104,7 +106,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
 
     private void Run()
     {
-        var (thread, started, calls) = (Environment.CurrentManagedThreadId, TimeProvider.System.GetTicks(), 0L);
+        var (thread, started, calls) = (Environment.CurrentManagedThreadId, _time.GetTicks(), 0L);
         var (context, synchronization) = (ExecutionContext.Capture()!, SynchronizationContext.Current);
         _runner = thread;
         Interlocked.Increment(ref _threads);
@@ -120,7 +122,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
         }
 
         // One slow burst may only mean that the thread has lost its core for a moment.
-        var isSlow = TimeProvider.System.Since(started) >= QuickCall * Math.Max(calls, BurstCalls);
+        var isSlow = _time.Since(started) >= QuickCall * Math.Max(calls, BurstCalls);
         _trust = isSlow ? Math.Max(0, _trust - 1) : calls >= BurstCalls ? SlowBurstsToDistrust : _trust;
         Interlocked.CompareExchange(ref _runner, 0, thread);
         ProvideThread(); // for work that was added while this thread still counted as running

@@ -10,7 +10,7 @@ public sealed class PendingCallTests
     private const int Rounds = 1000;
     private static readonly ClientResult Done = new(1, ClientStatus.Done);
 
-    private static readonly ResumingCallers Callers = new(static () => { });
+    private static readonly ResumingCallers Callers = new(TimeProvider.System, static () => { });
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Lists and watches that a voter answers, in virtual time.</summary>
-[Real]
+[Virtual]
 public sealed class NodeReadsTests
 {
     private const int Count = 20;
@@ -18,7 +18,7 @@ public sealed class NodeReadsTests
     [Fact]
     public async Task Pages_come_from_one_snapshot_which_the_voter_drops_after_a_pause()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await using var cluster = await MemoryNodes.StartAsync("a");
         var (writer, reader) = (cluster["a"].Store, (await AddReaderAsync(cluster)).Store);
         await cluster.RunAsync(Task.WhenAll(Enumerable.Range(10, Count).Select(i => writer.SetAsync($"p/{i}", Value, Token))), Token);
         var expected = (await cluster.RunAsync(writer.ListAsync("p/", Token), Token)).Select(static entry => entry.ToString()).ToList();
@@ -39,7 +39,7 @@ public sealed class NodeReadsTests
     [Fact]
     public async Task Voter_reads_a_further_page_of_its_own_snapshot()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await using var cluster = await MemoryNodes.StartAsync("a");
         var (voter, reader) = (cluster["a"], await AddReaderAsync(cluster));
         await cluster.RunAsync(Task.WhenAll(Enumerable.Range(10, Count).Select(i => reader.Store.SetAsync($"p/{i}", Value, Token))), Token);
 
@@ -57,7 +57,7 @@ public sealed class NodeReadsTests
     [Fact]
     public async Task Watches_follow_new_voters_and_outlive_a_lost_majority()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(Voters);
+        await using var cluster = await MemoryNodes.StartAsync(Voters);
         await cluster.RunAsync(cluster["a"].Store.SetAsync("config/a", "0", Token), Token);
         var reader = await AddReaderAsync(cluster);
         await using var changes = reader.Store.WatchAsync("config/", Token).GetAsyncEnumerator(Token);
@@ -89,7 +89,7 @@ public sealed class NodeReadsTests
     [Fact]
     public async Task Watch_is_woken_by_its_own_keys_only()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await using var cluster = await MemoryNodes.StartAsync("a");
         var (writer, reader) = (cluster["a"].Store, await AddReaderAsync(cluster));
         await cluster.RunAsync(writer.SetAsync("busy", 0, Token), Token);
         await using var answers = reader.Coordination.WatchAsync(static () => new ReadQuestion(ReadKind.Entries, "quiet"), Token).GetAsyncEnumerator(Token);

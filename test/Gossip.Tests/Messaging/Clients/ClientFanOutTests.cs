@@ -11,7 +11,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging;
 
 /// <summary>Tests messages to <see cref="Target.Clients"/>.</summary>
-[Real]
+[Virtual]
 public sealed class ClientFanOutTests
 {
     private const int Note = MessageTypeNumber.FirstUser;
@@ -30,7 +30,7 @@ public sealed class ClientFanOutTests
     [InlineData(Delivery.BestEffort, SendOutcome.Sent)]
     public async Task Client_of_several_members_gets_the_message_once_from_any_node(Delivery delivery, SendOutcome outcome)
     {
-        await using var cluster = await GossipTestCluster.StartAsync(Members);
+        await using var cluster = await MemoryNodes.StartAsync(Members);
         GossipNode[] clients = [await AddClientAsync(cluster, "x", Members), await AddClientAsync(cluster, "y", "b"), await AddClientAsync(cluster, "z", "c")];
         Array.ForEach(Members, name => Hear(cluster[name]));
         var options = Patient with { Delivery = delivery, Headers = new Dictionary<string, string> { ["kind"] = "news" } };
@@ -51,7 +51,7 @@ public sealed class ClientFanOutTests
     [Fact]
     public async Task Result_has_the_outcome_of_each_client()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(Members);
+        await using var cluster = await MemoryNodes.StartAsync(Members);
         Assert.True((await SendAsync(cluster, cluster["a"])).IsEmpty);
         var deaf = await cluster.AddAsync("deaf", options => ClientDirectoryTests.OnlySeed(options, cluster["b"]), Token);
         var failing = await cluster.AddAsync("failing", options => ClientDirectoryTests.OnlySeed(options, cluster["b"]), Token);
@@ -74,7 +74,7 @@ public sealed class ClientFanOutTests
     [Fact]
     public async Task Member_that_does_not_answer_is_in_the_result()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(Members);
+        await using var cluster = await MemoryNodes.StartAsync(Members);
         var client = await AddClientAsync(cluster, "x", "b");
         cluster.Cut("c");
         await cluster.UntilAsync(() => cluster["c"].Clients.Count == 0, cancellationToken: Token);
@@ -91,7 +91,7 @@ public sealed class ClientFanOutTests
     [Fact]
     public async Task Vanished_client_is_forgotten_by_all_members()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(Members);
+        await using var cluster = await MemoryNodes.StartAsync(Members);
         var client = await AddClientAsync(cluster, "x", Members);
         client.Messages.Handle(Note + 2, async (_, token) => await Task.Delay(TimeSpan.FromSeconds(6), cluster.Time, token));
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(2), Token); // the client has chosen its contact
@@ -112,7 +112,7 @@ public sealed class ClientFanOutTests
     [Fact]
     public async Task Waiting_for_clients_does_not_delay_other_requests_of_the_library()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
         var client = await cluster.AddAsync("x", options => ClientDirectoryTests.OnlySeed(options, cluster["b"]), Token);
         var (release, waiting) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), 0);
         client.Messages.Handle(Note, async (_, token) =>
@@ -133,6 +133,7 @@ public sealed class ClientFanOutTests
     }
 
     [Fact]
+    [Real]
     public async Task Large_message_reaches_a_client_over_sockets()
     {
         var key = GossipKeys.Generate();
@@ -156,7 +157,7 @@ public sealed class ClientFanOutTests
     [Fact]
     public async Task Member_forwards_neither_reserved_types_nor_to_members()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(Members);
+        await using var cluster = await MemoryNodes.StartAsync(Members);
         var client = await AddClientAsync(cluster, "x", "b");
         Hear(cluster["c"]);
         var valid = new ClientMessage([client.Instance], Note, (int)PayloadKind.Bytes, default, Patient.Timeout, Delivery.Reliable, QueueFullMode.Wait, MayCompress: false);
@@ -183,7 +184,7 @@ public sealed class ClientFanOutTests
     [Fact]
     public async Task Requests_and_other_targets_refuse_the_target()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await using var cluster = await MemoryNodes.StartAsync("a");
         var messages = cluster["a"].Messages;
 
         await Assert.ThrowsAsync<NotSupportedException>(() => messages.RequestAsync(Target.Clients, Note, MessagePayload.Empty, Token));

@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging;
 
 /// <summary>Tests the lanes that a member opens to its clients.</summary>
-[Real]
+[Virtual]
 public sealed class ClientLaneTests
 {
     private static readonly SendOptions Patient = new() { Timeout = TimeSpan.FromMinutes(5) };

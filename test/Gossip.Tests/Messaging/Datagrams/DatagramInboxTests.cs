@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Datagrams;
 
-[Real]
+[Virtual]
 public sealed class DatagramInboxTests
 {
     private const int Inline = 300;
@@ -150,6 +150,7 @@ public sealed class DatagramInboxTests
     }
 
     [Fact]
+    [Real]
     public async Task Inline_handler_that_hangs_does_not_stop_the_reading_of_datagrams()
     {
         await using var cluster = new LocalCluster();

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Datagrams;
 
-[Real]
+[Virtual]
 public sealed class DatagramOutboxTests
 {
     private const int Type = 300;
@@ -16,6 +16,7 @@ public sealed class DatagramOutboxTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Real]
     public async Task Bursts_of_several_threads_arrive_whole_over_real_sockets(bool isEncrypted)
     {
         const int Threads = 3, Bursts = 20, Burst = 16;
@@ -60,6 +61,7 @@ public sealed class DatagramOutboxTests
     }
 
     [Fact]
+    [Real]
     public async Task Message_reaches_a_node_that_left_and_joined_again()
     {
         await using var cluster = new LocalCluster();

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Handling;
 
 /// <summary>Disposing a handler or a subscription waits for its running calls, and answers or passes on the others.</summary>
-[Real]
+[Virtual]
 public class DisposalTests
 {
     private const int Type = TestCluster.Type;
@@ -23,6 +23,7 @@ public class DisposalTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Real]
     public async Task Disposing_a_handler_waits_for_its_call_and_answers_the_waiting_ones(bool isAsync)
     {
         var handler = _b.Messages.Handle(Type, HangAsync, new HandlerOptions { MaxConcurrency = 1 });
@@ -40,6 +41,7 @@ public class DisposalTests
     }
 
     [Fact]
+    [Real]
     public async Task Disposing_an_inline_handler_waits_for_its_call()
     {
         Task? disposing = null;

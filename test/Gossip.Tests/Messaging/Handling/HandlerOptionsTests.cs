@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Handling;
 
 /// <summary>The concurrency limit and the ordering of a handler, which <c>HandlerDispatcher</c> enforces.</summary>
-[Real]
+[Virtual]
 public class HandlerOptionsTests
 {
     private const int Type = TestCluster.Type;

@@ -4,7 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Handling;
 
 /// <summary>Handlers that the reading thread calls.</summary>
-[Real]
+[Virtual]
 public sealed class InlineHandlerTests
 {
     private const int Type = TestCluster.Type;

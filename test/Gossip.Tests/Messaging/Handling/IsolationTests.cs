@@ -4,7 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Handling;
 
 /// <summary>Reused slots and rented memory carry no state from one message to the next.</summary>
-[Real]
+[Virtual]
 public class IsolationTests
 {
     private const int Type = TestCluster.Type;
@@ -16,6 +16,7 @@ public class IsolationTests
     [Theory]
     [InlineData(Delivery.BestEffort)]
     [InlineData(Delivery.Reliable)]
+    [Real]
     public async Task AsyncLocal_value_does_not_reach_the_next_handler_call(Delivery delivery)
     {
         var cluster = new TestCluster();

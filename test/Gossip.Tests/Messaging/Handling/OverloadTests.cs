@@ -4,7 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Handling;
 
 /// <summary>Tests the limits of <c>HandlerDispatcher</c> when handlers are slow, hang or get too many messages.</summary>
-[Real]
+[Virtual]
 public class OverloadTests
 {
     private const int Type = TestCluster.Type;
@@ -122,6 +122,7 @@ public class OverloadTests
     }
 
     [Fact]
+    [Real]
     public async Task Handlers_that_block_hold_no_more_threads_than_HandlerThreads()
     {
         const int messages = 200;

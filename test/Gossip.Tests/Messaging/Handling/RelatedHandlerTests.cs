@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging;
 
 /// <summary>Tests several handlers of a type, and handlers of base types, on nodes without Orleans.</summary>
-[Real]
+[Virtual]
 public sealed class RelatedHandlerTests
 {
     private readonly TestCluster _cluster = TestCluster.Of(2);

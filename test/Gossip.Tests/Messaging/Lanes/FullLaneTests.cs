@@ -3,7 +3,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Lanes;
 
 /// <summary>Lanes that are full of their node's own messages.</summary>
-[Real]
+[Virtual]
 public class FullLaneTests
 {
     private const int Type = TestCluster.Type;

@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Lanes;
 
 /// <summary>A reliable message to several nodes.</summary>
-[Real]
+[Virtual]
 public sealed class JointSendTests : IDisposable
 {
     private const int Type = TestCluster.Type;

@@ -3,7 +3,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Lanes;
 
 /// <summary>Tests how long a node's <c>LaneTable</c> remembers the lanes of other nodes.</summary>
-[Real]
+[Virtual]
 public class LaneMemoryTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

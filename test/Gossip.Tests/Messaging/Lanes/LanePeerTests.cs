@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Lanes;
 
 /// <summary>The lanes to one node in a <c>LaneTable</c>, with calls in an order that threads seldom have.</summary>
-[Real]
+[Virtual]
 public class LanePeerTests
 {
     private const int Type = TestCluster.Type;
@@ -14,6 +14,7 @@ public class LanePeerTests
 
     /// <summary>Two handlers can end at the same time, and long ones can follow both.</summary>
     [Fact]
+    [Real]
     public void Answers_of_two_threads_are_sent_while_their_next_handlers_run()
     {
         var cluster = TestCluster.Of(2);
@@ -31,6 +32,7 @@ public class LanePeerTests
     /// <summary>One thread fails to take a place while another one returns the last place. A race, so it needs many attempts.</summary>
     [Fact]
     [Long(IsSampled = true)]
+    [Real]
     public async Task Call_that_waits_for_a_place_gets_a_returned_one()
     {
         var cluster = TestCluster.Of(2);

@@ -8,7 +8,7 @@ namespace Gossip.Tests.Messaging.Lanes;
 /// <summary>
 /// Both sides of a lane, <c>OutgoingLane</c> and <c>IncomingLane</c>, as state machines on a network that loses, repeats and reorders packets.
 /// </summary>
-[Real]
+[Virtual]
 public class LaneTests
 {
     private const int Type = TestCluster.Type;

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Lanes;
 
 /// <summary>The messages of one frame, which reach the queue of handlers together.</summary>
-[Real]
+[Virtual]
 public sealed class MessageBatchTests
 {
     private const int Type = TestCluster.Type;

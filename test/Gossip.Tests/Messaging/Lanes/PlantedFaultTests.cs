@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Lanes;
 
 /// <summary>Each check of lanes fails when the nodes have the bug that it should find.</summary>
-[Real]
+[Virtual]
 public class PlantedFaultTests
 {
     private const int Type = TestCluster.Type;

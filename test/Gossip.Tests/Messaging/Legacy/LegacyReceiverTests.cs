@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Legacy;
 
 /// <summary>Single packets in the format of version 0.1, in orders that the tests choose.</summary>
-[Real]
+[Virtual]
 public sealed class LegacyReceiverTests
 {
     private const int Ordered = TestCluster.Type;

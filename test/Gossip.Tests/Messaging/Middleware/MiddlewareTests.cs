@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Middleware;
 
 /// <summary>Tests the middleware that <c>GossipMessaging</c> runs for received messages.</summary>
-[Real]
+[Virtual]
 public class MiddlewareTests
 {
     private const int Type = TestCluster.Type;

@@ -4,7 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Middleware;
 
 /// <summary>Outbound middleware, and the retries of idempotent requests.</summary>
-[Real]
+[Virtual]
 public class OutboundMiddlewareTests
 {
     private const int Type = TestCluster.Type;

@@ -8,7 +8,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Packets;
 
-[Real]
+[Virtual]
 public sealed class LargeContextsTests
 {
     private const int Type = 300;
@@ -47,7 +47,7 @@ public sealed class LargeContextsTests
     [Fact]
     public async Task Largest_context_passes_a_relay()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "relay");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b", "relay");
         Serve(cluster["b"]);
         cluster.Cut("a", "b");
 
@@ -59,7 +59,7 @@ public sealed class LargeContextsTests
     [Fact]
     public async Task Members_forward_the_largest_context_to_a_client()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
         var client = await cluster.AddAsync("client", static options => options.Client = true, Token);
         Serve(client);
         await cluster.RunAsync(client.Topics.SubscribeAsync("news", _received.Writer.WriteAsync, null, Token), Token);
@@ -77,7 +77,7 @@ public sealed class LargeContextsTests
     [Fact]
     public async Task Older_nodes_get_a_small_context_and_a_large_one_is_refused()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
         var oldClient = await cluster.AddAsync("client", MakeOldClient, Token); // first, so that its contact is a new member
         var old = await cluster.AddAsync("old", static options => options.Features = Outdated, Token);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(5), Token);

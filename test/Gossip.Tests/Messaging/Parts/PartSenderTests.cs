@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Parts;
 
 /// <summary>Messages that are larger than a frame.</summary>
-[Real]
+[Virtual]
 public class PartSenderTests
 {
     private const int Type = TestCluster.Type;
@@ -170,7 +170,7 @@ public class PartSenderTests
         while (!sending.IsCompleted)
         {
             clock.AdvanceToNext();
-            await Task.Delay(1, Token);
+            await VirtualRun.Current!.Clock.WhenQuietAsync();
         }
 
         Assert.Equal(expected, (await sending)?.Outcome ?? SendOutcome.Handled);
@@ -186,7 +186,7 @@ public class PartSenderTests
         while (!sending.IsCompleted)
         {
             clock.AdvanceToNext();
-            await Task.Delay(1, Token);
+            await VirtualRun.Current!.Clock.WhenQuietAsync();
         }
 
         var answer = await sending;

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Payloads;
 
-[Real]
+[Virtual]
 public sealed class MessageTypeNamesTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -59,7 +59,7 @@ public sealed class MessageTypeNamesTests
     [InlineData(Delivery.BestEffort, 3)]
     public async Task Name_selects_the_handler(Delivery delivery, int size)
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await using var cluster = await MemoryNodes.StartAsync("a");
         var b = await cluster.AddAsync("b", static options => options.MessageTypes.Register<Offer>(MessageTypeNumber.FromName(typeof(Price).FullName!)), Token);
         var heard = 0;
         b.Messages.HandleInline<Offer>((offer, _) => Interlocked.Add(ref heard, offer.Item.Length));
@@ -77,7 +77,7 @@ public sealed class MessageTypeNamesTests
     [Fact]
     public async Task Reply_is_checked_by_its_name_and_may_be_null()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
         cluster["b"].Messages.HandleRequest<Price, Offer?>(static (price, _, _) => new(price.Item == "tea" ? new Offer("tea") : null));
 
         Assert.Equal(new Offer("tea"), await AskAsync<Offer>("tea"));

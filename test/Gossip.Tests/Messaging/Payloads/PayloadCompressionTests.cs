@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Payloads;
 
-[Real]
+[Virtual]
 public sealed class PayloadCompressionTests
 {
     private const int Type = TestCluster.Type;

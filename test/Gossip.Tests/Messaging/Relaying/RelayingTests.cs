@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Relaying;
 
 /// <summary>Packets that a member relays between two members that cannot reach each other.</summary>
-[Real]
+[Virtual]
 public class RelayingTests
 {
     private const int Type = TestCluster.Type;

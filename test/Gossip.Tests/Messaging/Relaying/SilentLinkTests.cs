@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Relaying;
 
 /// <summary>An established connection between two of three members drops or delays packets, and reports no error. In virtual time.</summary>
-[Real]
+[Virtual]
 public sealed class SilentLinkTests
 {
     private const int Type = TestCluster.Type;

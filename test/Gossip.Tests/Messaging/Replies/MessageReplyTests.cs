@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Replies;
 
 /// <summary>Tests the type and the headers of replies.</summary>
-[Real]
+[Virtual]
 public sealed class MessageReplyTests
 {
     private const int Type = TestCluster.Type;
@@ -125,7 +125,7 @@ public sealed class MessageReplyTests
     [Fact]
     public async Task Type_and_headers_reach_a_client_and_pass_a_relay()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(
+        await using var cluster = await MemoryNodes.StartAsync(
             ["a", "b", "relay"],
             static options =>
             {

@@ -10,7 +10,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Sending;
 
 /// <summary>Tests best-effort messages between nodes with different transports.</summary>
-[Real]
+[Virtual]
 public sealed class BestEffortSenderTests
 {
     private const int TextType = 300;
@@ -20,6 +20,7 @@ public sealed class BestEffortSenderTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Real]
     public async Task Best_effort_message_reaches_members_with_and_without_udp()
     {
         await using var cluster = new LocalCluster();
@@ -32,6 +33,7 @@ public sealed class BestEffortSenderTests
     }
 
     [Fact]
+    [Real]
     public async Task Unsendable_datagram_is_reported_as_unreachable()
     {
         await using var cluster = new LocalCluster();

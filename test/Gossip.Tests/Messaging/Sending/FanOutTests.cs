@@ -3,7 +3,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Sending;
 
 /// <summary>The cost of one message to a tag, compared with one message to each of its members. It is counted, not timed.</summary>
-[Real]
+[Virtual]
 public class FanOutTests
 {
     private const int Nodes = 20;

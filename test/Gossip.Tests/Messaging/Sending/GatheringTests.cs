@@ -3,7 +3,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Sending;
 
 /// <summary>Requests of <c>GossipMessaging</c> to several members at once.</summary>
-[Real]
+[Virtual]
 public class GatheringTests
 {
     private const int Type = TestCluster.Type;

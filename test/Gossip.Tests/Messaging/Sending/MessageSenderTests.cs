@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Sending;
 
 /// <summary>Tests the messages that <c>GossipMessaging</c> sends through <c>MessageSender</c>: their outcomes, limits and cancellation.</summary>
-[Real]
+[Virtual]
 public class MessageSenderTests
 {
     private const int Type = TestCluster.Type;

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Sending;
 
 /// <summary>Fire-and-forget messages of <c>GossipMessaging</c>.</summary>
-[Real]
+[Virtual]
 public class PostTests
 {
     private const int Type = TestCluster.Type;
@@ -96,6 +96,7 @@ public class PostTests
     }
 
     [Fact]
+    [Real]
     public void Posting_thread_sends_a_backlog_itself_when_no_other_thread_does()
     {
         var cluster = TestCluster.Of(2);

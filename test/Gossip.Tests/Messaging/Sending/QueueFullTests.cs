@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Sending;
 
 /// <summary>What each mode does with a message that finds the send queue full.</summary>
-[Real]
+[Virtual]
 public class QueueFullTests
 {
     private const int Type = TestCluster.Type;

@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Sending;
 
 /// <summary>Tests the requests of <c>GossipMessaging</c>, and how <c>HandlerInvocation</c> answers when a handler returns, throws or is cancelled.</summary>
-[Real]
+[Virtual]
 public class RequestTests
 {
     private const int Type = TestCluster.Type;

@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Sending;
 
 /// <summary>Messages that share a frame, and receipts for several messages.</summary>
-[Real]
+[Virtual]
 public class SharedFrameTests
 {
     private const int Type = TestCluster.Type;
@@ -35,6 +35,7 @@ public class SharedFrameTests
     [Theory]
     [InlineData(1, 1)]
     [InlineData(20, 0)]
+    [Real]
     public async Task Handlers_that_await_share_a_receipt_and_a_single_one_answers_at_once(int count, int receiptsAtOnce)
     {
         var (cluster, a, b) = Pair();

@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging;
 
 /// <summary>Tests what the world's story of silos does not play: older silos, libraries, and limits.</summary>
-[Real]
+[Virtual]
 public sealed class SiloSendingTests
 {
     private const int Type = TestCluster.Type;

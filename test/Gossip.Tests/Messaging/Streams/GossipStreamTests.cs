@@ -9,7 +9,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Streams;
 
 /// <summary>Tests <c>GossipStream</c> between real nodes, and how <c>GossipStreams</c> opens streams and runs their handlers.</summary>
-[Real]
+[Virtual]
 public sealed class GossipStreamTests
 {
     private const int Type = 140;

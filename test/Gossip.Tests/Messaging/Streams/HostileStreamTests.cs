@@ -16,7 +16,7 @@ namespace Gossip.Tests.Messaging.Streams;
 
 /// <summary>A member that violates the stream protocol breaks only its own stream. Covers how <c>GossipStreams</c> handles received packets.</summary>
 [Long(IsSampled = true)]
-[Real]
+[Virtual]
 public sealed class HostileStreamTests
 {
     private const int Type = 143;

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Streams;
 
 /// <summary>Tests the disposal of a stream handler's registration.</summary>
-[Real]
+[Virtual]
 public sealed class StreamDisposalTests
 {
     private const int Type = 142;
@@ -17,6 +17,7 @@ public sealed class StreamDisposalTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Real]
     public async Task Disposal_refuses_new_streams_and_waits_for_open_ones(bool blocks)
     {
         await using var cluster = new LocalCluster();

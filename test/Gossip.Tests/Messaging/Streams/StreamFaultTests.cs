@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Streams;
 
 /// <summary>Streams that end early, and the errors that <c>GossipStreams</c> and <c>GossipStream</c> report on both sides.</summary>
-[Real]
+[Virtual]
 public sealed class StreamFaultTests : IAsyncDisposable
 {
     private const int Type = 141;
@@ -157,6 +157,7 @@ public sealed class StreamFaultTests : IAsyncDisposable
     }
 
     [Fact]
+    [Real]
     public async Task Accepted_stream_is_aborted_when_its_opener_cancelled()
     {
         await using var cluster = await LocalCluster.StartAsync(2);
@@ -209,6 +210,7 @@ public sealed class StreamFaultTests : IAsyncDisposable
     }
 
     [Fact]
+    [Real]
     public async Task Broken_connection_fails_its_streams_and_new_streams_open()
     {
         await using var cluster = await LocalCluster.StartAsync(2);

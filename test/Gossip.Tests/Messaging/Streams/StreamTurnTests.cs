@@ -12,7 +12,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Streams;
 
 /// <summary>How streams share a connection with little queue space.</summary>
-[Real]
+[Virtual]
 public sealed class StreamTurnTests
 {
     private const int Type = 145;

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Targets;
 
-[Real]
+[Virtual]
 public sealed class IncludingSelfTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -55,7 +55,7 @@ public sealed class IncludingSelfTests
 
     private static async Task<GossipTestCluster> StartAsync()
     {
-        var cluster = await GossipTestCluster.StartAsync("a", "b");
+        var cluster = await MemoryNodes.StartAsync("a", "b");
         foreach (var (name, node) in cluster.Nodes)
         {
             node.Messages.Handle<string>(static (_, _, _) => default);

@@ -2,7 +2,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Targets;
 
-[Real]
+[Virtual]
 public class TargetTests
 {
     private const int Type = TestCluster.Type;

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>The messages between a client (<c>ClientSubscriptions</c>) and the member that subscribes for it (<c>ClientProxies</c>).</summary>
-[Real]
+[Virtual]
 public sealed class ClientSubscriptionTests
 {
     private const int Type = TestCluster.Type;

@@ -7,7 +7,7 @@ using static Gossip.Tests.Messaging.Topics.TopicActs;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>Topics between real nodes.</summary>
-[Real]
+[Virtual]
 public class GossipTopicsTests
 {
     private const int Type = MessageTypeNumber.FirstUser;
@@ -62,6 +62,7 @@ public class GossipTopicsTests
     }
 
     [Fact]
+    [Real]
     public async Task Publication_that_times_out_before_it_is_sent_reports_its_subscribers()
     {
         await using var cluster = await LocalCluster.StartAsync(2);

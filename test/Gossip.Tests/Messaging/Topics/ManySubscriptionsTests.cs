@@ -3,7 +3,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>Nodes with subscriptions of many pages. The clock stands still, so no retry adds bytes.</summary>
-[Real]
+[Virtual]
 public sealed class ManySubscriptionsTests
 {
     private const int Many = 10_000;

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>The member through which a client subscribes stops cleanly, in virtual time.</summary>
-[Real]
+[Virtual]
 public sealed class ProxyHandoverTests
 {
     private const int Rounds = 40;
@@ -93,6 +93,7 @@ public sealed class ProxyHandoverTests
     }
 
     [Fact]
+    [Real]
     public async Task Redirect_waits_for_a_thread_that_has_chosen_its_route()
     {
         var (cluster, readers) = (TestCluster.Of(1), new Gossip.Topics.RouteReaders());
@@ -108,7 +109,7 @@ public sealed class ProxyHandoverTests
 
     private static bool IsProxy(GossipNode member) => member.Topics.SubscriptionCount > 0;
 
-    private static Task<GossipTestCluster> StartAsync(params string[] names) => GossipTestCluster.StartAsync(names, static options => options.Table = null, cancellationToken: Token);
+    private static Task<GossipTestCluster> StartAsync(params string[] names) => MemoryNodes.StartAsync(names, static options => options.Table = null, cancellationToken: Token);
 
     private static Task<GossipNode> AddClientAsync(GossipTestCluster cluster, string name) => cluster.AddAsync(name, static options => options.Client = true, Token);
 

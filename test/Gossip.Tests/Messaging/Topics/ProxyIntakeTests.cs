@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>The orders in which a client can get publications from a stopping proxy and its successor.</summary>
-[Real]
+[Virtual]
 public sealed class ProxyIntakeTests
 {
     private readonly TestCluster _cluster = TestCluster.Of(3);

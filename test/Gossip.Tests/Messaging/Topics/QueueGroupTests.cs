@@ -6,7 +6,7 @@ using static Gossip.Tests.Messaging.Topics.TopicActs;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>Subscriptions that share their publications, between real nodes.</summary>
-[Real]
+[Virtual]
 public class QueueGroupTests
 {
     private const int Type = MessageTypeNumber.FirstUser;
@@ -14,6 +14,7 @@ public class QueueGroupTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Real]
     public async Task Queue_group_handles_each_publication_once_and_shares_evenly()
     {
         const int Publications = 300;

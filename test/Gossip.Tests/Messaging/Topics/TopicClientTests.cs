@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>Topics used by clients, which subscribe through a member (<c>ClientSubscriptions</c> and <c>ClientProxies</c>).</summary>
-[Real]
+[Virtual]
 public class TopicClientTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

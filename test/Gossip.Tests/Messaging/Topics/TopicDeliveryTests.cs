@@ -6,7 +6,7 @@ using static Gossip.Tests.Messaging.Topics.TopicActs;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>Tests how publications pass through inbound middleware.</summary>
-[Real]
+[Virtual]
 public sealed class TopicDeliveryTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

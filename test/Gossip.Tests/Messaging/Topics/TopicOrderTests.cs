@@ -4,7 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>The order and the concurrency of subscriptions. The clock stands still, so nothing times out.</summary>
-[Real]
+[Virtual]
 public class TopicOrderTests
 {
     private const int Count = 500;

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>Tests requests to topics, between whole nodes in virtual time.</summary>
-[Real]
+[Virtual]
 public sealed class TopicRequestTests : IAsyncLifetime
 {
     private const int Type = 300;
@@ -18,7 +18,7 @@ public sealed class TopicRequestTests : IAsyncLifetime
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    public async ValueTask InitializeAsync() => _cluster = await GossipTestCluster.StartAsync(
+    public async ValueTask InitializeAsync() => _cluster = await MemoryNodes.StartAsync(
         ["a", "b", "c"],
         static options =>
         {

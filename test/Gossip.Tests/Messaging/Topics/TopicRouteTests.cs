@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>The receivers of a publication, their order, and the failover of queue groups.</summary>
-[Real]
+[Virtual]
 public class TopicRouteTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

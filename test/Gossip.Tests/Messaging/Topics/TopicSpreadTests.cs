@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Topics;
 
 /// <summary>Tests how <c>InterestAnnouncer</c> and <c>InterestTracker</c> spread subscriptions between nodes on an unreliable network.</summary>
-[Real]
+[Virtual]
 public class TopicSpreadTests
 {
     private const int Type = TestCluster.Type;

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node.Channels;
 
-[Real]
+[Virtual]
 public class GossipChannelsTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

@@ -10,7 +10,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Hooks;
 
 /// <summary>The events that a node passes to its hooks.</summary>
-[Real]
+[Virtual]
 public sealed class HookFeedTests
 {
     private const int Type = MessageTypeNumber.FirstUser;

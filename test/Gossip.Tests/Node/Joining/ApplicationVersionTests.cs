@@ -3,7 +3,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Joining;
 
 /// <summary>Tests the check of the application version, which both sides of a join make.</summary>
-[Real]
+[Virtual]
 public sealed class ApplicationVersionTests
 {
     private const int Attempts = 3;

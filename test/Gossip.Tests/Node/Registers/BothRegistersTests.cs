@@ -10,7 +10,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>The status, the health check and the recovery cover the table and the lock store, in virtual time.</summary>
-[Real]
+[Virtual]
 public sealed class BothRegistersTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -90,7 +90,7 @@ public sealed class BothRegistersTests
     [Fact]
     public async Task Recovery_looks_for_the_latest_lock_store_that_members_announce()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
         var ordinal = 0;
         foreach (var name in new[] { "b", "c", "b" })
         {
@@ -123,7 +123,7 @@ public sealed class BothRegistersTests
 
     private static async Task<GossipTestCluster> LoseMajorityAsync()
     {
-        var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        var cluster = await MemoryNodes.StartAsync("a", "b", "c");
         await cluster.AddAsync("observer", static options => options.Table!.Votes = false, Token);
         var entry = await cluster.RunAsync(cluster["a"].Store.SetAsync("color", "blue", Token), Token);
         await UntilAsync(cluster, cluster["observer"], static status => status is { IsAvailable: true, Voters.Length: 3, Coordination.Voters.Length: 3 });

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>Data directories move to another cluster name. The table and the store work under the name that has a majority of them.</summary>
-[Real]
+[Virtual]
 public sealed class ClusterRenameTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("gossip-rename-").FullName;
@@ -96,7 +96,7 @@ public sealed class ClusterRenameTests : IDisposable
     private static async Task<string> RefusalAsync(GossipTestCluster cluster, string name) =>
         (await Assert.ThrowsAsync<CoordinationUnavailableException>(() => GetAsync(cluster, name))).Message;
 
-    private Task<GossipTestCluster> StartAsync() => GossipTestCluster.StartAsync(
+    private Task<GossipTestCluster> StartAsync() => MemoryNodes.StartAsync(
         ["a", "b", "c"],
         options =>
         {

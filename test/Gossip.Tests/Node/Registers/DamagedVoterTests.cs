@@ -8,7 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>Voters whose data directories are damaged, replaced or slow to open.</summary>
-[Real]
+[Virtual]
 public sealed class DamagedVoterTests : IAsyncLifetime
 {
     private const string Store = "coordination";
@@ -21,7 +21,7 @@ public sealed class DamagedVoterTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await GossipTestCluster.StartAsync(
+        _cluster = await MemoryNodes.StartAsync(
             ["a", "b", "c"], options => options.Table!.DataDirectory = PathOf(options.NodeId!), new LogLines(_log.Enqueue), Token);
         await CountToAsync(5);
         await _cluster.PassAsync(3);
@@ -183,6 +183,7 @@ public sealed class DamagedVoterTests : IAsyncLifetime
     }
 
     [Fact]
+    [Real]
     public async Task Killed_voter_frees_its_directory_although_the_disk_is_slower_than_the_virtual_clock()
     {
         var (disk, isSlow, isWriting) = (new TaskCompletionSource(), false, false);

@@ -9,7 +9,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>The voters of both registers on whole nodes, in virtual time.</summary>
-[Real]
+[Virtual]
 public sealed class NodeVotersTests
 {
     /// <summary>Longer than any wait for a voter.</summary>
@@ -99,7 +99,7 @@ public sealed class NodeVotersTests
     [InlineData("b")]
     public async Task Lock_store_of_two_nodes_begins_on_the_voter_of_the_table(string creator)
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
 
         await WriteAsync(cluster, creator);
 
@@ -111,7 +111,7 @@ public sealed class NodeVotersTests
     [Fact]
     public async Task Lock_store_on_the_other_node_moves_to_the_voter_of_the_table_with_its_locks()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
         var (voter, other) = (await cluster["a"].GetTableStatusAsync(Token)).IsVoter ? ("a", "b") : ("b", "a");
         var table = cluster[other].TableOrNull!;
         var origin = RegisterOrigin.Create(Guid.NewGuid(), [table.Agreement.Setup.Acceptor]);
@@ -128,7 +128,7 @@ public sealed class NodeVotersTests
     [Fact]
     public async Task Second_of_two_nodes_is_degraded_while_it_cannot_keep_its_copy()
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(5), Token);
         var second = cluster[(await cluster["a"].GetTableStatusAsync(Token)).IsVoter ? "b" : "a"];
         Assert.Equal(HealthStatus.Healthy, (await CheckAsync(second)).Status);
@@ -154,7 +154,7 @@ public sealed class NodeVotersTests
     /// <summary>Starts nodes that all vote in both registers.</summary>
     private static async Task<GossipTestCluster> StartAsync(params string[] names)
     {
-        var cluster = await GossipTestCluster.StartAsync(names);
+        var cluster = await MemoryNodes.StartAsync(names);
         await WriteAsync(cluster, names[0]);
         foreach (var name in names)
         {

@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node.Registers;
 
-[Real]
+[Virtual]
 public sealed class NoticePublisherTests
 {
     [Fact]

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>A restart creates no second table, and two tables that exist are reported and stay apart.</summary>
-[Real]
+[Virtual]
 public sealed class OneTableTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -19,7 +19,7 @@ public sealed class OneTableTests
     [InlineData("tcp", true, 8)]
     public async Task Restarted_seed_rejoins_the_table(string kind, bool isClean, int secondsDown)
     {
-        await using var cluster = await GossipTestCluster.StartAsync(["a"], Configure, cancellationToken: Token);
+        await using var cluster = await MemoryNodes.StartAsync(["a"], Configure, cancellationToken: Token);
         await cluster.AddAsync("b", null, Token);
         await cluster.AddAsync("c", null, Token);
         await cluster.CountAsync("b");
@@ -82,7 +82,7 @@ public sealed class OneTableTests
     [InlineData(20, false)]
     public async Task Node_at_the_port_of_another_clusters_dead_member_merges_nothing(int secondsDead, bool hasTable)
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
         var other = await cluster.AddAsync("x", static options => SetSeed(options, options.BindAddress!), Token);
         await cluster.CountAsync("x");
         await cluster.KillAsync("c");
@@ -112,7 +112,7 @@ public sealed class OneTableTests
     /// <summary>Restarts the only seed while no member can reach it, so that it creates a table, and then heals the network.</summary>
     private static async Task<GossipTestCluster> SplitAsync()
     {
-        var cluster = await GossipTestCluster.StartAsync("a");
+        var cluster = await MemoryNodes.StartAsync("a");
         await cluster.AddAsync("b", null, Token);
         await cluster.AddAsync("c", null, Token);
         await cluster.PassAsync(4);

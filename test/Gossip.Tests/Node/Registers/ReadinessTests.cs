@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node.Registers;
 
-[Real]
+[Virtual]
 public sealed class ReadinessTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -16,7 +16,7 @@ public sealed class ReadinessTests
     [InlineData(false, false, HealthStatus.Unhealthy)]
     public async Task Lost_majority_fails_only_a_new_or_strict_node(bool wasReady, bool isStrict, HealthStatus expected)
     {
-        await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
+        await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
         var services = new ServiceCollection().AddLogging().AddGossip().AddSingleton(cluster["a"]);
         if (isStrict)
         {

@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node.Registers;
 
-[Real]
+[Virtual]
 public sealed class TableHealthTests
 {
     private const int Founders = 3;

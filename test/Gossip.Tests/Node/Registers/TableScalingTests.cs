@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>Real nodes shut down in order, down to the last one, and start again. Covers how <c>AgreementHost</c> leaves the register.</summary>
-[Real]
+[Virtual]
 public sealed class TableScalingTests : IAsyncDisposable
 {
     private const int First = 3;
@@ -47,6 +47,7 @@ public sealed class TableScalingTests : IAsyncDisposable
     [Theory]
     [InlineData(0, 1)]
     [InlineData(1, 0)]
+    [Real]
     public async Task Stop_without_time_warns_only_if_the_table_needs_the_node(int node, int warnings)
     {
         var logs = new LogLines();

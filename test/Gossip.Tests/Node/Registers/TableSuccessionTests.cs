@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>Bootstrap by a number of nodes, and succession of the table after losses, with the <c>AgreementHost</c> of real nodes.</summary>
-[Real]
+[Virtual]
 public sealed class TableSuccessionTests : IAsyncDisposable
 {
     private const int Founders = 3;
@@ -62,7 +62,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         await FounderAsync(0);
         await FounderAsync(1);
 
-        var succession = await successions.WaitAsync(Patience, Token);
+        var succession = await successions.WaitAsync(Patience, VirtualRun.TimeOfTest, Token);
         Assert.Equal((before.Incarnation, before.Ordinal + 1), (succession.Table, succession.Ordinal));
         var after = await WriteAsync(reader, "after");
         Assert.True(after > version + TableState.SuccessorJump, $"{version}, then {after}");
@@ -127,7 +127,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         Assert.Equal(new[] { voters[2].Id, reader.Id }.Order(), stores.Select(store => store.Node).Order());
         Assert.True(stores[0].Version >= version, string.Join(' ', stores));
 
-        var succession = await voters[2].TableRecovery.RecoverAsync(Token).WaitAsync(Patience, Token);
+        var succession = await voters[2].TableRecovery.RecoverAsync(Token).WaitAsync(Patience, VirtualRun.TimeOfTest, Token);
         Assert.Equal(1, succession.Ordinal);
         await Awaiting.UntilAsync(async () => (await LineageAsync(reader)).Incarnation == succession.Successor);
         var after = await WriteAsync(reader, "after");
@@ -144,7 +144,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         await _cluster.KillAsync(back);
         await _cluster.KillAsync(voters[2]);
         await Awaiting.UntilAsync(async () => !(await reader.GetTableStatusAsync(Token)).HasQuorum);
-        Assert.Equal(2, (await reader.TableRecovery.RecoverAsync(Token).WaitAsync(Patience, Token)).Ordinal);
+        Assert.Equal(2, (await reader.TableRecovery.RecoverAsync(Token).WaitAsync(Patience, VirtualRun.TimeOfTest, Token)).Ordinal);
         await _cluster.KillAsync(reader);
         reader = await ReaderAsync(isDurable: true);
         var stranger = await FounderAsync(1, isDurable: true);

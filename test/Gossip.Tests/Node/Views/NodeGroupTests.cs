@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node.Views;
 
-[Real]
+[Virtual]
 public class NodeGroupTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -3,7 +3,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Views;
 
 /// <summary>Tests that the view shows the effect of a call when its task completes.</summary>
-[Real]
+[Virtual]
 public sealed class ViewFeedTests
 {
     private const int Updates = 2000;

@@ -43,11 +43,10 @@ internal sealed class LaneTable(
     public BackgroundWorkTracker BackgroundWork => backgroundWork;
 
     /// <summary>Resumes the callers whose calls have ended.</summary>
-    public WorkChain Callers { get; } = new() { Patience = BlockingCheck.DelayAt };
+    public WorkChain Callers { get; } = new(host.ThreadTime) { Patience = BlockingCheck.DelayAt };
 
-    /// <summary>The subject is threads, so it uses real time, also in a node with a virtual clock.</summary>
     public ScheduledCallers Scheduled { get; } =
-        new(TimeProvider.System, static marker => ThreadPool.UnsafeQueueUserWorkItem(marker, preferLocal: true), host.Defer);
+        new(host.ThreadTime, static marker => ThreadPool.UnsafeQueueUserWorkItem(marker, preferLocal: true), host.Defer);
 
     public long Now => host.TimeProvider.GetTicks();
 

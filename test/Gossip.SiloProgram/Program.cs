@@ -1,0 +1,16 @@
+// The program of all tests that start silos as processes: the APPLICATION, and then its own arguments.
+using Gossip.SiloProgram.Shop;
+#if !PAST
+using Gossip.SiloProgram.Table;
+using Gossip.SiloProgram.Twins;
+#endif
+
+await (args[0] switch
+{
+    ShopProtocol.Application => ShopProgram.RunAsync(args[1..]),
+#if !PAST
+    Protocol.Application => TwinProgram.RunAsync(args[1..]),
+    TableProtocol.Application => TableProgram.RunAsync(args[1]),
+#endif
+    _ => throw new ArgumentException($"There is no application '{args[0]}'."),
+});

@@ -1,0 +1,28 @@
+using System.Diagnostics;
+using Xunit;
+
+namespace Gossip.Tests.Samples;
+
+/// <summary>Starts samples as processes. The test fails if a sample logs an error.</summary>
+internal static class SampleProcess
+{
+    private static readonly string[] ErrorMarks = ["fail: ", "crit: ", "Unhandled exception."];
+
+    public static TestProcess Start(string sample, params string[] arguments)
+    {
+        // A host reads appsettings.json from its working directory, and the folder of the tests has that of another sample.
+        var process = TestProcess.Start(new ProcessStartInfo("dotnet", ["exec", PathOf(sample), .. arguments]) { WorkingDirectory = Path.GetDirectoryName(PathOf(sample)) });
+        process.CheckOutput = output => Assert.False(ErrorMarks.Any(mark => output.Contains(mark, StringComparison.Ordinal)), $"{sample} has logged an error:\n{output}");
+        return process;
+    }
+
+    /// <summary>Gets the built assembly of a sample.</summary>
+    public static string PathOf(string sample) => BuiltProgram.Find("samples", sample);
+
+    /// <summary>Runs a sample to its end.</summary>
+    public static async Task<(int ExitCode, string Output)> RunAsync(string sample, params string[] arguments)
+    {
+        await using var process = Start(sample, arguments);
+        return (await process.WaitForExitAsync(), process.Output);
+    }
+}

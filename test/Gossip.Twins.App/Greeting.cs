@@ -1,9 +1,0 @@
-namespace Gossip.Twins.App;
-
-[GenerateSerializer]
-public sealed record Greeting(int Round);
-
-public sealed class GreetingHandler : IMessageHandler<Greeting>
-{
-    public ValueTask HandleAsync(Greeting message, MessageContext context, CancellationToken cancellationToken) => ValueTask.CompletedTask;
-}
