@@ -29,16 +29,42 @@ jobs:
       - run: .ci/run audit
 
   build:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: .ci/run format build precompile
+      # An artifact of single files would lose their permissions.
+      - name: Pack the built programs
+        run: find src test samples bench -type d -name bin -prune -print | tar --zstd -cf built.tar.zst -T -
+      - uses: actions/upload-artifact@v5
+        with:
+          name: built
+          path: built.tar.zst
+          compression-level: 0
+          retention-days: 1
+
+  linux:
+    needs: build
     strategy:
       fail-fast: false
       matrix:
-        include:
-          # All stages. Root installs the programs of the tests, and cuts networks.
-          - { os: ubuntu-latest, command: sudo -E env "PATH=$PATH" .ci/run }
-          - { os: windows-latest, command: .ci/run unit sockets pack }
-          - { os: macos-latest, command: .ci/run unit sockets pack }
-    runs-on: ${{ matrix.os }}
-    timeout-minutes: 60
+        stages:
+          - unit virtual
+          - simulations
+          - sockets
+          - processes
+          - silos scenes
+          - releases
+          - containers
+          - pack packages
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    env:
+      GOSSIP_NO_BUILD: 1
     steps:
       - uses: actions/checkout@v5
         with:
@@ -46,7 +72,34 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: ${{ matrix.command }}
+      - uses: actions/download-artifact@v6
+        with:
+          name: built
+      - run: tar --zstd -xf built.tar.zst && rm built.tar.zst
+      # Root installs the programs of the tests, and cuts networks.
+      - run: sudo -E env "PATH=$PATH" .ci/run ${{ matrix.stages }}
+      - uses: actions/upload-artifact@v5
+        if: failure()
+        with:
+          name: test-results-${{ matrix.stages }}
+          path: artifacts/test-results
+
+  # Each of these systems needs a build of its own.
+  portable:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: .ci/run unit virtual sockets pack
       - uses: actions/upload-artifact@v5
         if: failure()
         with:

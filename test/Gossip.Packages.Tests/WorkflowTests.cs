@@ -23,8 +23,18 @@ public sealed partial class WorkflowTests
     public void Workflows_test_only_through_the_stages_and_a_release_needs_all()
     {
         Assert.All(Directory.GetFiles(Folder), static workflow => Assert.DoesNotMatch("dotnet (test|run|build|format)", File.ReadAllText(workflow)));
-        Assert.Matches(@"os: ubuntu-latest, command: .* \.ci/run }", File.ReadAllText(Path.Combine(Folder, "build.yml")));
         Assert.Matches(@"(?s)build:\s+needs: version\s+uses: \S+/build\.yml.*push:\s+needs: \[build,", File.ReadAllText(Path.Combine(Folder, "publish.yml")));
+    }
+
+    [Theory]
+    [InlineData("all_stages", "build.yml")]
+    [InlineData("further_stages", "build.yml", "nightly.yml")]
+    public void Each_stage_runs_on_Linux(string list, params string[] workflows)
+    {
+        var stages = Regex.Match(File.ReadAllText(Path.Combine(Build.Checkout, ".ci", "stages")), $"{list}='(.+)'").Groups[1].Value.Split(' ');
+        var linuxJobs = string.Concat(workflows.Select(static workflow => File.ReadAllText(Path.Combine(Folder, workflow)).Split("  portable:")[0]));
+
+        Assert.Empty(stages.Except(Stages().Matches(linuxJobs).SelectMany(static match => match.Groups["names"].Value.Split(' '))));
     }
 
     /// <summary>The tool cannot be installed on a platform whose package is named, but was never published.</summary>
@@ -36,6 +46,10 @@ public sealed partial class WorkflowTests
         var packed = Platform().Matches(workflow).Select(static match => match.Groups["id"].Value);
         Assert.Equal(named.Order(StringComparer.Ordinal), packed.Order(StringComparer.Ordinal));
     }
+
+    /// <summary>The arguments of <c>.ci/run</c>, or a row of a matrix.</summary>
+    [GeneratedRegex(@"(?:\.ci/run| {10}-) (?<names>[a-z ]+)\r?\n")]
+    private static partial Regex Stages();
 
     [GeneratedRegex(@"ToolPackageRuntimeIdentifiers: (?<ids>\S+)")]
     private static partial Regex PlatformList();

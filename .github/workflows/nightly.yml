@@ -1,5 +1,5 @@
-# The tests always play the same seeds of the world, and the same scenes of the twin test. This plays new ones, and each failure prints the command that repeats it.
-name: Fresh seeds
+# The stages that take too long for each change. Those with seeds play new ones, and each failure prints the command that repeats it.
+name: Nightly
 
 on:
   schedule:
@@ -10,33 +10,33 @@ permissions:
   contents: read
 
 jobs:
-  seeds:
-    runs-on: ubuntu-latest
-    timeout-minutes: 120
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-dotnet@v5
-        with:
-          global-json-file: global.json
-      - run: .ci/run seeds
-
-  twins:
+  nightly:
+    strategy:
+      fail-fast: false
+      matrix:
+        stages:
+          - seeds
+          - twins
+          - behaviour
+          - procedures
     runs-on: ubuntu-latest
     timeout-minutes: 120
     env:
       GOSSIP_SEEDS: 100
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # released versions come from the history
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      # Root makes the networks.
-      - run: sudo -E env "PATH=$PATH" .ci/run twins
+      # Root installs the programs of the tests, and makes the networks.
+      - run: sudo -E env "PATH=$PATH" .ci/run ${{ matrix.stages }}
       - name: Make the silos' data directories readable
         if: failure()
         run: sudo chmod -R a+rX artifacts/test-results
       - uses: actions/upload-artifact@v5
         if: failure()
         with:
-          name: twins
+          name: ${{ matrix.stages }}
           path: artifacts/test-results
