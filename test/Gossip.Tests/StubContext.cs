@@ -42,7 +42,7 @@ internal class StubContext : INodeContext, INodeHooks
 
     public bool MayRelay => true;
 
-    public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
+    public TimeProvider TimeProvider { get; init; } = VirtualRun.TimeOfTest;
 
     public TimeProvider ThreadTime { get; } = VirtualRun.TimeOfTest;
 

@@ -23,7 +23,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly TimeSpan _lookupInterval;
 
-    /// <summary>Half of the time for which a new node listens. A provider may call a platform's API, so it is asked less often than a name is looked up.</summary>
+    /// <summary>Half of the time for which a new node listens. That is longer than for names, because a provider may call a platform's API.</summary>
     private readonly TimeSpan _providerInterval;
 
     private volatile OwnTable? _own;

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Tests the locks behind the interfaces of DistributedLock.Core.</summary>
-[Virtual]
+[Real]
 public sealed class GossipLockProviderTests
 {
     private readonly MemoryCoordination _cluster = new();
@@ -50,7 +50,6 @@ public sealed class GossipLockProviderTests
     }
 
     [Fact]
-    [Real]
     public async Task Abandoned_handle_is_released_and_its_token_cancelled()
     {
         var provider = new GossipLockProvider(new MemoryUser(_cluster).Locks);

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>Locks and elections as users call them.</summary>
-[Virtual]
+[Real]
 public sealed class GossipLocksTests
 {
     private readonly MemoryCoordination _cluster = new();

@@ -13,7 +13,7 @@ using Xunit;
 namespace Gossip.Tests.Hosting;
 
 /// <summary>Tests the store behind <c>IDistributedCache</c>.</summary>
-[Virtual]
+[Real]
 public sealed class StoreCacheTests
 {
     private readonly MemoryCoordination _cluster = new();
@@ -181,7 +181,6 @@ public sealed class StoreCacheTests
 
     /// <summary>With the clocks of the machine and of the register. The other tests here check the times.</summary>
     [Fact]
-    [Real]
     public async Task Registered_cache_keeps_refreshes_and_expires_entries_on_a_real_node()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);

@@ -37,7 +37,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
     private volatile int _trust; // above zero while calls are quick
     private bool _hasMoved; // work was taken since the watchdog was set
 
-    /// <param name="time">The clock by which threads work. It is the real one, also in a node with a virtual clock, unless the threads are simulated too.</param>
+    /// <param name="time">The real clock, also in a node with a virtual one, unless the threads are simulated too.</param>
     /// <param name="afterBurst">Runs on each thread that has run out of work.</param>
     public WorkChain(TimeProvider time, Action? afterBurst = null)
     {

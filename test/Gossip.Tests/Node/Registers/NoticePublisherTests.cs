@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node.Registers;
 
-[Virtual]
+[Real]
 public sealed class NoticePublisherTests
 {
     [Fact]
