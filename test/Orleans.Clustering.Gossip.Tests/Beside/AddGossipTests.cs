@@ -66,6 +66,7 @@ public sealed class AddGossipTests
         var node = await nodes.JoinAsync(silos[0].Get<GossipNode>(), options => (options.ServiceId, options.Metadata["orleans.silo"]) = (cluster.Id, victim.ToParsableString()));
         await Awaiting.UntilAsync(() => silos.All(silo => silo.Get<GossipSilos>().NodeOf(victim) is not null && silo.Membership().Members.ContainsKey(victim)));
         await Task.WhenAll(silos.Select(silo => silo.Get<GossipNode>().UntilWatchingAsync(node)));
+        await node.FallSilentAsync();
         await nodes.KillAsync(node);
 
         await Awaiting.UntilAsync(() => silos.All(silo => silo.Membership().GetSiloStatus(victim) == SiloStatus.Dead));

@@ -105,6 +105,7 @@ public sealed class BesideToolTests : IAsyncDisposable
             options.Metadata["orleans.silo"] = address;
         });
         await witness.UntilWatchingAsync(victim);
+        await victim.FallSilentAsync();
         await nodes.KillAsync(victim);
         await Awaiting.UntilAsync(() => witness.View.Find(victim.Id)?.State == MemberState.Dead);
         Assert.Matches("PROBLEM  member .*It is dead", await RunAsync(silos[0], "doctor", exitCode: 1));

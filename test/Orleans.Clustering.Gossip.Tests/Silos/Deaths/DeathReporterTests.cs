@@ -131,6 +131,7 @@ public sealed class DeathReporterTests
         Assert.False(orleans.Killed.IsCompleted);
 
         await last.Node.UntilWatchingAsync(other.Node);
+        await other.Node.FallSilentAsync();
         await other.Node.Runtime.DisposeAsync();
         await last.Node.WaitForViewAsync(view => view.Find(other.Node.Id) is { IsEndProven: true }, Token);
         await VoteAsync(last, orleans);
@@ -271,6 +272,7 @@ public sealed class DeathReporterTests
         await reporter.Node.UntilWatchingAsync(victim.Node);
 
         var id = victim.Node.Id;
+        await victim.Node.FallSilentAsync();
         await victim.Node.Runtime.DisposeAsync();
         var view = await reporter.Node.WaitForViewAsync(view => view.Find(id) is { State: MemberState.Dead }, Token);
         await reporter.Table.ReadAll(); // the victim may have been a voter, and a report waits only a second for the table

@@ -10,4 +10,10 @@ internal static class Lifelines
     public static Task UntilWatchingAsync(this GossipNode node, GossipNode silo) => Awaiting.UntilAsync(() => node.Runtime.Pump.CallAsync(
         (engine, _) => engine.Table.TryFind(silo.Id, out var member) && member.Path is { CheckStarted: not 0, LastAnswer: not long.MinValue },
         TestContext.Current.CancellationToken));
+
+    /// <summary>
+    /// Ends a node's answers before a test kills it. A process loses them together with its lifelines, but a node that is disposed would go on answering
+    /// probes, and on a busy machine long enough to void the proof.
+    /// </summary>
+    public static async Task FallSilentAsync(this GossipNode node) => await node.Runtime.Pump.DisposeAsync();
 }
