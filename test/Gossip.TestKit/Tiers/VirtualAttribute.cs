@@ -10,9 +10,11 @@ namespace Xunit; // which every test imports
 [AttributeUsage(AttributeTargets.Class)]
 internal sealed class VirtualAttribute : Attribute, ITraitAttribute, ICollectionAttribute
 {
-    public string Name => VirtualTests.Name;
+    public const string Collection = "virtual time";
 
-    public Type Type => typeof(VirtualTests);
+    public string Name => Collection;
+
+    public Type? Type => null;
 
     public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("Tier", "Virtual")];
 }

@@ -4,7 +4,7 @@ using Xunit;
 namespace Gossip.Tests.Samples;
 
 [Long]
-[Collection<SamplesAlone>]
+[Collection(SamplesAlone.Name)]
 public sealed partial class ChatTests
 {
     private const string Sample = "Chat";

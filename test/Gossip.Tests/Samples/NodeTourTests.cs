@@ -8,7 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Samples;
 
 [Long]
-[Collection<SamplesAlone>]
+[Collection(SamplesAlone.Name)]
 public sealed partial class NodeTourTests
 {
     private const string Sample = "Tour";

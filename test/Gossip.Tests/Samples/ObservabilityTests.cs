@@ -9,7 +9,7 @@ namespace Gossip.Tests.Samples;
 
 /// <summary>Lets the Prometheus of this machine read the metrics of the sample.</summary>
 [Long]
-[Collection<SamplesAlone>]
+[Collection(SamplesAlone.Name)]
 public sealed partial class ObservabilityTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);

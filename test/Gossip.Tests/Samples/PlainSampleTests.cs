@@ -4,7 +4,7 @@ namespace Gossip.Tests.Samples;
 
 /// <summary>Runs the samples that take no input and end by themselves.</summary>
 [Long]
-[Collection<SamplesAlone>]
+[Collection(SamplesAlone.Name)]
 public sealed class PlainSampleTests
 {
     [Theory]

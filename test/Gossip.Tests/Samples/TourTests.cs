@@ -4,7 +4,7 @@ namespace Gossip.Tests.Samples;
 
 /// <summary>Runs the samples that have steps in several processes.</summary>
 [Long]
-[Collection<SamplesAlone>]
+[Collection(SamplesAlone.Name)]
 public sealed class TourTests
 {
     private const string Tour = "Tour";

@@ -1,11 +1,10 @@
 using Gossip.Tests;
-using Gossip.Tests.Samples;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>The manifests of the page on discovery, with silos in processes as pods. Nothing else runs beside them.</summary>
-[Collection<SamplesAlone>]
+[Collection(SamplesAlone.Name)]
 [Long]
 public sealed class StatefulSetTests
 {

@@ -8,7 +8,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Runs the Orleans samples as processes. They start whole clusters and have deadlines, so no other tests run beside them.</summary>
-[Collection<SamplesAlone>]
+[Collection(SamplesAlone.Name)]
 [Long]
 public sealed partial class SampleTests
 {

@@ -1,13 +1,12 @@
 using System.Diagnostics;
 using Gossip.SiloProgram.Table;
 using Gossip.Tests;
-using Gossip.Tests.Samples;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests silos in processes, some of which are killed. They start whole clusters, so no other tests run beside them.</summary>
-[Collection<SamplesAlone>]
+[Collection(SamplesAlone.Name)]
 [Long]
 public sealed class SiloProcessTests
 {
