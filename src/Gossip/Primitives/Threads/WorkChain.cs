@@ -106,7 +106,9 @@ internal sealed class WorkChain : IThreadPoolWorkItem
 
     private void Run()
     {
-        var (thread, started, calls) = (Environment.CurrentManagedThreadId, _time.GetTicks(), 0L);
+        var thread = Environment.CurrentManagedThreadId;
+        var started = _time.GetTicks();
+        var calls = 0L;
         var (context, synchronization) = (ExecutionContext.Capture()!, SynchronizationContext.Current);
         _runner = thread;
         Interlocked.Increment(ref _threads);

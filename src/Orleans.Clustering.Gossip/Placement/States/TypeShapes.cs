@@ -108,7 +108,8 @@ internal sealed class TypeShapes
 
             Array.ForEach(next.GenericTypeArguments, open.Push);
             var definition = DefinitionOf(next);
-            if (next.IsGenericParameter || next.IsFunctionPointer || TypeOrigin.IsPlatform(definition) || seen.Contains(definition))
+            var needsNoShape = next.IsGenericParameter || next.IsFunctionPointer || TypeOrigin.IsPlatform(definition);
+            if (needsNoShape || seen.Contains(definition))
             {
                 continue;
             }
