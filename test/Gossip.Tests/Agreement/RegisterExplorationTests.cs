@@ -54,8 +54,9 @@ public sealed class RegisterExplorationTests
         foreach (var bounds in new[] { Rivals, Alone })
         {
             var plain = new SortedSet<string>(StringComparer.Ordinal);
-            Assert.True(Exploration.Run(bounds with { Observations = plain }).IsComplete);
+            var exploration = Exploration.Run(bounds with { Observations = plain });
 
+            Assert.True(exploration is { Violation: null, IsComplete: true, MostChosen: > 1 }, exploration.ToString());
             Assert.Equal(plain, Observations(bounds, Reductions.All));
         }
     }

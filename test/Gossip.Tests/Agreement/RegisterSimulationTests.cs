@@ -199,17 +199,6 @@ public sealed class RegisterSimulationTests
     }
 
     [Fact]
-    [Long(IsPatient = true)]
-    public void Exhaustive_exploration_of_two_rivals_finds_no_violation()
-    {
-        var exploration = Exploration.Run(Rivals with { Restarts = 0 });
-        TestContext.Current.TestOutputHelper?.WriteLine(exploration.ToString());
-
-        Assert.Null(exploration.Violation);
-        Assert.True(exploration is { IsComplete: true, MostChosen: > 1 }, exploration.ToString());
-    }
-
-    [Fact]
     public void Exhaustive_exploration_of_a_reconfiguration_finds_no_violation()
     {
         var exploration = Exploration.Run(new ExplorationBounds { Proposers = 1, Operations = 1 });

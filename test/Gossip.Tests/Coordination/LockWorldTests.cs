@@ -25,7 +25,7 @@ public sealed class LockWorldTests
         Assert.Null(CoordinationRun.Play(setup).Violation);
     }
 
-    /// <summary>Each planted bug fails at a known seed, and the same seed passes without it.</summary>
+    /// <summary>Each planted bug fails at a known seed, which must be among those that <see cref="Locks_exclude_each_other_and_every_user_gets_one"/> plays without it.</summary>
     [Theory]
     [Long(IsPatient = true)]
     [InlineData(nameof(RenewalWithoutRound), 2, LockHistory.Exclusion)]
@@ -41,6 +41,5 @@ public sealed class LockWorldTests
         var setup = CoordinationRun.Draw((ulong)seed);
 
         Assert.Equal(rule, CoordinationRun.Play(setup, CoordinationPlant.All[plant]()).Violation?.Rule);
-        Assert.Null(CoordinationRun.Play(setup).Violation);
     }
 }

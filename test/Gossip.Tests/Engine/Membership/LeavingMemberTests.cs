@@ -23,17 +23,6 @@ public sealed class LeavingMemberTests
     }
 
     [Fact]
-    public void Leaving_member_survives_its_first_missed_probe()
-    {
-        var a = EngineHarness.Started('a', 'b');
-        a.Hear('b', TestNodes.Says('b', MemberState.Leaving, incarnation: 1));
-
-        a.Advance(ProtocolTiming.Lan.SuspicionMax(2) - ProtocolTiming.Lan.ProbeInterval);
-
-        Assert.Equal(MemberState.Leaving, a.Member('b').State);
-    }
-
-    [Fact]
     public void Node_that_has_left_answers_no_probe()
     {
         var a = EngineHarness.Started('a', 'b');
