@@ -131,6 +131,11 @@ public sealed partial class GossipReminderCopy
 
     private static async Task<IList<ReminderEntry>> ReadAllAsync(IReminderTable table, CancellationToken cancellationToken)
     {
+        if (table is GossipReminderTable own)
+        {
+            return await own.ReadAllAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         var wholeRing = await table.ReadRows(0, 0).WaitAsync(cancellationToken).ConfigureAwait(false);
         return wholeRing.Reminders;
     }

@@ -66,6 +66,23 @@ internal class GossipReminderTable(SiloStore store) : IReminderTable
         }
     }
 
+    /// <summary>Reads all reminders for a copy. A person waits for the result, so a read is not repeated.</summary>
+    public async Task<IList<ReminderEntry>> ReadAllAsync(CancellationToken cancellationToken)
+    {
+        if (store.IsFoundThroughOrleans)
+        {
+            await StartAsync(cancellationToken).ConfigureAwait(false); // this silo may have started before the voters
+        }
+
+        List<ReminderEntry> reminders = [];
+        foreach (var prefix in ReminderRow.PrefixesOf(0, 0))
+        {
+            reminders.AddRange(await ListAsync(prefix, cancellationToken).ConfigureAwait(false));
+        }
+
+        return reminders;
+    }
+
     private static IEnumerable<ReminderEntry> Parse(IEnumerable<StoreEntry> entries) =>
         entries.Select(static entry => ReminderRow.TryRead(entry, out var reminder) ? reminder : null).OfType<ReminderEntry>();
 

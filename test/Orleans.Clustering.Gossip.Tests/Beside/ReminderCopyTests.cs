@@ -96,6 +96,19 @@ public sealed class ReminderCopyTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Plan_does_not_wait_for_a_store_without_a_majority()
+    {
+        await using var cluster = await SiloCluster.StartAsync(
+            3, static silo => silo.UseInMemoryReminderService(), static options => options.InitializationTimeout = TimeSpan.FromHours(1));
+        var silo = cluster.Test.GetSiloServiceProvider(cluster.Test.Silos[0].SiloAddress);
+        await Awaiting.UntilAsync(async () => (await silo.GetRequiredService<global::Gossip.GossipNode>().GetTableStatusAsync(Token)).Voters.Length == 3);
+        await GossipReminderCopy.PlanAsync(silo, ReminderHome.GossipStore, ReminderHome.Database, Token);
+        await Task.WhenAll(cluster.Test.Silos.Skip(1).ToList().Select(other => cluster.Test.KillSiloAsync(other, Token)));
+
+        await Assert.ThrowsAsync<ReminderException>(() => GossipReminderCopy.PlanAsync(silo, ReminderHome.GossipStore, ReminderHome.Database, Token).InTime());
+    }
+
+    [Fact]
     public async Task Plan_names_what_the_silo_lacks()
     {
         var silo = await _cluster.AddSiloAsync(static silo => silo.AddGossip());
