@@ -3,7 +3,7 @@ namespace Gossip;
 /// <summary>
 /// Provides seeds (addresses through which a node joins the cluster) that are known only at run time, for example from a service registry. The node calls the
 /// provider at startup and then every 5 seconds, and uses the latest result. If a seed is not the address of a known member, the node tries to join through it
-/// every 1 to 30 seconds. It also calls the provider before each of those attempts, and each second while a member with a table reaches no seed.
+/// every 1 to 30 seconds. It also calls the provider before each of those attempts, and every 0.5 to 3 s while a member with a table reaches no seed.
 /// </summary>
 /// <remarks>Add it to <see cref="GossipOptions.SeedProviders"/>, or register it for dependency injection with <c>AddGossipSeedProvider</c>.</remarks>
 public interface ISeedProvider

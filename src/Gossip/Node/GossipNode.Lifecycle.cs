@@ -291,7 +291,7 @@ public sealed partial class GossipNode
             runtime.Add(TableOrNull.Agreement, lockStore);
             if (!_options.Client)
             {
-                runtime.Add(presence = new TablePresence(runtime, TableOrNull, settings.Timing, Time));
+                runtime.Add(presence = new TablePresence(runtime, TableOrNull, settings, Time));
             }
 
             if (directory is not null)

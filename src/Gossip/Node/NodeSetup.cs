@@ -68,6 +68,7 @@ internal static class NodeSetup
         BootstrapObstacle = directory?.BootstrapObstacle,
         DiskDelay = options.Machine?.DiskDelay,
         HasDatagrams = options is { HasDatagrams: true, WebOnly: false },
+        IsFoundByPolling = options.HasSeedProviders && !options.HasSilosAsSeeds,
         DamagePolicy = options.GuessesSeeds() ? DamagePolicy.ReplaceIfRegisterIsKnown : DamagePolicy.Replace,
         MissingVotersHint = directory?.MissingVotersHint ?? "",
     };

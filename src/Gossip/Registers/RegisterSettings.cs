@@ -22,11 +22,18 @@ internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory,
     /// <summary>Whether other nodes can reach this one without opening a connection, which takes longer.</summary>
     public bool HasDatagrams { get; init; }
 
+    /// <summary>Whether members learn of a new node only when they next ask their seed providers. Beside a database, the new node finds them itself.</summary>
+    public bool IsFoundByPolling { get; init; }
+
     /// <summary>Null outside of a simulation.</summary>
     public DiskDelay? DiskDelay { get; init; }
 
     /// <summary>What to do with a damaged store.</summary>
     public DamagePolicy DamagePolicy { get; init; }
+
+    private TimeSpan LongListening => Timing.ReconnectMin * 2;
+
+    private TimeSpan BriefListening => HasDatagrams ? Timing.CallInterval * 3 : Timing.ReconnectMin;
 
     /// <summary>Opens or creates the acceptor store, in which this node keeps its votes and its copy of a register.</summary>
     /// <param name="node">The node.</param>
@@ -90,8 +97,8 @@ internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory,
         // Wait long enough for the members to contact this node if it has just restarted.
         BootstrapTiming = new BootstrapTiming
         {
-            VolatileStartDelay = Timing.ReconnectMin * 2,
-            StartDelay = HasDatagrams ? Timing.CallInterval * 3 : Timing.ReconnectMin,
+            VolatileStartDelay = LongListening,
+            StartDelay = IsFoundByPolling ? LongListening : BriefListening,
         },
     };
 }

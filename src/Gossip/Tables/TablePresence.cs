@@ -33,10 +33,11 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     private Task _providerPolls = Task.CompletedTask;
     private (ClusterView? View, Lineage Lineage, Configuration? Voters, IReadOnlyList<NodeEndpoint>? Seeds) _input;
 
-    public TablePresence(NodeRuntime runtime, NodeTable table, ProtocolTiming timing, TimeProvider time)
+    public TablePresence(NodeRuntime runtime, NodeTable table, RegisterSettings settings, TimeProvider time)
     {
-        (_runtime, _table, _time, _lookupInterval) = (runtime, table.Agreement, time, timing.CallInterval * CallsPerLookup);
-        _providerInterval = timing.ReconnectMin;
+        (_runtime, _table, _time, _lookupInterval) = (runtime, table.Agreement, time, settings.Timing.CallInterval * CallsPerLookup);
+        _providerInterval = settings.Timing.ReconnectMin;
+        _hasHadSeeds = settings.IsFoundByPolling;
         _own = table.StoredLineage.IsNone ? null : new OwnTable(table.StoredLineage.ToMark(), HasMajority: true, []);
         _table.BatchHandled = Update;
         runtime.Seeds.Resolved = () => _table.Pump.Post(static (_, _) => { });
@@ -106,12 +107,16 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
         while (_areSeedsAway);
     }
 
-    /// <summary>It runs beside the lookups, which a slow provider must not delay.</summary>
+    /// <summary>It runs beside the lookups, which a slow provider must not delay. A failing provider is left to the slower attempts of the joins.</summary>
     private async Task PollProvidersAsync()
     {
         while (_areSeedsAway)
         {
-            await _runtime.Seeds.PollProvidersAsync(_runtime.Stopped).ConfigureAwait(false);
+            if (!_runtime.Seeds.HasFailingProvider)
+            {
+                await _runtime.Seeds.PollProvidersAsync(_runtime.Stopped).ConfigureAwait(false);
+            }
+
             await Task.Delay(_providerInterval, _time, _runtime.Stopped).ConfigureAwait(false);
         }
     }

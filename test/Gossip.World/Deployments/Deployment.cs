@@ -64,13 +64,16 @@ internal sealed class Deployment
     public NodeProcess StartClient() => Launch(++_lastMachine, null, isClient: true);
 
     /// <summary>Starts the node of an Orleans client with a cache: a member that never votes, and is on no list.</summary>
-    public NodeProcess StartSite()
+    public NodeProcess StartSite() => StartUnlisted(disk: null, votes: false);
+
+    /// <summary>Starts a member that creates no table, and is on no list.</summary>
+    public NodeProcess StartUnlisted(SimulatedDisk? disk, bool votes)
     {
         var machine = ++_lastMachine;
-        var process = new NodeProcess(World, machine, disk: null, options =>
+        var process = new NodeProcess(World, machine, disk, options =>
         {
             Configure(options, machine, isClient: false);
-            options.Table = new TableOptions { Votes = false, Founding = TableFounding.Never };
+            options.Table = new TableOptions { Votes = votes, Founding = TableFounding.Never };
         });
         Messages.AddHandlers(process);
         return process;

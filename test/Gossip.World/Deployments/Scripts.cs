@@ -39,6 +39,8 @@ internal static class Scripts
         ["site-outlives-cluster"] = On(new(3, Seeds: 0), ReplaceAllBesideSiteAsync),
         ["site-outlives-pods"] = On(Pods.Of(3), ReplaceAllBesideSiteAsync),
         ["site-remembers-cut-off-voters"] = On(new(3, Seeds: 0), ReplaceCutOffBesideSiteAsync),
+        ["site-remembers-cut-off-disks"] = On(new(3, Seeds: 0, Directories.All), ReplaceCutOffBesideSiteAsync),
+        ["worker-restarts-beside-empty-list"] = On(new(3, Seeds: 0, Directories.All), RestartWorkerBesideEmptyListAsync),
         ["recovery-on-new-node"] = On(new(2, Seeds: 0, Directories.All), RecoverOnNewNodeAsync),
         ["advice-on-new-node"] = AdviseNewNodeAsync,
         ["cache-through-rolling-update"] = On(new(3, Seeds: 3), RollWithCacheAsync, static services => services.AddGossipCache()),
@@ -224,6 +226,33 @@ internal static class Scripts
     }
 
     /// <summary>A front end outlives all silos, and must then use the table of the new ones.</summary>
+    /// <summary>Only a worker's data directory remembers the table. It learns of the new silos from its provider, which has listed nobody so far.</summary>
+    private static async Task RestartWorkerBesideEmptyListAsync(Deployment cluster)
+    {
+        var disk = cluster.World.CreateDisk();
+        var worker = cluster.StartUnlisted(disk, votes: true);
+        await cluster.World.PassAsync(3);
+        var first = await worker.Node.GetTableStatusAsync();
+        await worker.StopAsync();
+        await Task.WhenAll(cluster.Instances.Select(cluster.CrashAsync));
+        await cluster.ScaleAsync(0);
+        cluster.Instances.ForEach(cluster.Replace);
+        worker = cluster.StartUnlisted(disk, votes: true);
+        await cluster.World.PassAsync(cluster.World.Between(10, 15));
+
+        await cluster.ScaleAsync(cluster.Layout.Nodes);
+        await cluster.World.PassAsync(20);
+
+        if ((await cluster[0].Node.GetTableStatusAsync()).Incarnation != first.Incarnation)
+        {
+            throw new ViolationException("one-table", "new silos have a table of their own beside a worker that remembers one");
+        }
+
+        await Task.WhenAll([worker.StopAsync(), .. cluster.Instances.Select(cluster.StopAsync)]);
+        cluster.Instances.ForEach(cluster.Replace);
+        await cluster.ScaleAsync(cluster.Layout.Nodes);
+    }
+
     private static async Task ReplaceAllBesideSiteAsync(Deployment cluster)
     {
         var site = cluster.StartSite();

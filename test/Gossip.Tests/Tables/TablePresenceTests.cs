@@ -1,0 +1,33 @@
+using Gossip.Tests.Node;
+using Xunit;
+
+namespace Gossip.Tests.Tables;
+
+/// <summary>How often a member with a table asks its seed provider while no seed runs. The world's scripts show why it must.</summary>
+[Virtual]
+public sealed class TablePresenceTests
+{
+    [Theory]
+    [InlineData(false, 100, 150)]
+    [InlineData(true, 1, 15)]
+    public async Task Provider_is_asked_often_unless_it_fails(bool fails, int fewest, int most)
+    {
+        await using var cluster = new LocalCluster();
+        var calls = 0;
+        var node = await cluster.AddAloneAsync(options =>
+        {
+            options.Table = new TableOptions { Founding = TableFounding.Single };
+            options.SeedProviders.Add(SeedProvider.From(_ =>
+            {
+                calls++;
+                return fails ? throw new HttpRequestException($"Too many requests: {calls}") : new([]);
+            }));
+        });
+        await node.Table.ReadAllAsync(TestContext.Current.CancellationToken);
+        calls = 0;
+
+        await Task.Delay(TimeSpan.FromMinutes(1), VirtualRun.TimeOfTest, TestContext.Current.CancellationToken);
+
+        Assert.InRange(calls, fewest, most);
+    }
+}
