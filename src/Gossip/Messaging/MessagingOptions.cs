@@ -141,6 +141,9 @@ public sealed class MessagingOptions
     /// </summary>
     internal int HandlerThreads => _handlerConcurrency ?? Math.Max(MessageLimits.MinHandlerThreads, 2 * Environment.ProcessorCount);
 
+    /// <summary>The memory from which the default limits follow.</summary>
+    internal long ProcessMemory { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
     internal bool HasChosenConcurrency => _handlerConcurrency is not null;
 
     internal bool HasChosenHandlerBytes => _handlerBytes is not null;

@@ -39,7 +39,7 @@ internal sealed class MessagingService : INodeService
         _host = host;
         Silos = silos;
         Types = types;
-        Overload = new OverloadRule(options, hasOrleans: types.Orleans is not null);
+        Limits = FlowDefaults.Resolve(options, hasOrleans: types.Orleans is not null);
         Hosted = new HostedMessages(host);
         Instruments = new MessagingInstruments(host, types);
         var transmitter = new EnvelopeTransmitter(host);
@@ -48,21 +48,23 @@ internal sealed class MessagingService : INodeService
         _announcer = new CompressionAnnouncer(host, compression);
         _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, OnRelayed, ReportLost);
         _legacySender = new LegacySender(host, transmitter, Counters, options);
-        _lanes = new LaneTable(host, silos, _relay, Counters, _backgroundWork, Overload) { Fallback = _legacySender };
+        _lanes = new LaneTable(host, silos, _relay, Counters, _backgroundWork, Limits) { Fallback = _legacySender };
         _numbers = new BestEffortNumbers(host);
         var maxMessageSize = options.MessageSizeLimit;
         var stopped = new CancellationTokenSource(); // has no timer, so it needs no disposal
         var spaceWaiter = new QueueSpaceWaiter(host.TimeProvider, options.SendQueue, stopped.Token);
         var bestEffort = new BestEffortSender(host, _lanes, _numbers, transmitter, compression, Counters, spaceWaiter);
         Own = new OwnDelivery(host, this);
-        Sender = new MessageSender(host, silos, _lanes, _legacySender, new(host, _lanes, options), compression, bestEffort, Own, maxMessageSize);
+        var readers = new PayloadReaders(host, _lanes, options);
+        var encoder = new MessageEncoder(readers, compression, host.TimeProvider);
+        var requests = new RequestSender(host, silos, _lanes, _legacySender, encoder, Own, maxMessageSize);
+        Sender = new MessageSender(host, silos, _lanes, _legacySender, readers, compression, encoder, requests, bestEffort, Own, maxMessageSize);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
-        _invocation = new HandlerInvocation(host, Pipeline, Hosted, Sender.Readers, compression, Sender.Parts, maxMessageSize, stopped, Counters, Instruments);
-        var libraryLimits = new MessagingOptions { HandlerConcurrency = LibraryRequestConcurrency, HandlerBytes = MessageLimits.DefaultHandlerBytes };
-        _dispatcher = new HandlerDispatcher(Overload, host.ThreadTime, _invocation.RunAsync) { DescribeNode = () => silos.Audience.Describe(host.Self) };
-        _libraryDispatcher = new HandlerDispatcher(new OverloadRule(libraryLimits, Overload.LetsMessagesWait), host.ThreadTime, _invocation.RunAsync);
-        var sweeper = Overload.LetsMessagesWait ? new QueueSweeper(_dispatcher, _invocation, host.TimeProvider) : null;
-        Queue = new HandlerQueue(host, _dispatcher, _invocation, Counters, stopTimeout) { Sweeper = sweeper };
+        _invocation = new HandlerInvocation(host, Pipeline, Hosted, readers, compression, requests.Parts, maxMessageSize, stopped, Counters, Instruments);
+        _dispatcher = new HandlerDispatcher(Limits, host.ThreadTime, _invocation.RunAsync);
+        _libraryDispatcher = new HandlerDispatcher(FlowDefaults.ForLibrary(Limits, LibraryRequestConcurrency), host.ThreadTime, _invocation.RunAsync);
+        var sweeper = new QueueSweeper(Limits.SweepPeriod, _dispatcher, _invocation, host.TimeProvider);
+        Queue = new HandlerQueue(host, _dispatcher, _invocation, Counters, sweeper, stopTimeout) { DescribeNode = () => silos.Audience.Describe(host.Self) };
         Handlers = new HandlerTable(Queue, types);
         Handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)));
         new ClientForwarder(host, Sender).Serve(Handlers);
@@ -79,7 +81,7 @@ internal sealed class MessagingService : INodeService
     /// <summary>Sends without middleware, for features that are built on messages.</summary>
     public MessageSender Sender { get; }
 
-    public OverloadRule Overload { get; }
+    public FlowLimits Limits { get; }
 
     public OwnDelivery Own { get; }
 
@@ -112,7 +114,7 @@ internal sealed class MessagingService : INodeService
     public int InFlight => _lanes.Count + _legacySender.Count;
 
     /// <summary>The memory that is charged to those calls.</summary>
-    public long PendingBytes => Overload.PendingBytes - _lanes.Context.FreeBytes;
+    public long PendingBytes => Limits.PendingBytes - _lanes.Context.FreeBytes;
 
     /// <summary>The number of other nodes for which this node keeps send state, such as sequence numbers.</summary>
     public int KnownPeers => _lanes.KnownPeers + _legacySender.KnownPeers + _numbers.Count;
@@ -262,7 +264,7 @@ internal sealed class MessagingService : INodeService
         NodeId to, int type, MessagePayload payload, TimeSpan timeout, CancellationToken cancellationToken)
     {
         ThrowIfStopping();
-        return Sender.RequestWithRetryAsync(to, type, payload, new RequestOptions { Timeout = timeout }, cancellationToken);
+        return Sender.Requests.RequestWithRetryAsync(to, type, payload, new RequestOptions { Timeout = timeout }, cancellationToken);
     }
 
     /// <summary>

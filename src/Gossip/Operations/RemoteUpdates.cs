@@ -22,7 +22,7 @@ internal sealed class RemoteUpdates(NodeContext node, MessagingService messages)
 
         try
         {
-            await messages.Sender.RequestReplyAsync(
+            await messages.Sender.Requests.RequestReplyAsync(
                 member, UpdateMessageType, MessagePayload.FromBytes(update.Encode()), RemoteUpdateOptions, cancellationToken).ConfigureAwait(false);
         }
         catch (NoHandlerException e)

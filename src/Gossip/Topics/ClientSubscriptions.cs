@@ -215,7 +215,7 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
         var version = Version;
         var page = _isWithdrawing ? new InterestPage(version, []) : local.NextPage(proxy, host.Logger);
         var type = page.IsChanges ? TopicMessage.ClientInterestChanges : TopicMessage.ClientInterests;
-        var (target, answer) = await sender.RequestAsync(proxy.Node.Id, type, InterestFormat.Encode(page), Options, stopped).ConfigureAwait(false);
+        var (target, answer) = await sender.Requests.RequestAsync(proxy.Node.Id, type, InterestFormat.Encode(page), Options, stopped).ConfigureAwait(false);
         if (answer.Outcome == SendOutcome.Refused)
         {
             local.ForgetList(); // it may hold the subscription that exceeds the proxy's limit

@@ -165,7 +165,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         MessageTypeNumber.Checked(type);
         _messages.ThrowIfStopping();
         options = _messages.Hosted.WithDefaults(type, options);
-        if (_messages.Overload.Bounds(options.WhenFull))
+        if (_messages.Limits.Bounds(options.WhenFull))
         {
             options = options with { Topic = topic };
         }

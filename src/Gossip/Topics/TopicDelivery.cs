@@ -38,6 +38,9 @@ internal sealed class TopicDelivery
     /// <summary>The way in for the publications to a client.</summary>
     public ProxyIntake Forwarded { get; }
 
+    /// <summary>Whether a handler of the library, such as that of an inbox, may wait for room. It must take no other handler's slot meanwhile.</summary>
+    private bool LetsHandlersWait => _messages.Limits is { LetsMessagesWait: true, HasSlotsPerHandler: true };
+
     /// <summary>Delivers a publication of this node. With best-effort delivery, the task completes as soon as the publication is queued.</summary>
     public async Task<Answer> DeliverOwnAsync(Publication publication, SendOptions options, CancellationToken cancellationToken)
     {
@@ -128,7 +131,7 @@ internal sealed class TopicDelivery
             Payload = publication.Payload,
             Topic = publication.Topic,
             PublicationNumber = publication.Number,
-            WaitsUntil = message.Arrival.MayWait && _messages.Overload.LetsHandlersWait ? message.Arrival.Deadline : null,
+            WaitsUntil = message.Arrival.MayWait && LetsHandlersWait ? message.Arrival.Deadline : null,
         };
         var (ungrouped, groups) = (publication.GroupsOnly ? [] : Match(publication.Topic).Ungrouped, publication.GroupRecipients);
         if (batch is not null && !isForwarded && (ungrouped, groups) is ([var consumer], []) && consumer.Takes(context))
@@ -148,9 +151,7 @@ internal sealed class TopicDelivery
     }
 
     private Answer? TryEnqueue(TopicConsumer consumer, MessageContext context, in Arrival arrival) =>
-        !consumer.Takes(context) ? InboxFull
-        : _queue.TryEnqueue(new InboundMessage(consumer, context, arrival)) ? null
-        : _queue.GetRefusal(consumer, context, arrival);
+        consumer.Takes(context) ? _queue.TryEnqueue(new InboundMessage(consumer, context, arrival)) : InboxFull;
 
     private Answer? TryEnqueueInGroup(string group, MessageContext context, in Arrival arrival)
     {

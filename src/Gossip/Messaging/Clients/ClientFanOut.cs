@@ -54,7 +54,7 @@ internal sealed class ClientFanOut(INodeContext host, MessageSender sender, int 
         }
 
         var halfTheTime = new RequestOptions { Timeout = options.Timeout - (options.Timeout / 2) };
-        var (_, answer) = await sender.RequestAsync(member.Id, ClientList.RequestType, MessagePayload.Empty, halfTheTime, token).ConfigureAwait(false);
+        var (_, answer) = await sender.Requests.RequestAsync(member.Id, ClientList.RequestType, MessagePayload.Empty, halfTheTime, token).ConfigureAwait(false);
         if (answer.Outcome == SendOutcome.Handled && ClientList.TryRead(answer.Reply.Encoded.Span, out var list))
         {
             return list;
@@ -105,7 +105,7 @@ internal sealed class ClientFanOut(INodeContext host, MessageSender sender, int 
         var message = new ClientMessage(
             clients, type, (int)content.Kind, content.Encoded, timeout * ForwardingShare, options.Delivery, options.WhenFull, options.MayCompress);
         var request = new RequestOptions { Headers = options.Headers, Timeout = timeout, MayCompress = options.MayCompress };
-        var (_, answer) = await sender.RequestAsync(member.Id, ClientMessage.RequestType, MessagePayload.FromBytes(message.Encode()), request, token)
+        var (_, answer) = await sender.Requests.RequestAsync(member.Id, ClientMessage.RequestType, MessagePayload.FromBytes(message.Encode()), request, token)
             .ConfigureAwait(false);
         if (answer.Outcome == SendOutcome.Handled && ClientOutcomes.TryRead(answer.Reply.Encoded.Span, out var reply))
         {

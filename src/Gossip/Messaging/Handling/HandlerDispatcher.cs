@@ -2,35 +2,32 @@ using Gossip.Primitives;
 
 namespace Gossip.Messaging;
 
-/// <summary>Queues received messages, and runs their handlers on the thread pool. Both the queue and the concurrency are bounded.</summary>
-/// <remarks>
-/// Each running message occupies a slot (<see cref="HandlerSlot"/>). Before it gets a slot, a message may wait at gates (<see cref="HandlerGate"/>), which
-/// enforce its handler's ordering and concurrency limit. Handlers get slots in turn, and extra slots are reserved for handlers with no running message. A slow
-/// or hanging handler therefore cannot starve the others, unless the extra slots run out, too.
-/// </remarks>
-internal sealed class HandlerDispatcher(OverloadRule rule, TimeProvider threadTime, Func<InboundMessage, ValueTask> run)
+/// <summary>Queues received messages as <see cref="FlowRule"/> allows, and runs their handlers on the thread pool. Thread-safe.</summary>
+/// <remarks>A message waits in <see cref="HandlerTurns"/>, and then runs in a <see cref="HandlerSlot"/>. <see cref="LoadCounter"/> counts both.</remarks>
+internal sealed class HandlerDispatcher
 {
-    private readonly HandlerRoom _room = new(rule);
-    private readonly int _maxRunning = rule.Options.HandlerConcurrency;
-    private readonly int _maxThreads = rule.Options.HandlerThreads;
     private readonly Lock _gate = new();
-    private readonly Queue<HandlerEntry> _readyHandlers = new(); // handlers with messages that only wait for a slot
-    private readonly Queue<InboundMessage> _passed = new(); // messages that have just passed their last gate
-    private readonly List<HandlerSlot> _allSlots = []; // created on demand
-    private readonly Stack<HandlerSlot> _idleSlots = new(); // the idle ones
-    private readonly HashSet<HandlerEntry> _gatedHandlers = []; // handlers whose gates are in use
+    private readonly FlowLimits _limits;
+    private readonly LoadCounter _counter;
+    private readonly Load _load;
+    private readonly HandlerTurns _turns;
+    private readonly SlotPool _slots;
+    private readonly WorkChain _chain; // gives threads to the slots that have got a message
     private readonly HashSet<HandlerSlot> _excluded = []; // slots that WhenIdle ignores, because their handlers are awaiting WhenIdle
-    private int _running;
-    private int _threads; // running handlers that occupy a thread, as opposed to being suspended in an await
-    private int _waiting; // messages that wait for a slot or at a gate
     private bool _closed;
     private TaskCompletionSource? _idle;
 
-    /// <summary>Gives threads to the slots that have got a message.</summary>
-    private readonly WorkChain _chain = new(threadTime, HandlerSlot.FlushAnswers) { Patience = BlockingCheck.DelayAt };
+    public HandlerDispatcher(FlowLimits limits, TimeProvider threadTime, Func<InboundMessage, ValueTask> run)
+    {
+        _limits = limits;
+        _counter = new LoadCounter(limits);
+        _load = _counter.Node;
+        _turns = new HandlerTurns(limits, _load);
+        _slots = new SlotPool(this, run);
+        _chain = new WorkChain(threadTime, HandlerSlot.FlushAnswers) { Patience = BlockingCheck.DelayAt };
+    }
 
-    /// <summary>Names this node in a refusal.</summary>
-    public Func<string> DescribeNode { get; init; } = static () => "the target";
+    public FlowLimits Limits => _limits;
 
     public int Running
     {
@@ -38,85 +35,100 @@ internal sealed class HandlerDispatcher(OverloadRule rule, TimeProvider threadTi
         {
             lock (_gate)
             {
-                return _running;
+                return _load.Running;
             }
         }
     }
 
     /// <summary>The number of waiting messages. It is read without the lock, so it can be slightly outdated.</summary>
-    public int Waiting => _room.Places;
+    public int Waiting => _load.Places;
 
-    public bool HasWaiting => _waiting > 0 || _chain.HasWaiting;
+    public bool HasWaiting => _counter.Waiting > 0 || _chain.HasWaiting;
 
     /// <summary>Whether half of the queue is in use. Like <see cref="Waiting"/>, it is a hint.</summary>
-    public bool HasBacklog => _room.IsHalfFull;
+    public bool HasBacklog => _load.Places > _limits.ImpatientQueue.PlacesPerHandler / 2;
 
     /// <summary>Whether a handler occupies a thread, or is about to start.</summary>
-    public bool IsBusy => Volatile.Read(ref _threads) > 0;
+    public bool IsBusy
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _load.Threads > 0;
+            }
+        }
+    }
 
     /// <summary>
-    /// Whether a message of this size would be accepted now. Unless the caller holds the lock, the result is only a hint. Callers use the hint to avoid copying
+    /// Gets what would happen to a message of this size now. Unless the caller holds the lock, the result is only a hint. Callers use the hint to avoid copying
     /// a message that would be refused.
     /// </summary>
-    public bool HasRoom(HandlerEntry handler, int size, bool mayWait) => !_closed && FindShortage(handler, size, mayWait) == Shortage.None;
-
-    /// <summary>Gets the reason why a message of this size was refused.</summary>
-    public string GetRefusalReason(HandlerEntry handler, int size, bool mayWait)
+    public Admission Judge(HandlerEntry handler, int size, bool mayWait)
     {
-        if (_closed)
+        var admission = _closed ? Admission.Closed : FlowRule.Judge(_limits, _load, handler.Load, size, mayWait);
+        if (admission != Admission.NoPlace)
         {
-            return Refusal.Stopping;
+            return admission;
         }
 
-        if (mayWait && rule.LetsMessagesWait)
+        // A queue that looks full may have room. A batch counts as waiting until its end, but each of its answers lets the sender send another message.
+        lock (_gate)
         {
-            return Refusal.SlowHandler(DescribeNode());
-        }
+            for (var i = 0; i < _slots.All.Count && _turns.HasGated; i++)
+            {
+                Settle(_slots.All[i], _slots.All[i].Started);
+            }
 
-        return FindShortage(handler, size, mayWait) switch
-        {
-            Shortage.Bytes => Refusal.TargetBufferFull,
-            Shortage.Places => Refusal.TargetQueueFull,
-            _ => Refusal.Overloaded, // there is room again
-        };
+            return FlowRule.Judge(_limits, _load, handler.Load, size, mayWait);
+        }
     }
 
     /// <summary>Runs work after the handlers that have a slot. While they are quick, their thread does it.</summary>
     public void RunBehindHandlers(IChainedWork work) => _chain.Add(work);
 
-    /// <summary>Counts bytes that wait elsewhere against the limit of bytes, unless they do not fit. A negative number gives them back.</summary>
+    /// <inheritdoc cref="LoadCounter.TryReserve"/>
     public bool TryReserve(int bytes)
     {
         lock (_gate)
         {
-            return _room.TryReserve(bytes);
+            return _counter.TryReserve(bytes);
         }
     }
 
-    /// <summary>Accepts a message, unless there is no room for it or its handler is closed. Never blocks.</summary>
-    public bool TryEnqueue(in InboundMessage message) => Enqueue(new(in message)) == 1;
-
-    /// <summary>Accepts messages up to the first that <see cref="TryEnqueue"/> would refuse, and returns their number.</summary>
-    public int Enqueue(ReadOnlySpan<InboundMessage> messages)
+    /// <summary>Accepts or refuses a message. Never blocks.</summary>
+    public Admission Enqueue(in InboundMessage message)
     {
         lock (_gate)
         {
-            var count = 0;
-            while (count < messages.Length && TryAccept(messages[count]))
+            return Admit(message);
+        }
+    }
+
+    /// <summary>Accepts messages up to the first refusal. Returns their number, and what has happened to the last one that was tried.</summary>
+    public (int Accepted, Admission Last) Enqueue(ReadOnlySpan<InboundMessage> messages)
+    {
+        lock (_gate)
+        {
+            for (var i = 0; i < messages.Length; i++)
             {
-                count++;
+                var admission = Admit(messages[i]);
+                if (!admission.IsAccepted())
+                {
+                    return (i, admission);
+                }
             }
 
-            return count;
+            return (messages.Length, Admission.Wait);
         }
     }
 
-    /// <summary>Takes the place for a message that goes to several handlers. The caller then passes each copy to <see cref="TryEnqueue"/>.</summary>
-    public SharedPlace? TryShare(HandlerEntry account, MessageContext context, bool mayWait, int copies)
+    /// <summary>Takes the place for a message that goes to several handlers. If that is accepted, the caller enqueues each copy.</summary>
+    public Admission Share(HandlerEntry account, MessageContext context, bool mayWait, int copies)
     {
         lock (_gate)
         {
-            return TryTakePlace(account, context, mayWait, copies) ? new SharedPlace(account, copies) : null;
+            return TakeRoom(account, context, mayWait, copies);
         }
     }
 
@@ -133,90 +145,45 @@ internal sealed class HandlerDispatcher(OverloadRule rule, TimeProvider threadTi
                 return ([], Task.CompletedTask);
             }
 
-            InboundMessage[] waiting = [.. handler.TakeReady(), .. handler.TakeWaitingAtGates()];
+            var waiting = _turns.TakeAllOf(handler);
             foreach (var message in waiting)
             {
-                DecrementWaiting(message);
-                ReleaseBytes(message);
+                _counter.Withdraw(message);
             }
 
-            _gatedHandlers.Remove(handler);
             SignalWhenIdle();
-            var slots = _allSlots.FindAll(slot => slot.Count > 0 && slot.Messages[0].Handler == handler);
+            var slots = _slots.All.Where(slot => slot.Count > 0 && slot.Handler == handler).ToList();
             return (
                 [.. slots.SelectMany(static slot => slot.TakeUnstarted()), .. waiting],
                 Task.WhenAll(slots.Where(slot => slot != caller).Select(static slot => slot.WhenEnded())));
         }
     }
 
-    /// <summary>Removes the messages at the front of each queue whose senders no longer wait. The caller answers them.</summary>
-    public List<InboundMessage> TakeExpired(long now)
+    /// <summary>Stops accepting messages. Returns the accepted messages that have not started.</summary>
+    public InboundMessage[] Close()
     {
-        List<InboundMessage> expired = [];
         lock (_gate)
         {
-            foreach (var handler in _gatedHandlers)
-            {
-                handler.TakeExpiredAtGates(now, expired);
-            }
+            _closed = true;
+            _counter.EndAllWaiting();
+            return [.. _slots.All.SelectMany(static slot => slot.TakeUnstarted()), .. _turns.TakeAll()];
+        }
+    }
 
-            foreach (var handler in _readyHandlers.ToArray())
-            {
-                while (handler.Ready.TryPeek(out var message) && message.Arrival.IsExpired(now))
-                {
-                    LeaveGates(message); // while it is still in the queue, so that the handler is not listed as ready twice
-                    expired.Add(handler.Ready.Dequeue());
-                }
-            }
-
+    /// <summary>Removes the messages at the front of each line whose senders no longer wait. The caller answers them.</summary>
+    public List<InboundMessage> TakeExpired(long now)
+    {
+        lock (_gate)
+        {
+            var expired = _turns.TakeExpired(now);
             foreach (var message in expired)
             {
-                DecrementWaiting(message);
-                ReleaseBytes(message);
+                _counter.Withdraw(message);
             }
 
             StartSlots(); // also takes the handlers without messages off the list
             SignalWhenIdle();
-        }
-
-        return expired;
-    }
-
-    /// <summary>Excludes a handler from <see cref="WhenIdle"/> until it ends, because the handler would otherwise wait for itself.</summary>
-    public void Exclude(HandlerSlot slot)
-    {
-        lock (_gate)
-        {
-            if (_allSlots.Contains(slot) && slot.Count > 0 && _excluded.Add(slot))
-            {
-                SignalWhenIdle();
-            }
-        }
-    }
-
-    /// <summary>Stops counting an awaiting handler towards the thread limit, until <see cref="Resume"/>.</summary>
-    public void Suspend(HandlerSlot slot)
-    {
-        lock (_gate)
-        {
-            _threads--;
-            slot.Messages[0].Handler.Threads--;
-            if (slot.Messages[0].Handler.OrdersOnlyStart)
-            {
-                slot.HasLeftGates = true;
-                LeaveGates(slot.Messages[0]);
-            }
-
-            StartSlots();
-        }
-    }
-
-    public void Resume(HandlerSlot slot)
-    {
-        lock (_gate)
-        {
-            _threads++;
-            slot.Messages[0].Handler.Threads++;
+            return expired;
         }
     }
 
@@ -229,22 +196,41 @@ internal sealed class HandlerDispatcher(OverloadRule rule, TimeProvider threadTi
         }
     }
 
-    /// <summary>Stops accepting messages. Returns the accepted messages that have not started.</summary>
-    public InboundMessage[] Close()
+    /// <summary>Excludes a handler from <see cref="WhenIdle"/> until it ends, because the handler would otherwise wait for itself.</summary>
+    public void Exclude(HandlerSlot slot)
     {
         lock (_gate)
         {
-            _closed = true;
-            InboundMessage[] unstarted =
-            [
-                .. _allSlots.SelectMany(static slot => slot.TakeUnstarted()),
-                .. _readyHandlers.SelectMany(static handler => handler.TakeReady()),
-                .. _gatedHandlers.SelectMany(static handler => handler.TakeWaitingAtGates()),
-            ];
-            _readyHandlers.Clear();
-            _waiting = 0;
-            _room.ReleaseAllPlaces();
-            return unstarted;
+            if (slot.Dispatcher == this && slot.Count > 0 && _excluded.Add(slot))
+            {
+                SignalWhenIdle();
+            }
+        }
+    }
+
+    // The members below are called by a slot, as its handler runs.
+
+    /// <summary>Stops counting an awaiting handler towards the thread limit, until <see cref="Resume"/>.</summary>
+    public void Suspend(HandlerSlot slot)
+    {
+        lock (_gate)
+        {
+            _counter.AddThreads(slot.Handler, -1);
+            if (slot.Handler.OrdersOnlyStart)
+            {
+                slot.HasLeftGates = true;
+                _turns.LeaveGates(slot.Messages[0]);
+            }
+
+            StartSlots();
+        }
+    }
+
+    public void Resume(HandlerSlot slot)
+    {
+        lock (_gate)
+        {
+            _counter.AddThreads(slot.Handler, 1);
         }
     }
 
@@ -253,123 +239,96 @@ internal sealed class HandlerDispatcher(OverloadRule rule, TimeProvider threadTi
     {
         lock (_gate)
         {
-            var last = ReleaseQueueSpace(slot);
-
-            // A batch of slow messages occupies its slot for a long time, so batches are used only while at least half of the slots are free.
-            if (_readyHandlers.Count == 0 && _running <= _maxRunning / 2 && _threads <= _maxThreads / 2
-                && last.Handler.GetSoleGate(last) is { } gate && slot.TryAssignBatch(gate))
+            var last = Finish(slot);
+            if (MayBatch && last.Handler.GetSoleGate(last) is { } gate && slot.TryAssignBatch(gate))
             {
                 return true;
             }
 
-            _running--;
-            _threads--;
-            last.Handler.Running--;
-            last.Handler.Threads--;
+            _counter.AddRunning(last.Handler, -1);
             if (last.Handler.HasGates && !slot.HasLeftGates)
             {
-                LeaveGates(last);
+                _turns.LeaveGates(last);
             }
 
-            var hasNext = TryTakeReady(out var next);
+            var hasNext = TryStart(out var next);
             if (hasNext)
             {
                 slot.Assign(next);
+                StartSlots();
             }
             else
             {
-                _idleSlots.Push(slot);
+                _slots.Return(slot);
             }
 
-            StartSlots();
             SignalWhenIdle();
             return hasNext;
         }
     }
 
-    private Shortage FindShortage(HandlerEntry handler, int size, bool mayWait)
-    {
-        var shortage = _room.FindShortage(handler, size, mayWait);
-        if (shortage != Shortage.Places)
-        {
-            return shortage;
-        }
-
-        if (handler.Waiting == 0 && HasSlot(handler))
-        {
-            return Shortage.None; // it starts at once
-        }
-
-        // A queue that looks full may have room. A batch counts as waiting until its end, but each of its answers lets the sender send another message.
-        lock (_gate)
-        {
-            for (var i = 0; i < _allSlots.Count && _gatedHandlers.Count > 0; i++)
-            {
-                Settle(_allSlots[i], _allSlots[i].Started);
-            }
-
-            return _room.FindShortage(handler, size, mayWait);
-        }
-    }
-
     // The members below are called with the lock held.
 
-    private bool IsIdle => _running == _excluded.Count && _waiting == 0;
+    private bool IsIdle => _load.Running == _excluded.Count && _counter.Waiting == 0;
 
-    private bool TryAccept(in InboundMessage message)
+    /// <summary>A batch of slow messages occupies its slot for a long time, so batches are used only while at least half of the slots are free.</summary>
+    private bool MayBatch => !_turns.HasReady && _load.Running <= _limits.RunningPerHandler / 2 && _load.Threads <= _limits.Threads / 2;
+
+    private Admission Admit(in InboundMessage message)
     {
         var handler = message.Handler;
-        if (message.Shared is null && !TryTakePlace(handler, message.Context, message.Arrival.MayWait, copies: 1))
+        var admission = message.Shared is null ? TakeRoom(handler, message.Context, message.Arrival.MayWait, copies: 1) : Admission.Wait;
+        if (!admission.IsAccepted())
         {
-            return false;
+            return admission;
         }
 
-        _waiting++;
-        handler.Unfinished++;
+        _counter.BeginWaiting(message);
         if (handler.IsClosed || _closed)
         {
-            DecrementWaiting(message);
-            ReleaseBytes(message);
+            _counter.Withdraw(message);
+            return Admission.Closed;
+        }
+
+        if (_turns.Add(message))
+        {
+            StartSlots();
+        }
+
+        return admission;
+    }
+
+    private Admission TakeRoom(HandlerEntry account, MessageContext context, bool mayWait, int copies)
+    {
+        var admission = Judge(account, context.HeldBytes, mayWait);
+        if (admission.IsAccepted())
+        {
+            _counter.TakeRoom(account.Load, context, copies);
+        }
+
+        return admission;
+    }
+
+    private void StartSlots()
+    {
+        while (TryStart(out var message))
+        {
+            var slot = _slots.Rent();
+            slot.Assign(message);
+            _chain.Add(slot);
+        }
+    }
+
+    /// <summary>Takes the next message that can get a slot, and counts it as running.</summary>
+    private bool TryStart(out InboundMessage message)
+    {
+        if (!_turns.TryTakeReady(out message))
+        {
             return false;
         }
 
-        EnterGates(message);
-        return true;
-    }
-
-    private void SignalWhenIdle()
-    {
-        if (IsIdle)
-        {
-            _idle?.TrySetResult();
-            _idle = null;
-        }
-    }
-
-    /// <summary>
-    /// Whether a handler can get a slot. A shared limit is doubled for a handler that uses none of it, so that other handlers cannot starve it. The exception
-    /// is a concurrency of 1, which promises that messages are handled one at a time.
-    /// </summary>
-    private bool HasSlot(HandlerEntry handler)
-    {
-        if (rule.IsConcurrencyPerHandler)
-        {
-            var maxThreads = handler.Threads == 0 ? 2 * _maxThreads : _maxThreads;
-            return handler.Running < _maxRunning && _threads < maxThreads;
-        }
-
-        var multiplier = handler.Running == 0 && _maxRunning > 1 ? 2L : 1;
-        return _running < _maxRunning * multiplier && _threads < _maxThreads * multiplier;
-    }
-
-    private bool TryTakePlace(HandlerEntry account, MessageContext context, bool mayWait, int copies)
-    {
-        if (!HasRoom(account, context.HeldBytes, mayWait))
-        {
-            return false;
-        }
-
-        _room.Take(account, context, copies);
+        _counter.EndWaiting(message);
+        _counter.AddRunning(message.Handler, 1);
         return true;
     }
 
@@ -378,23 +337,17 @@ internal sealed class HandlerDispatcher(OverloadRule rule, TimeProvider threadTi
     {
         while (slot.HasBatch && !_closed && slot.Settled < count)
         {
-            DecrementWaiting(slot.Messages[slot.Settled++]);
+            _counter.EndWaiting(slot.Messages[slot.Settled++]);
         }
     }
 
-    private void ReleaseBytes(in InboundMessage message)
-    {
-        message.Handler.Unfinished--;
-        _room.ReleaseBytes(message);
-    }
-
-    /// <summary>Releases the queue space of the messages that a slot has handled. Returns the last of these messages.</summary>
-    private InboundMessage ReleaseQueueSpace(HandlerSlot slot)
+    /// <summary>Gives back what the handled messages of a slot take. Returns the last of them.</summary>
+    private InboundMessage Finish(HandlerSlot slot)
     {
         Settle(slot, slot.Count);
         foreach (ref readonly var message in slot.Messages)
         {
-            ReleaseBytes(message);
+            _counter.Finish(message);
         }
 
         if (_excluded.Count > 0)
@@ -407,99 +360,12 @@ internal sealed class HandlerDispatcher(OverloadRule rule, TimeProvider threadTi
         return last;
     }
 
-    private void EnterGates(in InboundMessage message)
+    private void SignalWhenIdle()
     {
-        if (message.Handler.HasGates)
+        if (IsIdle)
         {
-            if (message.Handler.IsIdle)
-            {
-                _gatedHandlers.Add(message.Handler);
-            }
-
-            if (!message.Handler.TryEnterGates(message))
-            {
-                return;
-            }
-        }
-
-        MarkReady(message);
-        StartSlots();
-    }
-
-    private void MarkReady(in InboundMessage message)
-    {
-        if (message.Handler.Ready.Count == 0)
-        {
-            _readyHandlers.Enqueue(message.Handler);
-        }
-
-        message.Handler.Ready.Enqueue(message);
-    }
-
-    private void DecrementWaiting(in InboundMessage message)
-    {
-        _waiting--;
-        _room.ReleasePlace(message);
-    }
-
-    private void LeaveGates(in InboundMessage message)
-    {
-        message.Handler.LeaveGates(message, _passed);
-        while (_passed.TryDequeue(out var next))
-        {
-            MarkReady(next);
-        }
-
-        if (message.Handler.IsIdle)
-        {
-            _gatedHandlers.Remove(message.Handler);
-        }
-    }
-
-    /// <summary>Takes a message from the next handler, in round-robin order, that can get a slot. Counts the message as running.</summary>
-    private bool TryTakeReady(out InboundMessage message)
-    {
-        message = default;
-        for (var left = _readyHandlers.Count; left > 0; left--)
-        {
-            var handler = _readyHandlers.Peek();
-            var isTaken = HasSlot(handler) && handler.Ready.TryDequeue(out message); // a closed handler has no messages left
-            if (handler.Ready.Count == 0)
-            {
-                _readyHandlers.Dequeue();
-                handler.Ready.ShrinkAfterBurst();
-            }
-            else if (_readyHandlers.Count > 1)
-            {
-                _readyHandlers.Enqueue(_readyHandlers.Dequeue());
-            }
-
-            if (isTaken)
-            {
-                DecrementWaiting(message);
-                _running++;
-                _threads++;
-                handler.Running++;
-                handler.Threads++;
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    private void StartSlots()
-    {
-        while (TryTakeReady(out var message))
-        {
-            if (!_idleSlots.TryPop(out var slot))
-            {
-                slot = new HandlerSlot(this, run);
-                _allSlots.Add(slot);
-            }
-
-            slot.Assign(message);
-            _chain.Add(slot);
+            _idle?.TrySetResult();
+            _idle = null;
         }
     }
 }

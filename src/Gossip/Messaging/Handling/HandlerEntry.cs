@@ -52,22 +52,12 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     public bool IsIdle => _gatesByKey.Count == 0 && _concurrencyGate is not { IsIdle: false };
 
     /// <summary>The messages that have passed all gates and are waiting for a slot.</summary>
-    public Queue<InboundMessage> Ready { get; } = new();
+    public WaitingLine Ready { get; } = new();
 
-    /// <summary>The number of slots that the handler uses.</summary>
-    public int Running { get; set; }
+    public Load Load { get; } = new();
 
-    /// <summary>The number of those slots that occupy a thread.</summary>
-    public int Threads { get; set; }
-
-    /// <summary>The number of messages that wait for a slot or at a gate.</summary>
-    public int Waiting { get; set; }
-
-    /// <summary>The number of all waiting and running messages. Unlike the other counts, it can be read without the dispatcher's lock.</summary>
+    /// <summary>The number of all waiting and running messages. Unlike <see cref="Load"/>, it can be read without the dispatcher's lock.</summary>
     public int Unfinished { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
-
-    /// <summary>The size of all waiting and running messages, in bytes.</summary>
-    public long Bytes { get; set; }
 
     public virtual void LogFailure(ILogger logger, MessageContext context, Exception error) =>
         logger.HandlerFailed(MessageTypeNames.Describe(context.Type), context.Verb, context.Id, context.Sender, error);
@@ -173,14 +163,6 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// </summary>
     public HandlerGate? GetSoleGate(in InboundMessage message) =>
         _concurrencyGate is null && !OrdersOnlyStart && message.Key is { } key ? _gatesByKey.GetValueOrDefault(key) : null;
-
-    /// <summary>Removes and returns the messages that wait for a slot.</summary>
-    public InboundMessage[] TakeReady()
-    {
-        var messages = Ready.ToArray();
-        Ready.Clear();
-        return messages;
-    }
 
     /// <summary>Removes and returns the messages that wait at a gate.</summary>
     public IEnumerable<InboundMessage> TakeWaitingAtGates() =>

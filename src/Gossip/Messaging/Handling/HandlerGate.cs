@@ -17,7 +17,7 @@ internal sealed class HandlerGate(int limit)
 
     private const int MaxKeptCapacity = 256;
 
-    private readonly Queue<InboundMessage> _waiting = new();
+    private readonly WaitingLine _waiting = new();
     private int _inside;
 
     public bool IsIdle => _inside == 0;
@@ -34,20 +34,19 @@ internal sealed class HandlerGate(int limit)
             return true;
         }
 
-        _waiting.Enqueue(message);
+        _waiting.Add(message);
         return false;
     }
 
     /// <summary>Lets a handled message leave the gate. Returns true if that lets a waiting message, <paramref name="next"/>, enter.</summary>
     public bool Leave(out InboundMessage next)
     {
-        if (_waiting.TryDequeue(out next))
+        if (_waiting.TryTake(out next))
         {
             return true;
         }
 
         _inside--;
-        _waiting.ShrinkAfterBurst();
         return false;
     }
 
@@ -58,7 +57,7 @@ internal sealed class HandlerGate(int limit)
     public int TakeBatch(Span<InboundMessage> batch)
     {
         var count = 0;
-        for (var bytes = 0L; count < batch.Length && bytes < MaxBatchBytes && _waiting.TryDequeue(out var next); count++)
+        for (var bytes = 0L; count < batch.Length && bytes < MaxBatchBytes && _waiting.TryTake(out var next); count++)
         {
             batch[count] = next;
             bytes += next.Context.HeldBytes;
@@ -67,24 +66,9 @@ internal sealed class HandlerGate(int limit)
         return count;
     }
 
-    /// <summary>Removes the first waiting message, if its sender no longer waits.</summary>
-    public bool TryTakeExpired(long now, out InboundMessage message)
-    {
-        if (!_waiting.TryPeek(out message) || !message.Arrival.IsExpired(now))
-        {
-            return false;
-        }
-
-        _waiting.Dequeue();
-        _waiting.ShrinkAfterBurst();
-        return true;
-    }
+    /// <inheritdoc cref="WaitingLine.TryTakeExpired"/>
+    public bool TryTakeExpired(long now, out InboundMessage message) => _waiting.TryTakeExpired(now, out message);
 
     /// <summary>Removes and returns the waiting messages.</summary>
-    public InboundMessage[] Clear()
-    {
-        var messages = _waiting.ToArray();
-        _waiting.Clear();
-        return messages;
-    }
+    public InboundMessage[] Clear() => _waiting.TakeAll();
 }

@@ -8,40 +8,34 @@ namespace Gossip.Messaging;
 /// <param name="dispatcher">Queues and runs the messages.</param>
 /// <param name="invocation">Answers the messages.</param>
 /// <param name="counters">The counters.</param>
+/// <param name="sweeper">Removes expired messages.</param>
 /// <param name="patience">
 /// The longest time that a disposal waits for running calls. It has a limit, because a call may wait for something that follows the disposal.
 /// </param>
 internal sealed class HandlerQueue(
-    INodeContext host, HandlerDispatcher dispatcher, HandlerInvocation invocation, MessagingCounters counters, TimeSpan patience)
+    INodeContext host, HandlerDispatcher dispatcher, HandlerInvocation invocation, MessagingCounters counters, QueueSweeper sweeper, TimeSpan patience)
 {
-    /// <summary>Null where a number keeps the queues short.</summary>
-    public QueueSweeper? Sweeper { get; init; }
+    /// <summary>Names this node in a refusal.</summary>
+    public required Func<string> DescribeNode { get; init; }
 
-    /// <summary>Queues a message. Returns false, without answering, if there is no room or the handler is closed.</summary>
-    public bool TryEnqueue(in InboundMessage message)
+    /// <summary>Queues a message. If it is refused, returns the reason without answering.</summary>
+    public Answer? TryEnqueue(in InboundMessage message)
     {
-        var isQueued = dispatcher.TryEnqueue(message);
-        Sweeper?.Plan();
-        return isQueued;
+        var admission = dispatcher.Enqueue(message);
+        sweeper.Plan();
+        return admission.IsAccepted() ? null : GetRefusal(message.Handler, message.Context, admission);
     }
 
-    /// <summary>Queues a message for one or more handlers. If there is no room, returns the reason without answering.</summary>
-    public Answer? TryEnqueue(HandlerEntry[] handlers, MessageContext context, in Arrival arrival)
-    {
-        if (handlers is not [var only])
-        {
-            return TryEnqueueCopies(handlers, context, arrival);
-        }
-
-        return TryEnqueue(new InboundMessage(only, context, arrival)) ? null : GetRefusal(only, context, arrival);
-    }
+    /// <summary>Queues a message for one or more handlers. If it is refused, returns the reason without answering.</summary>
+    public Answer? TryEnqueue(HandlerEntry[] handlers, MessageContext context, in Arrival arrival) =>
+        handlers is [var only] ? TryEnqueue(new InboundMessage(only, context, arrival)) : TryEnqueueCopies(handlers, context, arrival);
 
     /// <summary>Queues received messages, and answers those that find no room.</summary>
     public void EnqueueOrReject(ReadOnlySpan<InboundMessage> messages)
     {
         while (!messages.IsEmpty)
         {
-            var accepted = dispatcher.Enqueue(messages);
+            var (accepted, admission) = dispatcher.Enqueue(messages);
             var uncounted = 0;
             foreach (ref readonly var message in messages[..accepted])
             {
@@ -51,14 +45,14 @@ internal sealed class HandlerQueue(
                 }
             }
 
-            Sweeper?.Plan();
+            sweeper.Plan();
             counters.Received.Add(uncounted);
             if (messages[accepted..] is not [var refused, .. var rest])
             {
                 return;
             }
 
-            Reject(refused.Context.Sender, refused.Context.Id, refused.Arrival, GetRefusal(refused.Handler, refused.Context, refused.Arrival));
+            Reject(refused.Context.Sender, refused.Context.Id, refused.Arrival, GetRefusal(refused.Handler, refused.Context, admission));
             messages = rest;
         }
     }
@@ -68,9 +62,10 @@ internal sealed class HandlerQueue(
     {
         // The place stays taken until the slowest handler begins, so it counts against that one's share of the queue.
         var slowest = handlers.MaxBy(static handler => handler.Unfinished)!;
-        if (dispatcher.TryShare(slowest, context, arrival.MayWait, handlers.Length) is not { } place)
+        var admission = dispatcher.Share(slowest, context, arrival.MayWait, handlers.Length);
+        if (!admission.IsAccepted())
         {
-            return GetRefusal(slowest, context, arrival);
+            return GetRefusal(slowest, context, admission);
         }
 
         if (arrival.Answers is { } answers)
@@ -79,27 +74,25 @@ internal sealed class HandlerQueue(
             arrival = arrival with { Answers = new CombinedAnswer(answers, handlers.Length, noun, hasGroups, counters) };
         }
 
+        var place = new SharedPlace(slowest.Load, handlers.Length);
         foreach (var handler in handlers)
         {
-            if (!TryEnqueue(new InboundMessage(handler, context.Topic is null ? context.As(handler.Type) : context, arrival) { Shared = place }))
+            var copy = new InboundMessage(handler, context.Topic is null ? context.As(handler.Type) : context, arrival) { Shared = place };
+            if (TryEnqueue(copy) is { } refusal)
             {
-                Reject(context.Sender, context.Id, arrival, GetRefusal(handler, context, arrival));
+                Reject(context.Sender, context.Id, arrival, refusal);
             }
         }
 
         return null;
     }
 
-    /// <summary>Gets the answer to a message that a handler did not accept.</summary>
-    public Answer GetRefusal(HandlerEntry handler, MessageContext context, in Arrival arrival)
+    public string GetReason(Admission refusal) => refusal switch
     {
-        if (!handler.IsClosed)
-        {
-            return Answer.Refused(dispatcher.GetRefusalReason(handler, context.HeldBytes, arrival.MayWait));
-        }
-
-        return context.Topic is null ? Answer.NoHandler(context.Type) : new Answer(SendOutcome.NoHandler, "the subscription has ended");
-    }
+        Admission.NoPlace => Refusal.TargetQueueFull,
+        Admission.NoMemory => dispatcher.Limits.LetsMessagesWait ? Refusal.SlowHandler(DescribeNode()) : Refusal.TargetBufferFull,
+        _ => Refusal.Stopping,
+    };
 
     /// <summary>Answers a message that reaches no handler.</summary>
     public void Reject(NodeInstance sender, ulong id, in Arrival arrival, in Answer answer)
@@ -121,7 +114,7 @@ internal sealed class HandlerQueue(
         var (unstarted, ended) = dispatcher.Close(handler, HandlerSlot.Current);
         foreach (var message in unstarted.Where(message => passOn?.Invoke(message) != true))
         {
-            Reject(message.Context.Sender, message.Context.Id, message.Arrival, GetRefusal(handler, message.Context, message.Arrival));
+            Reject(message.Context.Sender, message.Context.Id, message.Arrival, GetRefusal(handler, message.Context, Admission.Closed));
             message.Answers?.Outlet?.Send(mayDefer: false);
         }
 
@@ -144,6 +137,16 @@ internal sealed class HandlerQueue(
         PostponedWork.Release(); // an inline handler may be the caller
         _ = ended.IsCompleted || ended.Wait(patience);
         WarnUnlessEnded(ended, name);
+    }
+
+    private Answer GetRefusal(HandlerEntry handler, MessageContext context, Admission refusal)
+    {
+        if (!handler.IsClosed)
+        {
+            return Answer.Refused(GetReason(refusal));
+        }
+
+        return context.Topic is null ? Answer.NoHandler(context.Type) : new Answer(SendOutcome.NoHandler, "the subscription has ended");
     }
 
     private void WarnUnlessEnded(Task ended, string name)

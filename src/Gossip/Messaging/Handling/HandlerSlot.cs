@@ -26,6 +26,14 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
 
     public int Count { get; private set; }
 
+    /// <summary>The handler of those messages.</summary>
+    public HandlerEntry Handler => _messages[0].Handler;
+
+    public HandlerDispatcher Dispatcher => dispatcher;
+
+    /// <summary>The slot's position in its <see cref="SlotPool"/>.</summary>
+    public int Index { get; set; }
+
     /// <summary>Whether the slot was given a batch of messages. They count as waiting until the batch ends, or the queue looks full.</summary>
     public bool HasBatch { get; private set; }
 
@@ -183,7 +191,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     private void Resume(int index)
     {
         dispatcher.Resume(this);
-        if (_messages[index].Handler.Running > 1) // without the lock, the count is a hint
+        if (Handler.Load.Running > 1) // without the lock, the count is a hint
         {
             _messages[index].Answers?.Outlet?.SendSoon();
         }

@@ -29,7 +29,7 @@ internal sealed class HandlerTable(HandlerQueue queue, MessageTypeRegistry types
 
     /// <summary>The number of waiting messages for the application's handlers, by message type.</summary>
     public IEnumerable<(int Type, int Waiting)> Waiting => _handlers
-        .Select(static pair => (Type: pair.Key >>> 1, pair.Value.Sum(static handler => handler.Waiting)))
+        .Select(static pair => (Type: pair.Key >>> 1, pair.Value.Sum(static handler => handler.Load.Places)))
         .Where(static handler => handler.Type >= MessageTypeNumber.FirstLibrary);
 
     public HandlerEntry[] Find(int type, MessageVerb verb) => _handlers.TryGetValue(Key(type, verb), out var entries) ? entries : [];

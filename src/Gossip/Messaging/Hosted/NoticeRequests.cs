@@ -17,7 +17,7 @@ internal sealed class NoticeRequests(INodeContext node, MessagingService messagi
     public Task SendAsync(NodeInstance to, SiloNotice notice, CancellationToken cancellationToken)
     {
         var payload = MessagePayload.FromBytes(WireEncoding.Encode(notice, SiloNotice.Write));
-        return messaging.Sender.RequestAsync(to.Id, RequestType, payload, Options, cancellationToken).AsTask();
+        return messaging.Sender.Requests.RequestAsync(to.Id, RequestType, payload, Options, cancellationToken).AsTask();
     }
 
     public void Serve(SiloNotices notices) => messaging.Handlers.Add(

@@ -4,7 +4,7 @@ using Gossip.Wire;
 namespace Gossip.Messaging;
 
 /// <summary>Collects the answers (receipts and replies) to the other node's messages, so that several share a packet.</summary>
-internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, OverloadRule rule)
+internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, FlowLimits limits)
 {
     /// <summary>Answers without a payload may exceed the limit of replies by this much. That happens only when the other node acknowledges nothing.</summary>
     private const long BytesForReceipts = 8L << 20;
@@ -25,7 +25,7 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, Overload
     /// <summary>The time at which the host's timer ends the batch, in case the next handler runs for a long time.</summary>
     public long WakeAt { get; private set; } = long.MaxValue;
 
-    private bool HasRoomForReceipt => lane.AnswerBytes < rule.ReplyBytes + BytesForReceipts;
+    private bool HasRoomForReceipt => lane.AnswerBytes < limits.ReplyBytesPerNode + BytesForReceipts;
 
     /// <summary>Whether <see cref="TryEnd"/> is worth calling. A hint, which a host may read while another thread uses the lane.</summary>
     public bool MayEnd(bool mayDefer) =>
@@ -48,12 +48,12 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, Overload
             return;
         }
 
-        if (answer.Reply.Size == 0 || lane.AnswerBytes < rule.ReplyBytes)
+        if (answer.Reply.Size == 0 || lane.AnswerBytes < limits.ReplyBytesPerNode)
         {
             lane.Add(mode == MessageMode.Request ? MessageKind.Reply : MessageKind.Receipt, sequence, answer);
             _unsent++;
         }
-        else if (rule.LetsMessagesWait) // otherwise the request times out, as it would on a full connection
+        else if (limits.LetsMessagesWait) // otherwise the request times out, as it would on a full connection
         {
             Add(mode, sequence, Answer.Refused(Refusal.TooManyReplies));
         }

@@ -73,7 +73,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
         var encoded = message.ToEncoded(new DateTimeOffset(time.UtcTicks, TimeSpan.Zero)).Encoded;
         _waiting.Add(new WaitingCall(call, encoded, whenFull, hasSlot));
         outbox.Effects.IsStarved |= !hasSlot;
-        if (_waiting.FindExcess(context.MaxDroppable) is { } oldest)
+        if (_waiting.FindExcess(context.Limits.DroppableCalls) is { } oldest)
         {
             End(oldest.Call, Answer.Refused(Refusal.Dropped));
         }
@@ -223,7 +223,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
 
     private bool TryCharge(PendingCall call, int size, QueueFullMode whenFull)
     {
-        if (!context.Rule.Bounds(whenFull) || call.Kind.Type == PartFormat.Type) // a large message is charged whole, before its parts
+        if (!context.Limits.Bounds(whenFull) || call.Kind.Type == PartFormat.Type) // a large message is charged whole, before its parts
         {
             return true;
         }
@@ -243,9 +243,10 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     /// <summary>Whether a call must leave the free slots to others.</summary>
     private bool IsOverShare(PendingCall call, QueueFullMode whenFull)
     {
-        if (context.Rule.LetsMessagesWait)
+        var followsWhenFull = call.Mode == MessageMode.Reliable && whenFull != QueueFullMode.Wait;
+        if (followsWhenFull && Accounts.SlotsOf(call.Kind) >= context.Limits.PendingCallsPerKind)
         {
-            return whenFull != QueueFullMode.Wait && Accounts.SlotsOf(call.Kind) >= context.Rule.Options.MaxPending;
+            return true;
         }
 
         return stall.IsStalled && _started.Count > 0 && !context.HasSpareSlot; // one call may always try to reach a silent node
@@ -303,16 +304,8 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     }
 
     /// <summary>Whether the other node must be told not to let a call wait.</summary>
-    private bool MustMarkImpatient(PendingCall call)
-    {
-        if (!context.Rule.LetsMessagesWait)
-        {
-            return false;
-        }
-
-        // WhenFull has never refused a message beyond the window: such a message has waited for it.
-        return call.MovesOn || (call.IsImpatient && window.HasSpace);
-    }
+    /// <remarks>WhenFull has never refused a message beyond the window: such a message has waited for it.</remarks>
+    private bool MustMarkImpatient(PendingCall call) => call.MovesOn || (call.IsImpatient && window.HasSpace);
 
     private void Start(PendingCall call, in LaneMessage message, LaneTime time)
     {

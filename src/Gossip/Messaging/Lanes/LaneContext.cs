@@ -8,37 +8,31 @@ internal readonly record struct LaneTime(long Now, long UtcTicks);
 /// <summary>
 /// The limits and numbers that all lanes of a node share. Each call takes one of the <see cref="MessagingOptions.MaxPending"/> slots. Thread-safe.
 /// </summary>
-internal sealed class LaneContext(OverloadRule rule, MessagingCounters counters)
+internal sealed class LaneContext(FlowLimits limits, MessagingCounters counters)
 {
     private long _lastLane;
-    private int _freeSlots = rule.Slots;
-    private long _freeBytes = rule.PendingBytes;
+    private int _freeSlots = limits.PendingCalls;
+    private long _freeBytes = limits.PendingBytes;
 
-    public OverloadRule Rule => rule;
+    public FlowLimits Limits => limits;
 
     /// <summary>Names a node in an error.</summary>
     public Func<NodeInstance, string> Describe { get; init; } = static node => node.ToString();
 
-    /// <summary>What is left of <see cref="OverloadRule.PendingBytes"/>. It can be negative: see <see cref="CallAccounts.TryCharge"/>.</summary>
+    /// <summary>What is left of <see cref="FlowLimits.PendingBytes"/>. It can be negative: see <see cref="CallAccounts.TryCharge"/>.</summary>
     public long FreeBytes => Volatile.Read(ref _freeBytes);
 
     public MessagingCounters Counters => counters;
-
-    /// <summary>The flow-control window that this node announces: the number of messages from each sender that may be waiting or being handled here.</summary>
-    public int Window => rule.Options.HandlerQueue;
-
-    /// <summary>The number of messages to one node that can wait for a slot with <see cref="QueueFullMode.DropOldest"/>.</summary>
-    public int MaxDroppable => rule.Options.SendQueue;
 
     /// <inheritdoc cref="LaneHeader.ReadsBundles"/>
     public bool AsksForBundles { get; set; }
 
     /// <summary>Whether more than half of the slots are free. The other half is kept for the nodes that answer.</summary>
-    public bool HasSpareSlot => Volatile.Read(ref _freeSlots) > rule.Slots / 2;
+    public bool HasSpareSlot => Volatile.Read(ref _freeSlots) > limits.PendingCalls / 2;
 
     public bool HasFreeSlot => Volatile.Read(ref _freeSlots) > 0;
 
-    public bool AreAllSlotsFree => Volatile.Read(ref _freeSlots) >= rule.Slots;
+    public bool AreAllSlotsFree => Volatile.Read(ref _freeSlots) >= limits.PendingCalls;
 
     /// <summary>Gets the number of a new lane, which is higher than that of any earlier lane to any node.</summary>
     public ulong NextLane() => (ulong)Interlocked.Increment(ref _lastLane);

@@ -42,7 +42,7 @@ internal sealed class LaneEngine
         _ackRequests = new AckRequests(Outbox);
         _stall = new StallDetector(Outbox);
         Calls = new LaneCalls(context, target, _out, _window, Outbox, _stall);
-        Answers = new AnswerBatch(_out, Outbox, context.Rule);
+        Answers = new AnswerBatch(_out, Outbox, context.Limits);
     }
 
     public LaneOutbox Outbox { get; } = new();
@@ -187,7 +187,7 @@ internal sealed class LaneEngine
         }
 
         _lastUsedAt = now;
-        _window.IsLifted = header.LetsMessagesWait && _context.Rule.LetsMessagesWait;
+        _window.IsLifted = header.LetsMessagesWait && _context.Limits.LetsMessagesWait;
         _ackRequests.OnArrival();
         _backoff.OnArrival();
         if (header.AckedLane == _out.Id)
@@ -461,8 +461,8 @@ internal sealed class LaneEngine
             IsAckRequested = isAckRequested,
             Probe = probe,
             ReadsBundles = _context.AsksForBundles,
-            LetsMessagesWait = _context.Rule.LetsMessagesWait,
-            Window = _context.Window > SendWindow.MinSize ? _context.Window : 0,
+            LetsMessagesWait = _context.Limits.LetsMessagesWait,
+            Window = _context.Limits.Window > SendWindow.MinSize ? _context.Limits.Window : 0,
         };
         lane.Write(ref writer);
         return buffer.AsMemory(0, PacketHeader.Size + writer.Position);

@@ -82,7 +82,7 @@ internal partial struct LaneHeader
     [Field(20)]
     public bool ReadsBundles { get; set; }
 
-    /// <summary>Whether the sender follows <see cref="OverloadRule.LetsMessagesWait"/>.</summary>
+    /// <summary>Whether the sender has <see cref="FlowLimits.LetsMessagesWait"/>, and wants the same for its own calls.</summary>
     [Field(21)]
     public bool LetsMessagesWait { get; set; }
 

@@ -6,7 +6,7 @@ namespace Gossip.Messaging;
 internal readonly record struct CallKind(int Type, string? Topic = null);
 
 /// <summary>
-/// What the unfinished calls to one node take, by kind. The node gets a share of <see cref="OverloadRule.PendingBytes"/>, and each type a share of that. So a
+/// What the unfinished calls to one node take, by kind. The node gets a share of <see cref="FlowLimits.PendingBytes"/>, and each type a share of that. So a
 /// slow node leaves room for other nodes, and its slow handler for its other handlers. Not thread-safe.
 /// </summary>
 /// <remarks>All topics together count as one type, of which each gets a share, because one subscription can have any number of them.</remarks>
@@ -64,7 +64,7 @@ internal sealed class CallAccounts(LaneContext context)
     }
 
     /// <summary>The part of the free bytes that a user may still take.</summary>
-    private static long RoomOf(long used, long free) => free - ((used + free) / (OverloadRule.ShareFactor + 1));
+    private static long RoomOf(long used, long free) => free - ((used + free) / (FlowLimits.ShareFactor + 1));
 
     private struct Account
     {

@@ -10,7 +10,7 @@ internal readonly struct MemoryHold : IDisposable
     /// <summary>Tries to take the memory. Nothing is counted for a node of version 0.1, which has no <paramref name="peer"/>.</summary>
     public MemoryHold(LanePeer? peer, CallKind kind, int size, QueueFullMode whenFull)
     {
-        if (peer?.Rule.Bounds(whenFull) != true)
+        if (peer?.Limits.Bounds(whenFull) != true)
         {
             return;
         }

@@ -7,16 +7,16 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class QueueSweeper
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-
+    private readonly TimeSpan _period;
     private readonly HandlerDispatcher _dispatcher;
     private readonly HandlerInvocation _invocation;
     private readonly TimeProvider _time;
     private readonly ITimer _timer; // needs no disposal: it is set only while messages wait, and a stop removes those
     private bool _isPlanned;
 
-    public QueueSweeper(HandlerDispatcher dispatcher, HandlerInvocation invocation, TimeProvider time)
+    public QueueSweeper(TimeSpan period, HandlerDispatcher dispatcher, HandlerInvocation invocation, TimeProvider time)
     {
+        _period = period;
         _dispatcher = dispatcher;
         _invocation = invocation;
         _time = time;
@@ -26,9 +26,9 @@ internal sealed class QueueSweeper
     /// <summary>Called after messages were queued.</summary>
     public void Plan()
     {
-        if (_dispatcher.Waiting > 0 && !Interlocked.Exchange(ref _isPlanned, true))
+        if (_dispatcher.Waiting > 0 && _period != Timeout.InfiniteTimeSpan && !Interlocked.Exchange(ref _isPlanned, true))
         {
-            _timer.FireAfter(Interval);
+            _timer.Change(_period, Timeout.InfiniteTimeSpan);
         }
     }
 

@@ -43,11 +43,11 @@ internal readonly struct InboundMessage(HandlerEntry handler, MessageContext con
 /// The one place in the queue of a message that goes to several handlers. A sender's window counts the message once, so the queue must not count each copy.
 /// Guarded by the lock of <see cref="HandlerDispatcher"/>.
 /// </summary>
-/// <param name="account">The handler against whose share of the queue the message counts.</param>
+/// <param name="account">The load of the handler against whose share of the queue the message counts.</param>
 /// <param name="copies">The number of handlers that get the message.</param>
-internal sealed class SharedPlace(HandlerEntry account, int copies)
+internal sealed class SharedPlace(Load account, int copies)
 {
-    public HandlerEntry Account => account;
+    public Load Account => account;
 
     public int Copies { get; } = copies;
 

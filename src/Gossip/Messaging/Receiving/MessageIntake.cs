@@ -213,7 +213,7 @@ internal sealed class MessageIntake(
 
     private void EnqueueLibraryRequest(HandlerEntry handler, MessageContext context, in Arrival arrival)
     {
-        if (!libraryDispatcher.TryEnqueue(new InboundMessage(handler, context, arrival)))
+        if (!libraryDispatcher.Enqueue(new InboundMessage(handler, context, arrival)).IsAccepted())
         {
             queue.Reject(context.Sender, context.Id, arrival, Answer.Refused(Refusal.Overloaded));
         }
@@ -234,11 +234,19 @@ internal sealed class MessageIntake(
     }
 
     /// <summary>
-    /// Gets the text of an overload refusal, which normally names the limit that was reached. The library's own requests are an exception: their text is just
-    /// "overloaded". Those requests carry the parts of large messages, and a sender retries a part only on exactly that text.
+    /// Gets the reason why a payload of this size would be refused, or null. It names the limit that was reached, except for the library's own requests. Those
+    /// carry the parts of large messages, and a sender retries a part only on exactly the text "overloaded".
     /// </summary>
-    private string GetOverloadReason(HandlerDispatcher targetDispatcher, HandlerEntry handler, int size, bool mayWait) =>
-        targetDispatcher == libraryDispatcher ? Refusal.Overloaded : targetDispatcher.GetRefusalReason(handler, size, mayWait);
+    private string? FindRefusal(HandlerDispatcher targetDispatcher, HandlerEntry handler, int size, bool mayWait)
+    {
+        var admission = targetDispatcher.Judge(handler, size, mayWait);
+        if (admission.IsAccepted())
+        {
+            return null;
+        }
+
+        return targetDispatcher == libraryDispatcher ? Refusal.Overloaded : queue.GetReason(admission);
+    }
 
     /// <summary>
     /// Reassembles the payload from its parts, and decompresses it. Checks for queue space first, so that a payload that does not fit is never decompressed.
@@ -260,9 +268,9 @@ internal sealed class MessageIntake(
             return false;
         }
 
-        if (!targetDispatcher.HasRoom(handler, size, mayWait))
+        refusal = FindRefusal(targetDispatcher, handler, size, mayWait);
+        if (refusal is not null)
         {
-            refusal = GetOverloadReason(targetDispatcher, handler, size, mayWait);
             return false;
         }
 
@@ -276,9 +284,9 @@ internal sealed class MessageIntake(
         if (envelope.Compression != PayloadCompression.None)
         {
             var inflatedSize = formats.Compression.GetRequiredSize(envelope.Compression, reassembled is null ? envelope.Payload : reassembled);
-            if (!targetDispatcher.HasRoom(handler, inflatedSize, mayWait))
+            refusal = FindRefusal(targetDispatcher, handler, inflatedSize, mayWait);
+            if (refusal is not null)
             {
-                refusal = GetOverloadReason(targetDispatcher, handler, inflatedSize, mayWait);
                 return false;
             }
         }

@@ -5,9 +5,7 @@ using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
-/// <summary>
-/// Sends messages and requests: resolves the targets, encodes the message, and delivers it with the requested guarantee.
-/// </summary>
+/// <summary>Sends messages: resolves the targets, and delivers to each with the requested guarantee.</summary>
 internal sealed class MessageSender(
     INodeContext host,
     SiloRoster silos,
@@ -15,6 +13,8 @@ internal sealed class MessageSender(
     IFallbackSender fallback,
     PayloadReaders readers,
     PayloadCompression compression,
+    MessageEncoder encoder,
+    RequestSender requests,
     BestEffortSender bestEffort,
     OwnDelivery own,
     SizeLimit maxMessage)
@@ -26,15 +26,12 @@ internal sealed class MessageSender(
 
     public PayloadReaders Readers => readers;
 
-    /// <summary>Sends the parts of large payloads, each as a request of this sender.</summary>
-    public PartSender Parts => LazyInitializer.EnsureInitialized(
-        ref field, () => new PartSender((to, type, part, options, token) => RequestAsync(to, type, part, options, token).AsTask(), host.TimeProvider));
+    public RequestSender Requests => requests;
 
     private Func<SendResult, SendResult> GroupFilter => field ??= FilterGroupResult;
 
-    /// <summary>Gets the audience for a type of message. Libraries, such as the cache, keep the quicker verdict of gossip.</summary>
-    public Audience AudienceFor(int type) =>
-        MessageTypeNumber.IsApplication(type) || type == MessageTypeNumber.Publication ? silos.Audience : silos.ByGossip;
+    /// <inheritdoc cref="RequestSender.AudienceFor"/>
+    public Audience AudienceFor(int type) => requests.AudienceFor(type);
 
     /// <summary>Prevents an empty result while Orleans' membership cannot be read. Such a result would say that no silo matches the target.</summary>
     public void ThrowIfSilosAreUnknown(Target target, int type)
@@ -157,7 +154,7 @@ internal sealed class MessageSender(
     {
         if (options.Delivery == Delivery.BestEffort && to is [{ IsLocal: false }]) // it mostly ends at once, and then allocates nothing
         {
-            var sending = bestEffort.SendAsync(to[0], type, ContentFor(to, payload, options.MayCompress), options, cancellationToken);
+            var sending = bestEffort.SendAsync(to[0], type, encoder.ContentFor(to, payload, options.MayCompress), options, cancellationToken);
             return sending.IsCompletedSuccessfully ? new(convert(sending.Result)) : ConvertAsync(sending, convert);
         }
 
@@ -207,9 +204,9 @@ internal sealed class MessageSender(
 
             if (formsDiffer || !isPrepared)
             {
-                content = ContentFor(formsDiffer ? to.Slice(i, 1) : to[i..], payload, options.MayCompress);
-                parts = PartSender.IsLarge(content) ? Parts.CreatePartList(content) : default;
-                message = isReliable ? Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, parts) : default;
+                content = encoder.ContentFor(formsDiffer ? to.Slice(i, 1) : to[i..], payload, options.MayCompress);
+                parts = PartSender.IsLarge(content) ? requests.Parts.CreatePartList(content) : default;
+                message = isReliable ? encoder.Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, parts) : default;
                 isPrepared = true;
                 if (compression.ShouldCompress(payload))
                 {
@@ -252,10 +249,6 @@ internal sealed class MessageSender(
             ? new ValueTask<SendResult>(refusal.ToResult(to.Instance))
             : fallback.TrySend(to.Instance, message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded, options, lanes.HasLane, token);
 
-    /// <summary>Gets the payload for recipients that read the same form.</summary>
-    private MessagePayload ContentFor(ReadOnlySpan<Target.Recipient> to, in MessagePayload payload, bool mayCompress) =>
-        mayCompress ? compression.CompressFor(to, readers.For(to[0], payload)) : readers.For(to[0], payload);
-
     /// <summary>
     /// Sends a small message to one node without waiting for anything. Returns false when there is no room for it, and null when only
     /// <c>SendAsync</c> can send it.
@@ -281,123 +274,11 @@ internal sealed class MessageSender(
 
         MessageLimits.CheckPayload(payload, maxMessage);
         return compression.ShouldCompress(payload) || payload.Bundle is not null
-            ? TryPost(peer, type, ContentFor([recipient], payload, mayCompress: true), timeout)
+            ? TryPost(peer, type, encoder.ContentFor([recipient], payload, mayCompress: true), timeout)
             : TryPost(peer, type, payload, timeout); // a separate call, so that the payload struct is not copied, which is slow
 
         static bool TryPost(LanePeer peer, int type, in MessagePayload payload, TimeSpan timeout) =>
             peer.TryPost(new LaneMessage(MessageMode.Reliable, type, payload, timeout), timeout);
-    }
-
-    /// <summary>Sends a request to one node, and returns the reply. Throws for any other outcome.</summary>
-    public async Task<MessagePayload> RequestReplyAsync(
-        NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
-    {
-        var (target, answer) = options.IsIdempotent
-            ? await RequestWithRetryAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false)
-            : await RequestAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false);
-        return answer.Outcome == SendOutcome.Handled ? answer.Reply : throw answer.ToException(target, type, options.Timeout);
-    }
-
-    /// <summary>Gives a request to this node's own handler, and returns the reply. Throws for any other outcome.</summary>
-    public async Task<MessagePayload> RequestHereAsync(int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
-    {
-        MessageLimits.Check(payload, options.Headers, options.Timeout, maxMessage);
-        cancellationToken.ThrowIfCancellationRequested();
-        var answer = await own.RequestAsync(type, payload, options, cancellationToken).ConfigureAwait(false);
-        return answer.Outcome == SendOutcome.Handled ? answer.Reply : throw answer.ToException(host.Self, type, options.Timeout);
-    }
-
-    /// <summary>Sends a request to one node. Cancellation by the caller is passed on to the remote handler.</summary>
-    public ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
-        NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
-    {
-        MessageLimits.Check(payload, options.Headers, options.Timeout, maxMessage);
-        cancellationToken.ThrowIfCancellationRequested();
-        var audience = AudienceFor(type);
-        if (to == audience.View.Local.Id)
-        {
-            return new((audience.View.Local.Instance, new Answer(SendOutcome.Unreachable, "a node does not send to itself")));
-        }
-
-        var recipient = Target.Recipient.Of(audience, to).ResolveClient(host.Clients);
-        if (!recipient.IsPresent && recipient.Refusal is { } refusal)
-        {
-            return new((recipient.Instance, refusal));
-        }
-
-        if (LargeContexts.IsTooLargeFor(recipient, options.Headers, host))
-        {
-            return new((recipient.Instance, LargeContexts.Refusal));
-        }
-
-        var content = ContentFor([recipient], payload, options.MayCompress);
-        return PartSender.IsLarge(content)
-            ? RequestLargeAsync(recipient, type, content, options, cancellationToken)
-            : RequestAsync(
-                recipient,
-                type,
-                Encode(MessageMode.Request, type, content, options.Headers, options.Timeout, default),
-                options.Timeout,
-                options,
-                cancellationToken);
-    }
-
-    private async ValueTask<(NodeInstance Target, Answer Answer)> RequestLargeAsync(
-        Target.Recipient recipient, int type, MessagePayload content, RequestOptions options, CancellationToken cancellationToken)
-    {
-        var whenFull = lanes.Context.Rule.RequestsWhenFull;
-        var partsResult = await SendPartsAsync(recipient, type, Parts.CreatePartList(content), content, options.Timeout, whenFull, cancellationToken)
-            .ConfigureAwait(false);
-        if (partsResult.Failure is { } failure)
-        {
-            return (recipient.Instance, failure);
-        }
-
-        var message = Encode(MessageMode.Request, type, content, options.Headers, partsResult.TimeLeft, partsResult.Parts);
-        return await RequestAsync(recipient, type, message, partsResult.TimeLeft, options, cancellationToken).ConfigureAwait(false);
-    }
-
-    private ValueTask<(NodeInstance Target, Answer Answer)> RequestAsync(
-        in Target.Recipient recipient, int type, in LaneMessage message, TimeSpan timeout, RequestOptions options, CancellationToken cancellationToken)
-    {
-        var isLibraryRequest = type is < MessageTypeNumber.FirstLibrary and not MessageTypeNumber.Publication;
-        if (lanes.Find(recipient) is not { } peer)
-        {
-            var body = message.ToEncoded(host.TimeProvider.GetUtcNow()).Encoded;
-            return fallback.RequestAsync(recipient.Instance, body, timeout, isLibraryRequest, cancellationToken);
-        }
-
-        var request = new LaneRequest(peer)
-        {
-            Kind = new(type, options.Topic),
-            Timeout = timeout,
-            FailsFast = options.FailsFast,
-            MovesOn = options.MovesOn,
-            IsLibraryRequest = isLibraryRequest,
-            Scheduled = lanes.Scheduled.OfCaller,
-        };
-        peer.Begin(request, message, peer.Rule.RequestsWhenFull, lanes.Now);
-        return request.WaitAsync(cancellationToken);
-    }
-
-    /// <summary>Sends an idempotent request to one node, and retries until it is answered or times out, even across restarts of that node.</summary>
-    public async Task<(NodeInstance Target, Answer Answer)> RequestWithRetryAsync(
-        NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
-    {
-        var start = host.TimeProvider.GetTicks();
-        for (var (attempts, remaining) = (1, options.Timeout); ; attempts++)
-        {
-            var (target, answer) = await RequestAsync(to, type, payload, options with { Timeout = remaining }, cancellationToken).ConfigureAwait(false);
-            var delay = RetrySchedule.AfterFailure(attempts);
-            remaining = options.Timeout - host.TimeProvider.Since(start) - delay;
-            if (answer.Outcome is not (SendOutcome.Refused or SendOutcome.Unreachable or SendOutcome.Left) || Refusal.IsUnknownEncoding(answer.Error)
-                || to == host.Self.Id || remaining <= TimeSpan.Zero)
-            {
-                return (target, answer);
-            }
-
-            await Task.Delay(delay, host.TimeProvider, cancellationToken).ConfigureAwait(false);
-        }
     }
 
     private async ValueTask<SendResult> BroadcastAsync(
@@ -430,32 +311,6 @@ internal sealed class MessageSender(
         return new(there.InsertRange(to.TakeWhile(static recipient => !recipient.IsLocal).Count(), here));
     }
 
-    /// <summary>Prepares a message. Headers are encoded here, outside any lock, because reading their dictionary can run user code.</summary>
-    private LaneMessage Encode(
-        MessageMode mode, int type, in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, TimeSpan timeout, PartList list) =>
-        headers is null && list.IsEmpty
-            ? new LaneMessage(mode, type, payload, timeout)
-            : new LaneMessage(Envelope.EncodeBody(mode, type, PartSender.GetTail(payload, list), host.TimeProvider.GetUtcNow(), headers, timeout, list));
-
-    /// <summary>
-    /// Sends the parts of a payload that is too large for one frame, but not its tail. Returns the remaining timeout, and the failure if there was one.
-    /// </summary>
-    private async ValueTask<(PartList Parts, TimeSpan TimeLeft, Answer? Failure)> SendPartsAsync(
-        Target.Recipient to, int type, PartList list, MessagePayload payload, TimeSpan timeout, QueueFullMode whenFull, CancellationToken cancellationToken)
-    {
-        using var hold = new MemoryHold(lanes.Find(to), new(type), payload.Size + PartSender.BytesInFlight, whenFull);
-        if (hold.Refusal is { } refusal)
-        {
-            return (list, timeout, refusal);
-        }
-
-        var start = host.TimeProvider.GetTicks();
-        var failure = await Parts.SendAsync(to.Instance, list, payload.Encoded, timeout, cancellationToken).ConfigureAwait(false);
-        var remaining = timeout - host.TimeProvider.Since(start);
-        return (list, remaining, failure
-            ?? (remaining <= TimeSpan.Zero ? new Answer(SendOutcome.TimedOut, $"not all parts of the large payload arrived within {timeout}") : null));
-    }
-
     /// <summary>Sends the parts of a payload that is too large for one frame, and then the message itself, which carries the payload's tail.</summary>
     private async ValueTask<SendResult> SendLargeAsync(
         Target.Recipient to, int type, PartList parts, MessagePayload payload, LaneMessage message, SendOptions options, CancellationToken token)
@@ -465,7 +320,7 @@ internal sealed class MessageSender(
             return refusal.ToResult(to.Instance);
         }
 
-        var partsResult = await SendPartsAsync(to, type, parts, payload, options.Timeout, options.WhenFull, token).ConfigureAwait(false);
+        var partsResult = await requests.SendPartsAsync(to, type, parts, payload, options.Timeout, options.WhenFull, token).ConfigureAwait(false);
         if (partsResult.Failure is { } failure)
         {
             return failure.ToResult(to.Instance);

@@ -9,7 +9,7 @@ internal static class OperatorRequests
     public static async Task<(NodeInstance Target, Answer Answer)> AskAsync(
         this MessagingService messages, NodeId to, int type, MessagePayload payload, CancellationToken cancellationToken)
     {
-        var (target, answer) = await messages.Sender.RequestAsync(to, type, payload, Options, cancellationToken).ConfigureAwait(false);
+        var (target, answer) = await messages.Sender.Requests.RequestAsync(to, type, payload, Options, cancellationToken).ConfigureAwait(false);
         return (target, answer.Outcome == SendOutcome.NoHandler
             ? Answer.Refused("the target's version of the library does not support this request. Upgrade that node")
             : answer);

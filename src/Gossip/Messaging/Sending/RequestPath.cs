@@ -8,8 +8,8 @@ internal class RequestPath(MessagingService messaging) : OutboundPath<RequestOpt
     protected override ValueTask<MessagePayload> Start(
         in OutboundCall<RequestOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken) => call.Target switch
         {
-            Target.SenderItself => new(_sender.RequestHereAsync(call.Type, call.Payload, call.Options, cancellationToken)),
-            { IsSingleNode: true } => new(_sender.RequestReplyAsync(call.Target.SingleNodeId, call.Type, call.Payload, call.Options, cancellationToken)),
+            Target.SenderItself => new(_sender.Requests.RequestHereAsync(call.Type, call.Payload, call.Options, cancellationToken)),
+            { IsSingleNode: true } => new(_sender.Requests.RequestReplyAsync(call.Target.SingleNodeId, call.Type, call.Payload, call.Options, cancellationToken)),
             _ => throw new InvalidOperationException(
                 "An outbound middleware changed the target of a request to something other than a single node. Use Target.Node(id)."),
         };

@@ -255,7 +255,7 @@ internal sealed class InterestTracker(INodeContext host, SiloRoster silos, Messa
                 _answered.Remove(instance);
             }
 
-            var (target, answer) = await sender.RequestAsync(instance.Id, TopicMessage.GetInterests, InterestFormat.Encode(0, position), Options, stopped)
+            var (target, answer) = await sender.Requests.RequestAsync(instance.Id, TopicMessage.GetInterests, InterestFormat.Encode(0, position), Options, stopped)
                 .ConfigureAwait(false);
             if (target != instance || InterestFormat.Read(answer) is not { } page)
             {

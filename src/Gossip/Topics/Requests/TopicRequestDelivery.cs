@@ -80,12 +80,12 @@ internal sealed class TopicRequestDelivery
         {
             var attempt = arrival with { MayWait = arrival.MayWait && consumer == consumers[^1] };
             var message = consumer is ForwardingConsumer ? ForClients(request, attempt, consumer, consumers) : new InboundMessage(consumer, request, attempt);
-            if (_messages.Queue.TryEnqueue(message))
+            if (_messages.Queue.TryEnqueue(message) is not { } reason)
             {
                 return null;
             }
 
-            refusal = message.Handler.IsClosed ? refusal : _messages.Queue.GetRefusal(message.Handler, request, message.Arrival);
+            refusal = message.Handler.IsClosed ? refusal : reason;
         }
 
         return refusal;
@@ -146,7 +146,7 @@ internal sealed class TopicRequestDelivery
             var timeout = TimeSpan.FromTicks(Math.Max(1, deadline - _host.TimeProvider.GetTicks()));
             var options = new RequestOptions { Headers = context.Headers, Timeout = timeout, FailsFast = true, Topic = body.Topic };
             var payload = body.EncodeFor(client.Id, _messages.Sender.Readers);
-            var (_, answer) = await _messages.Sender.RequestAsync(client.Id, context.Type, payload, options, cancellationToken).ConfigureAwait(false);
+            var (_, answer) = await _messages.Sender.Requests.RequestAsync(client.Id, context.Type, payload, options, cancellationToken).ConfigureAwait(false);
             result = answer.Outcome switch
             {
                 SendOutcome.NoHandler => result,

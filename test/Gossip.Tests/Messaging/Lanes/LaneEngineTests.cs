@@ -36,7 +36,7 @@ public sealed class LaneEngineTests
             }
 
             Assert.True(side.Context.AreAllSlotsFree && side.Lane.IdleSince is not null);
-            Assert.Equal((0, side.Context.Rule.PendingBytes), (side.Lane.Calls.Count, side.Context.FreeBytes));
+            Assert.Equal((0, side.Context.Limits.PendingBytes), (side.Lane.Calls.Count, side.Context.FreeBytes));
             Assert.InRange(side.MostUnfinished, 1, SendWindow.MinSize);
         }
     }
@@ -127,7 +127,7 @@ public sealed class LaneEngineTests
         public Side(World world, int index, MessagingOptions options)
         {
             (_world, _index) = (world, index);
-            Context = new LaneContext(new OverloadRule(options, hasOrleans: false), new MessagingCounters());
+            Context = new LaneContext(FlowDefaults.Resolve(options, hasOrleans: false), new MessagingCounters());
             Lane = new LaneEngine(Context, new NodeInstance(new NodeId(1), 1));
         }
 

@@ -125,5 +125,5 @@ public class LanePeerTests
     }
 
     private static LaneTable TableOf(TestNode node, MessagingOptions? options = null) =>
-        new(node, new(node), new Relay(node, bytesPerSecond: 0, new(), null!, null!), new MessagingCounters(), new BackgroundWorkTracker(), new(options ?? new MessagingOptions(), hasOrleans: false));
+        new(node, new(node), new Relay(node, bytesPerSecond: 0, new(), null!, null!), new MessagingCounters(), new BackgroundWorkTracker(), FlowDefaults.Resolve(options ?? new MessagingOptions(), hasOrleans: false));
 }

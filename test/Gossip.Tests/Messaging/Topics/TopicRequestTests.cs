@@ -71,7 +71,7 @@ public sealed class TopicRequestTests : IAsyncLifetime
         var a = _cluster["a"];
 
         var (_, answer) = await RunAsync(
-            a.Messages.Service.Sender.RequestAsync(_cluster.IdOf("b"), MessageTypeNumber.Publication, MessagePayload.Empty, Patient, Token).AsTask());
+            a.Messages.Service.Sender.Requests.RequestAsync(_cluster.IdOf("b"), MessageTypeNumber.Publication, MessagePayload.Empty, Patient, Token).AsTask());
         var result = await RunAsync(a.Topics.PublishAsync("$request.prices.tea", "?", new SendOptions { Timeout = Patient.Timeout }, Token).AsTask());
 
         Assert.Equal((SendOutcome.Refused, SendOutcome.NoHandler), (answer.Outcome, Assert.Single(result.Targets).Outcome));

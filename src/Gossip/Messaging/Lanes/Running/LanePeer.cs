@@ -35,7 +35,7 @@ internal sealed class LanePeer : AnswerPath
     /// <inheritdoc cref="LaneHeader.ReadsBundles"/>
     public bool ReadsBundles { get; set; }
 
-    public OverloadRule Rule => _table.Context.Rule;
+    public FlowLimits Limits => _table.Context.Limits;
 
     public WorkChain Callers => _table.Callers;
 

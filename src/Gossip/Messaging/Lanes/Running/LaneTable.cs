@@ -12,7 +12,7 @@ namespace Gossip.Messaging;
 /// Keeps a <see cref="LanePeer"/> for each node with which this node exchanges messages, and shares the slots for calls among them. Thread-safe.
 /// </summary>
 internal sealed class LaneTable(
-    INodeContext host, SiloRoster silos, Relay relay, MessagingCounters counters, BackgroundWorkTracker backgroundWork, OverloadRule rule)
+    INodeContext host, SiloRoster silos, Relay relay, MessagingCounters counters, BackgroundWorkTracker backgroundWork, FlowLimits limits)
 {
     /// <summary>
     /// The largest number of peers that are kept for nodes outside the cluster view: clients, former members, and members not yet seen. At
@@ -38,7 +38,7 @@ internal sealed class LaneTable(
     /// <summary>The sender for the recipients that have no lane.</summary>
     public IFallbackSender? Fallback { get; init; }
 
-    public LaneContext Context { get; } = new(rule, counters) { Describe = node => silos.Audience.Describe(node) };
+    public LaneContext Context { get; } = new(limits, counters) { Describe = node => silos.Audience.Describe(node) };
 
     public BackgroundWorkTracker BackgroundWork => backgroundWork;
 

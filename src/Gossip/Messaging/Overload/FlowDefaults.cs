@@ -1,0 +1,73 @@
+namespace Gossip.Messaging;
+
+/// <summary>Turns the options of a node into its <see cref="FlowLimits"/>. A limit that the user has set means the same with and without Orleans.</summary>
+internal static class FlowDefaults
+{
+    private const long MaxDefaultBytes = 1L << 30;
+    private const long MinReplyBytes = 64L << 20;
+
+    private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(1);
+
+    public static FlowLimits Resolve(MessagingOptions options, bool hasOrleans)
+    {
+        var quarterOfMemory = Math.Clamp(options.ProcessMemory / 4, MessageLimits.DefaultHandlerBytes, MaxDefaultBytes);
+        var limits = ByNumber(options, quarterOfMemory);
+        if (hasOrleans && !options.HasChosenCounts)
+        {
+            limits = ByMemory(limits, options.HasChosenHandlerBytes ? options.HandlerBytes : quarterOfMemory);
+        }
+
+        if (hasOrleans && !options.HasChosenConcurrency)
+        {
+            limits = limits with { RunningInAll = int.MaxValue, RunningInAllForIdle = long.MaxValue };
+        }
+
+        return limits;
+    }
+
+    /// <summary>Gets the limits for the library's own requests. They wait where the application's messages do.</summary>
+    public static FlowLimits ForLibrary(FlowLimits application, int concurrency)
+    {
+        var limits = ByNumber(new MessagingOptions { HandlerConcurrency = concurrency }, MessageLimits.DefaultHandlerBytes);
+        return application.LetsMessagesWait ? ByMemory(limits, limits.HandlerBytes) : limits;
+    }
+
+    private static FlowLimits ByNumber(MessagingOptions options, long quarterOfMemory)
+    {
+        // All handlers share a queue that is a seventh larger, so that the share of one is HandlerQueue.
+        var placesInAll = (long)options.HandlerQueue + (options.HandlerQueue / FlowLimits.ShareFactor);
+        var queue = new QueueLimits(options.HandlerQueue, placesInAll, options.HandlerBytes);
+        return new FlowLimits
+        {
+            PatientQueue = queue,
+            ImpatientQueue = queue,
+            HandlerBytes = options.HandlerBytes,
+            OverheadBytes = 0,
+            RunningPerHandler = options.HandlerConcurrency,
+            RunningInAll = options.HandlerConcurrency,
+            RunningInAllForIdle = options.HandlerConcurrency == 1 ? 1 : 2L * options.HandlerConcurrency, // 1 promises one message at a time
+            Threads = options.HandlerThreads,
+            SweepPeriod = Timeout.InfiniteTimeSpan,
+            PendingCalls = options.MaxPending,
+            PendingCallsPerKind = int.MaxValue,
+            DroppableCalls = options.SendQueue,
+            PendingBytes = options.MaxPendingBytes ?? quarterOfMemory,
+            PatientPendingBytes = options.MaxPendingBytes ?? long.MaxValue, // programs rely on it that a sender never refuses to wait
+            ReplyBytesPerNode = MinReplyBytes,
+        };
+    }
+
+    /// <summary>Lifts the numbers for calls that prefer to wait. For the others, they then count for each handler, node and type.</summary>
+    private static FlowLimits ByMemory(FlowLimits byNumber, long handlerBytes) => byNumber with
+    {
+        PatientQueue = QueueLimits.None,
+        ImpatientQueue = byNumber.ImpatientQueue with { PlacesInAll = long.MaxValue },
+        HandlerBytes = handlerBytes,
+        OverheadBytes = long.MaxValue, // where no number limits the queue, even an empty message must take bytes
+        SweepPeriod = SweepPeriod,
+        PendingCalls = int.MaxValue,
+        PendingCallsPerKind = byNumber.PendingCalls,
+        PatientPendingBytes = byNumber.PendingBytes,
+        ReplyBytesPerNode = Math.Max(byNumber.PendingBytes / 2, MinReplyBytes),
+    };
+}
