@@ -17,9 +17,11 @@ Task<int> PlayAsync(string[] command) => command switch
     ["silos", var first, var count] => PlaySeedsAsync(first, count, "silos {0} 1", static world => new SiloStory(world, bug: null).PlayAsync()),
     ["silos", var first, var count, var bug] when SiloStory.Bugs.Contains(bug) =>
         PlaySeedsAsync(first, count, $"silos {{0}} 1 {bug}", world => new SiloStory(world, bug).PlayAsync()),
-    ["overload", var first, var count] => PlaySeedsAsync(first, count, "overload {0} 1", static world => new OverloadStory(world, plant: null).PlayAsync()),
+    ["overload", var first, var count] => PlaySeedsAsync(first, count, "overload {0} 1", static world => OverloadStory.PlayAsync(world, OverloadStory.Chapters.Keys)),
+    ["overload", var first, var count, var name] when OverloadStory.Chapters.ContainsKey(name) =>
+        PlaySeedsAsync(first, count, $"overload {{0}} 1 {name}", world => OverloadStory.PlayAsync(world, [name])),
     ["overload", var first, var count, var bug] when OverloadStory.Bugs.TryGetValue(bug, out var plant) =>
-        PlaySeedsAsync(first, count, $"overload {{0}} 1 {bug}", world => new OverloadStory(world, plant).PlayAsync()),
+        PlaySeedsAsync(first, count, $"overload {{0}} 1 {bug}", world => OverloadStory.PlayAsync(world, ["bursts"], plant)),
     ["deaths", var first, var count] => PlaySeedsAsync(first, count, "deaths {0} 1", static world => DeathStory.PlayAsync(world, rule: "")),
     ["deaths", var first, var count, var bug] when DeathStory.Rules.ContainsKey(bug) =>
         PlaySeedsAsync(first, count, $"deaths {{0}} 1 {bug}", world => DeathStory.PlayAsync(world, bug)),
@@ -63,7 +65,7 @@ static async Task<int> ExplainAsync()
           laptops FIRST COUNT          two nodes on one machine, which are killed and started again
           messages FIRST COUNT [BUG]   heavy messaging. Bugs to plant: {string.Join(", ", Plant.All.Keys)}
           silos FIRST COUNT [BUG]      messages by tag through rollouts, hiccups and crashes. Bugs to plant: {string.Join(", ", SiloStory.Bugs)}
-          overload FIRST COUNT [BUG]   bursts, hanging handlers and paused silos. Bugs to plant: {string.Join(", ", OverloadStory.Bugs.Keys)}
+          overload FIRST COUNT [NAME]  more calls than silos can handle, or one of: {string.Join(", ", OverloadStory.Chapters.Keys)}. Bugs to plant: {string.Join(", ", OverloadStory.Bugs.Keys)}
           deaths FIRST COUNT [RULE]    silos that report each other through crashes, pauses and cuts. Rules: silence, and the bugs {string.Join(", ", DeathStory.Rules.Keys.Skip(2))}
           caches FIRST COUNT [NAME]    the cache under overlapping faults, or in one story. Bugs to plant: {string.Join(", ", CacheBugs.All.Keys)}
           caches                       all stories of the cache: {string.Join(", ", CacheStories.All.Keys)}

@@ -89,8 +89,8 @@ public sealed class NoHandlerException : RequestException
 }
 
 /// <summary>
-/// Thrown when a request is refused: one of the two nodes is overloaded or stopping, the target restarted, or a payload cannot be read. Usually the handler has
-/// not run. However, it has run if the problem is that the reply could not be delivered or read. See also <see cref="UnknownEncodingException"/>.
+/// Thrown when a request is refused: one of the two nodes is overloaded or stopping, the target restarted, or a payload cannot be read. The handler has not
+/// run, unless the nodes have different size limits or codecs, and this node rejects the reply. See also <see cref="UnknownEncodingException"/>.
 /// </summary>
 public class RequestRefusedException : RequestException
 {
@@ -125,7 +125,8 @@ public sealed class RequestTimeoutException : RequestException
 {
     /// <summary>Creates the exception.</summary>
     public RequestTimeoutException(NodeInstance target, TimeSpan timeout)
-        : base(target, $"{target} did not reply within {timeout}. It may have handled the request. If it needs more time, raise the Timeout option.")
+        : base(target, $"{target} did not reply within {timeout}. It may have handled the request. If it needs more time, raise the Timeout option. "
+            + $"{Messaging.Answer.SlowHandlerHint}.")
     {
     }
 }

@@ -53,4 +53,18 @@ internal static partial class MessagingLog
         "{Value} has room for only one of its two forms, and is written as MessagePack alone. {Limit} Silos then read its members by name, its times in UTC, "
         + "and its collections without comparers. Split such values to keep Orleans' rules. This is logged once.")]
     public static partial void OrleansFormLeftOut(this ILogger logger, string value, string limit);
+
+    [LoggerMessage(
+        414,
+        LogLevel.Warning,
+        "The handler of {Handler} gets more messages than it can finish within their timeout, so this node refuses the excess. Send less, add silos, or speed "
+        + "the handler up. This is logged at most once a minute.")]
+    public static partial void HandlerBehind(this ILogger logger, string handler);
+
+    [LoggerMessage(
+        415,
+        LogLevel.Warning,
+        "A request of {Sender} was handled, but its reply was dropped, because too many replies are under way. The request times out. Ask for less at once, "
+        + "or on a silo raise MessagingOptions.MaxPendingBytes. This is logged at most once a minute.")]
+    public static partial void ReplyDropped(this ILogger logger, NodeInstance sender);
 }

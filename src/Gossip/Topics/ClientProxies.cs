@@ -251,11 +251,13 @@ internal sealed class ForwardingConsumer : TopicConsumer
             Number = context.PublicationNumber,
         };
         var options = new SendOptions { Delivery = context.Delivery, Headers = context.Headers, FailsFast = true, Topic = context.Topic };
-        if (context.WaitsUntil is { } deadline && sender.TimeToWaitAt(client, deadline) * ShareOfTimeout is var left && left > options.Timeout)
+        var wait = context.Wait.IsAllowed ? sender.TimeToWaitAt(client, context.Wait.Deadline) * ShareOfTimeout : TimeSpan.Zero;
+        if (wait > options.Timeout)
         {
-            options = options with { Timeout = left };
+            options = options with { Timeout = wait };
         }
 
+        using var send = wait > TimeSpan.Zero ? HandlerSend.Begin() : default; // any other client would refuse what exceeds its queue
         var result = await sender.SendAsync(
             Target.Node(client.Id), TopicMessage.Publication, MessagePayload.FromBytes(publication.Encode()), options, cancellationToken).ConfigureAwait(false);
         return result.Targets[0] switch

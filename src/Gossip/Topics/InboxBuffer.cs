@@ -6,7 +6,7 @@ using Gossip.Primitives;
 namespace Gossip.Topics;
 
 /// <summary>The publications of a <see cref="TopicInbox"/> that wait to be read, limited in number and in bytes. Thread-safe.</summary>
-internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeProvider time, CancellationToken stopping)
+internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, double burstShare, TimeProvider time, CancellationToken stopping)
 {
     private readonly Lock _gate = new();
     private readonly Channel<MessageContext> _channel = Channel.CreateUnbounded<MessageContext>();
@@ -14,20 +14,21 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeP
     private TaskCompletionSource? _changed;
     private int _count;
     private long _bytes;
+    private long _unreadSince; // the latest read, or the first publication after the inbox was empty
 
     public int Count => _channel.Reader.Count;
 
     /// <summary>Without the lock, the result is only a hint.</summary>
     public bool HasRoom(int size, int ahead) => _count + ahead < options.InboxCapacity && _bytes + size <= maxBytes;
 
-    public bool LetsWait(MessageContext context) => _letsWait && context.WaitsUntil is not null && !stopping.IsCancellationRequested;
+    public bool LetsWait(MessageContext context) => _letsWait && context.Wait.IsAllowed && !stopping.IsCancellationRequested;
 
     /// <summary>The handler of the subscription. While it waits for room, the later publications of that publisher stay in the handler queue.</summary>
     public async ValueTask<MessagePayload> AddAsync(MessageContext context, CancellationToken cancellationToken)
     {
         while (!TryTakeRoom(context, out var changed))
         {
-            var left = TimeSpan.FromTicks((context.WaitsUntil - time.GetTicks()) ?? 0);
+            var left = context.Wait.IsAllowed ? TimeLeftOf(context.Wait) : TimeSpan.Zero;
             if (changed is null || left.TotalMilliseconds < 1) // a timer cannot wait for less
             {
                 throw new AnswerException(Answer.Refused(TopicInbox.FullReason));
@@ -61,6 +62,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeP
         {
             lock (_gate)
             {
+                _unreadSince = time.GetTicks();
                 _count--;
                 _bytes -= context.HeldBytes;
                 SignalChange();
@@ -68,6 +70,13 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeP
 
             yield return context;
         }
+    }
+
+    /// <summary>A reader that takes nothing for longer than a burst may last has stopped, and must not hold up each publisher for a whole timeout.</summary>
+    private TimeSpan TimeLeftOf(RoomWait wait)
+    {
+        var readerIsGoneAt = Volatile.Read(ref _unreadSince) + (long)(wait.Timeout.Ticks * burstShare);
+        return TimeSpan.FromTicks(Math.Min(wait.Deadline, readerIsGoneAt) - time.GetTicks());
     }
 
     /// <param name="context">The publication.</param>
@@ -79,6 +88,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeP
         {
             if (HasRoom(context.HeldBytes, ahead: 0))
             {
+                _unreadSince = _count == 0 ? time.GetTicks() : _unreadSince;
                 _count++;
                 _bytes += context.HeldBytes;
                 return true;

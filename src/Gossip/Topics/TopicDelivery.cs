@@ -131,7 +131,7 @@ internal sealed class TopicDelivery
             Payload = publication.Payload,
             Topic = publication.Topic,
             PublicationNumber = publication.Number,
-            WaitsUntil = message.Arrival.MayWait && LetsHandlersWait ? message.Arrival.Deadline : null,
+            Wait = message.Arrival.MayWait && LetsHandlersWait ? new RoomWait(message.Arrival.Deadline, message.Arrival.Timeout) : default,
         };
         var (ungrouped, groups) = (publication.GroupsOnly ? [] : Match(publication.Topic).Ungrouped, publication.GroupRecipients);
         if (batch is not null && !isForwarded && (ungrouped, groups) is ([var consumer], []) && consumer.Takes(context))

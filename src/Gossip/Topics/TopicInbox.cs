@@ -7,7 +7,10 @@ namespace Gossip;
 /// inbox. When the inbox is full, publications are refused, and their publishers get the reason. Created by <see cref="GossipTopics.OpenInboxAsync"/>.
 /// Disposal ends the subscription.
 /// </summary>
-/// <remarks>Between silos and their clients, publications wait for room instead, unless you set <see cref="SubscribeOptions.InboxCapacity"/>.</remarks>
+/// <remarks>
+/// Between silos and their clients, publications wait for room instead, unless you set <see cref="SubscribeOptions.InboxCapacity"/>, or the reader has taken
+/// nothing for half of their timeout.
+/// </remarks>
 public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposable
 {
     internal const string FullReason =

@@ -10,6 +10,7 @@ internal sealed class HandlerDispatcher
     private readonly FlowLimits _limits;
     private readonly LoadCounter _counter;
     private readonly Load _load;
+    private readonly BacklogClock _clock;
     private readonly HandlerTurns _turns;
     private readonly SlotPool _slots;
     private readonly WorkChain _chain; // gives threads to the slots that have got a message
@@ -22,7 +23,8 @@ internal sealed class HandlerDispatcher
         _limits = limits;
         _counter = new LoadCounter(limits);
         _load = _counter.Node;
-        _turns = new HandlerTurns(limits, _load);
+        _clock = new BacklogClock(limits.BurstShare);
+        _turns = new HandlerTurns(limits, _load, _clock);
         _slots = new SlotPool(this, run);
         _chain = new WorkChain(threadTime, HandlerSlot.FlushAnswers) { Patience = BlockingCheck.DelayAt };
     }
@@ -175,7 +177,8 @@ internal sealed class HandlerDispatcher
     {
         lock (_gate)
         {
-            var expired = _turns.TakeExpired(now);
+            _clock.AdvanceTo(now);
+            var expired = _turns.TakeExpired();
             foreach (var message in expired)
             {
                 _counter.Withdraw(message);
@@ -234,13 +237,50 @@ internal sealed class HandlerDispatcher
         }
     }
 
+    /// <inheritdoc cref="HandlerSend.Begin"/>
+    public HandlerSend BeginSend(HandlerSlot slot)
+    {
+        if (!_limits.HasSlotsPerHandler)
+        {
+            return default; // the limit for all handlers would keep the slot taken anyway
+        }
+
+        lock (_gate)
+        {
+            if (slot.Count == 0)
+            {
+                return default; // the caller has outlived its handler
+            }
+
+            if (slot.Sends++ == 0)
+            {
+                slot.Handler.Load.Sending++;
+                StartSlots();
+            }
+
+            return new HandlerSend(slot, slot.Turn);
+        }
+    }
+
+    /// <summary>The handler goes on at once, even beyond its limit. It may hold a lock for which all the others wait.</summary>
+    public void EndSend(HandlerSlot slot, int turn)
+    {
+        lock (_gate)
+        {
+            if (slot.Turn == turn && --slot.Sends == 0)
+            {
+                slot.Handler.Load.Sending--;
+            }
+        }
+    }
+
     /// <summary>Gives a slot its next messages. Returns false when there are none for it. The slot is then idle, and another thread may use it.</summary>
     public bool TryAssignNext(HandlerSlot slot)
     {
         lock (_gate)
         {
             var last = Finish(slot);
-            if (MayBatch && last.Handler.GetSoleGate(last) is { } gate && slot.TryAssignBatch(gate))
+            if (MayBatch && last.Handler.GetSoleGate(last) is { } gate && slot.TryAssignBatch(gate, _clock))
             {
                 return true;
             }
@@ -284,10 +324,12 @@ internal sealed class HandlerDispatcher
         }
 
         _counter.BeginWaiting(message);
-        if (handler.IsClosed || _closed)
+        _clock.AdvanceTo(message.Arrival.Arrived);
+        var isClosed = handler.IsClosed || _closed;
+        if (isClosed || !handler.Admit(message, _clock))
         {
             _counter.Withdraw(message);
-            return Admission.Closed;
+            return isClosed ? Admission.Closed : Admission.NoTime;
         }
 
         if (_turns.Add(message))
@@ -353,6 +395,11 @@ internal sealed class HandlerDispatcher
         if (_excluded.Count > 0)
         {
             _excluded.Remove(slot);
+        }
+
+        if (slot.Sends > 0)
+        {
+            slot.Handler.Load.Sending--;
         }
 
         var last = slot.Messages[^1];

@@ -76,6 +76,17 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// </summary>
     public object? KeyOf(MessageContext context, object? boxedSender) => options.Ordering.KeyOf(context, boxedSender);
 
+    /// <summary>Decides whether each line that a message must pass moves fast enough for its timeout.</summary>
+    public bool Admit(in InboundMessage message, BacklogClock clock)
+    {
+        if (message.Key is { } key && FindGate(key)?.Admit(message.Arrival, clock) == false)
+        {
+            return false;
+        }
+
+        return _concurrencyGate?.Admit(message.Arrival, clock) != false && Ready.Admit(message.Arrival, Load.Running, clock);
+    }
+
     /// <summary>
     /// Passes a message through the gate of its ordering key, and then through the handler's own gate. Returns false when it must wait at a gate.
     /// </summary>
@@ -102,22 +113,23 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// Releases the gates of a handled message, so that waiting messages can proceed. Messages that thereby pass their last gate are added to
     /// <paramref name="passed"/>.
     /// </summary>
-    public void LeaveGates(in InboundMessage message, Queue<InboundMessage> passed)
+    public void LeaveGates(in InboundMessage message, BacklogClock clock, Queue<InboundMessage> passed)
     {
-        if (_concurrencyGate is not null && _concurrencyGate.Leave(out var next))
+        if (_concurrencyGate is not null && _concurrencyGate.Leave(clock, out var next))
         {
             passed.Enqueue(next);
         }
 
-        if (LeaveKeyGate(message, out next))
+        if (LeaveKeyGate(message, clock, out next))
         {
             passed.Enqueue(next);
         }
     }
 
     /// <summary>Moves the expired messages at the front of each gate to a list.</summary>
-    public void TakeExpiredAtGates(long now, List<InboundMessage> expired)
+    public void TakeExpiredAtGates(BacklogClock clock, List<InboundMessage> expired)
     {
+        var now = clock.Now;
         foreach (var gate in _gatesByKey.Values)
         {
             while (gate.TryTakeExpired(now, out var message))
@@ -129,12 +141,14 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
         while (_concurrencyGate is not null && _concurrencyGate.TryTakeExpired(now, out var message))
         {
             expired.Add(message);
-            _ = LeaveKeyGate(message, out _); // the next one cannot pass the handler's own gate either
+            _ = LeaveKeyGate(message, clock, out _); // the next one cannot pass the handler's own gate either
         }
     }
 
+    private HandlerGate? FindGate(object key) => ReferenceEquals(_latest.Key, key) ? _latest.Gate : _gatesByKey.GetValueOrDefault(key);
+
     /// <summary>Releases the gate of a message's key. Returns true if that lets another message pass all gates.</summary>
-    private bool LeaveKeyGate(in InboundMessage message, out InboundMessage next)
+    private bool LeaveKeyGate(in InboundMessage message, BacklogClock clock, out InboundMessage next)
     {
         next = default;
         if (message.Key is not { } key || !_gatesByKey.TryGetValue(key, out var gate))
@@ -142,7 +156,7 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
             return false;
         }
 
-        if (gate.Leave(out next))
+        if (gate.Leave(clock, out next))
         {
             return _concurrencyGate?.TryEnter(next) != false;
         }

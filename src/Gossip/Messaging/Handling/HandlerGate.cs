@@ -17,6 +17,9 @@ internal sealed class HandlerGate(int limit)
 
     private const int MaxKeptCapacity = 256;
 
+    /// <summary>The time for which a batch is meant to run. Its messages have left the line, which cannot judge them any more.</summary>
+    private static readonly TimeSpan BatchTime = TimeSpan.FromMilliseconds(100);
+
     private readonly WaitingLine _waiting = new();
     private int _inside;
 
@@ -24,6 +27,9 @@ internal sealed class HandlerGate(int limit)
 
     /// <summary>Whether the gate holds so little memory that it is worth keeping while it is idle.</summary>
     public bool IsSmall => _waiting.Capacity <= MaxKeptCapacity;
+
+    /// <inheritdoc cref="WaitingLine.Admit"/>
+    public bool Admit(in Arrival arrival, BacklogClock clock) => _waiting.Admit(arrival, _inside, clock);
 
     /// <summary>Lets a message pass. Returns false when it must wait.</summary>
     public bool TryEnter(in InboundMessage message)
@@ -39,9 +45,9 @@ internal sealed class HandlerGate(int limit)
     }
 
     /// <summary>Lets a handled message leave the gate. Returns true if that lets a waiting message, <paramref name="next"/>, enter.</summary>
-    public bool Leave(out InboundMessage next)
+    public bool Leave(BacklogClock clock, out InboundMessage next)
     {
-        if (_waiting.TryTake(out next))
+        if (_waiting.TryTake(_inside, clock, out next))
         {
             return true;
         }
@@ -54,10 +60,11 @@ internal sealed class HandlerGate(int limit)
     /// Takes a batch of waiting messages, and returns their number. Call this instead of <see cref="Leave"/>. The batch counts as one message inside the
     /// gate, so its messages must be handled one at a time.
     /// </summary>
-    public int TakeBatch(Span<InboundMessage> batch)
+    public int TakeBatch(Span<InboundMessage> batch, BacklogClock clock)
     {
+        var most = (int)Math.Clamp(_waiting.CountWithin(BatchTime, clock), 1, batch.Length);
         var count = 0;
-        for (var bytes = 0L; count < batch.Length && bytes < MaxBatchBytes && _waiting.TryTake(out var next); count++)
+        for (var bytes = 0L; count < most && bytes < MaxBatchBytes && _waiting.TryTake(_inside, clock, out var next); count++)
         {
             batch[count] = next;
             bytes += next.Context.HeldBytes;

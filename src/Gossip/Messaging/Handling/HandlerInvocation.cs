@@ -53,7 +53,7 @@ internal sealed class HandlerInvocation(
             var arrival = message.Arrival;
             var series = instruments.Find(MessageOperation.Handle, context.Type, context.Topic);
             var now = arrival.Answers is null ? arrival.Arrived : host.TimeProvider.GetTicks();
-            if (stopped.IsCancellationRequested || arrival.IsExpired(now))
+            if (stopped.IsCancellationRequested || arrival.IsExpired(now) || arrival.IsTooLate)
             {
                 Finish(message, Answer.Refused(stopped.IsCancellationRequested ? Refusal.Stopping : Refusal.Expired));
                 return default;
@@ -279,7 +279,7 @@ internal sealed class HandlerInvocation(
             {
                 null => answer with { Reply = PartSender.GetTail(answer.Reply, list), Parts = list },
                 { Outcome: SendOutcome.TimedOut } timedOut => timedOut,
-                { } failure => Answer.Refused($"the reply of {answer.Reply.Size} bytes could not be delivered: {failure.Error}"),
+                { } failure => Answer.ReplyNotDelivered(answer.Reply.Size, failure.Error),
             };
         }
         catch (OperationCanceledException)

@@ -46,6 +46,12 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     /// <summary>Whether the running message has left its gates early (<see cref="HandlerEntry.OrdersOnlyStart"/>).</summary>
     public bool HasLeftGates { get; set; }
 
+    /// <summary>The number of unfinished sends that the running handler has begun.</summary>
+    public int Sends { get; set; }
+
+    /// <summary>Changes when the slot's messages have ended. A send can outlive the handler that began it.</summary>
+    public int Turn { get; private set; }
+
     /// <summary>Gives the slot one message.</summary>
     public void Assign(in InboundMessage message)
     {
@@ -58,10 +64,10 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     /// Gives the slot a batch of messages with the same ordering key, which must run one at a time anyway. Returns false when no message is waiting at
     /// <paramref name="gate"/>.
     /// </summary>
-    public bool TryAssignBatch(HandlerGate gate)
+    public bool TryAssignBatch(HandlerGate gate, BacklogClock clock)
     {
         _messages = _messages.Length > 1 ? _messages : new InboundMessage[HandlerGate.MaxBatchCount];
-        Count = gate.TakeBatch(_messages);
+        Count = gate.TakeBatch(_messages, clock);
         (HasBatch, Settled) = (true, 0);
         Volatile.Write(ref _next, 0);
         return Count > 0;
@@ -72,6 +78,8 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     {
         Array.Clear(_messages, 0, Count);
         Count = 0;
+        Sends = 0;
+        Turn++;
         _ended?.SetResult();
         _ended = null;
     }

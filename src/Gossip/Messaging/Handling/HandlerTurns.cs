@@ -4,7 +4,7 @@ namespace Gossip.Messaging;
 /// The waiting messages of all handlers. Each passes its handler's gates (<see cref="HandlerGate"/>), and the handlers then get slots in turn. Guarded by the
 /// lock of <see cref="HandlerDispatcher"/>.
 /// </summary>
-internal sealed class HandlerTurns(FlowLimits limits, Load node)
+internal sealed class HandlerTurns(FlowLimits limits, Load node, BacklogClock clock)
 {
     private readonly Queue<HandlerEntry> _ready = new(); // handlers with messages that only wait for a slot
     private readonly HashSet<HandlerEntry> _gated = []; // handlers whose gates are in use
@@ -38,7 +38,7 @@ internal sealed class HandlerTurns(FlowLimits limits, Load node)
     /// <summary>Lets the next messages pass the gates that a message has held.</summary>
     public void LeaveGates(in InboundMessage message)
     {
-        message.Handler.LeaveGates(message, _passed);
+        message.Handler.LeaveGates(message, clock, _passed);
         while (_passed.TryDequeue(out var next))
         {
             MarkReady(next);
@@ -57,7 +57,8 @@ internal sealed class HandlerTurns(FlowLimits limits, Load node)
         for (var left = _ready.Count; left > 0; left--)
         {
             var handler = _ready.Peek();
-            var isTaken = FlowRule.MayStart(limits, node, handler.Load) && handler.Ready.TryTake(out message); // a closed handler has no messages left
+            var isTaken = FlowRule.MayStart(limits, node, handler.Load)
+                && handler.Ready.TryTake(handler.Load.Running, clock, out message); // a closed handler has no messages left
             if (handler.Ready.Count == 0)
             {
                 _ready.Dequeue();
@@ -77,12 +78,13 @@ internal sealed class HandlerTurns(FlowLimits limits, Load node)
     }
 
     /// <summary>Removes the messages at the front of each line whose senders no longer wait.</summary>
-    public List<InboundMessage> TakeExpired(long now)
+    public List<InboundMessage> TakeExpired()
     {
+        var now = clock.Now;
         List<InboundMessage> expired = [];
         foreach (var handler in _gated)
         {
-            handler.TakeExpiredAtGates(now, expired);
+            handler.TakeExpiredAtGates(clock, expired);
         }
 
         foreach (var handler in _ready.ToArray())

@@ -87,8 +87,8 @@ public sealed class MessageContext
     /// <summary>The number that the publisher gave a publication, or 0.</summary>
     internal ulong PublicationNumber { get; init; }
 
-    /// <summary>For a publication that may wait for room, the end of its timeout on the monotonic clock. Otherwise null.</summary>
-    internal long? WaitsUntil { get; init; }
+    /// <summary>Set only for a publication that may wait for room.</summary>
+    internal RoomWait Wait { get; init; }
 
     /// <summary>The memory that the message holds in a queue: all forms of its content, and the caller's context.</summary>
     /// <remarks>The context counts only up to the size of one frame's payload, because a queue may have just the room for the largest payload.</remarks>

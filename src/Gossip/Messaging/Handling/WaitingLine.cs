@@ -6,6 +6,7 @@ internal sealed class WaitingLine
     private const int MaxKeptCapacity = 4 * MessageLimits.DefaultQueue;
 
     private readonly Queue<InboundMessage> _messages = new();
+    private Backlog _backlog;
 
     public int Count => _messages.Count;
 
@@ -13,12 +14,26 @@ internal sealed class WaitingLine
 
     public void Add(in InboundMessage message) => _messages.Enqueue(message);
 
-    /// <summary>Removes the first message, which goes on to its handler.</summary>
-    public bool TryTake(out InboundMessage message)
+    /// <summary>Decides whether a message could end in time, if it joined the line now.</summary>
+    /// <param name="arrival">The message.</param>
+    /// <param name="running">The number of messages that have left the line, and not ended.</param>
+    /// <param name="clock">The time.</param>
+    public bool Admit(in Arrival arrival, int running, BacklogClock clock) => _backlog.Admit(arrival, Count + running, clock);
+
+    /// <inheritdoc cref="Backlog.CountWithin"/>
+    public double CountWithin(TimeSpan time, BacklogClock clock) => _backlog.CountWithin(time, clock.Now);
+
+    /// <summary>Removes the first message, which goes on to its handler. It may have become <see cref="Arrival.IsTooLate"/>.</summary>
+    public bool TryTake(int running, BacklogClock clock, out InboundMessage message)
     {
         if (!_messages.TryDequeue(out message))
         {
             return false;
+        }
+
+        if (_messages.Count > 0 && !message.Arrival.IsTooLate && !_backlog.Pass(message.Arrival, running, clock))
+        {
+            message = message with { Arrival = message.Arrival with { IsTooLate = true } };
         }
 
         EndIfEmpty();
@@ -49,10 +64,16 @@ internal sealed class WaitingLine
         return messages;
     }
 
-    /// <summary>Frees the memory that a burst has taken.</summary>
+    /// <summary>Forgets the pace, and frees the memory that a burst has taken.</summary>
     private void EndIfEmpty()
     {
-        if (_messages is { Count: 0, Capacity: > MaxKeptCapacity })
+        if (_messages.Count > 0)
+        {
+            return;
+        }
+
+        _backlog = default;
+        if (_messages.Capacity > MaxKeptCapacity)
         {
             _messages.TrimExcess();
         }

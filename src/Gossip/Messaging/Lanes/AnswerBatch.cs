@@ -4,7 +4,7 @@ using Gossip.Wire;
 namespace Gossip.Messaging;
 
 /// <summary>Collects the answers (receipts and replies) to the other node's messages, so that several share a packet.</summary>
-internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, FlowLimits limits)
+internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, LaneContext context)
 {
     /// <summary>Answers without a payload may exceed the limit of replies by this much. That happens only when the other node acknowledges nothing.</summary>
     private const long BytesForReceipts = 8L << 20;
@@ -25,7 +25,11 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, FlowLimi
     /// <summary>The time at which the host's timer ends the batch, in case the next handler runs for a long time.</summary>
     public long WakeAt { get; private set; } = long.MaxValue;
 
-    private bool HasRoomForReceipt => lane.AnswerBytes < limits.ReplyBytesPerNode + BytesForReceipts;
+    private bool HasRoomForReceipt => lane.AnswerBytes < context.Limits.ReplyBytesPerNode + BytesForReceipts;
+
+    /// <summary>A node that takes its replies always gets the next one, whatever the others have under way.</summary>
+    private bool HasRoomForReply =>
+        lane.AnswerBytes < context.Limits.ReplyBytesPerNode && lane.CountedAnswerBytes / FlowLimits.ShareFactor <= Math.Max(0, context.FreeReplyBytes);
 
     /// <summary>Whether <see cref="TryEnd"/> is worth calling. A hint, which a host may read while another thread uses the lane.</summary>
     public bool MayEnd(bool mayDefer) =>
@@ -40,23 +44,22 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, FlowLimi
         }
     }
 
-    public void Add(MessageMode mode, ulong sequence, in Answer answer)
+    /// <summary>Returns false if there is no room for the answer. The request then times out, because a refusal would say "not handled".</summary>
+    public bool TryAdd(MessageMode mode, ulong sequence, in Answer answer)
     {
-        // TimedOut is not sent, because the requester detects the timeout itself.
-        if (answer.Outcome == SendOutcome.TimedOut || !HasRoomForReceipt)
+        if (answer.Outcome == SendOutcome.TimedOut)
         {
-            return;
+            return true; // the requester detects the timeout itself
         }
 
-        if (answer.Reply.Size == 0 || lane.AnswerBytes < limits.ReplyBytesPerNode)
+        if (answer.Reply.Size == 0 ? !HasRoomForReceipt : !HasRoomForReply)
         {
-            lane.Add(mode == MessageMode.Request ? MessageKind.Reply : MessageKind.Receipt, sequence, answer);
-            _unsent++;
+            return false;
         }
-        else if (limits.LetsMessagesWait) // otherwise the request times out, as it would on a full connection
-        {
-            Add(mode, sequence, Answer.Refused(Refusal.TooManyReplies));
-        }
+
+        lane.Add(mode == MessageMode.Request ? MessageKind.Reply : MessageKind.Receipt, sequence, answer);
+        _unsent++;
+        return true;
     }
 
     /// <summary>Makes the answers due. With <paramref name="mayDefer"/>, returns false instead while the batch is young.</summary>

@@ -13,6 +13,7 @@ internal sealed class LaneContext(FlowLimits limits, MessagingCounters counters)
     private long _lastLane;
     private int _freeSlots = limits.PendingCalls;
     private long _freeBytes = limits.PendingBytes;
+    private long _freeReplyBytes = limits.ReplyBytesInAll;
 
     public FlowLimits Limits => limits;
 
@@ -21,6 +22,9 @@ internal sealed class LaneContext(FlowLimits limits, MessagingCounters counters)
 
     /// <summary>What is left of <see cref="FlowLimits.PendingBytes"/>. It can be negative: see <see cref="CallAccounts.TryCharge"/>.</summary>
     public long FreeBytes => Volatile.Read(ref _freeBytes);
+
+    /// <summary>What is left of <see cref="FlowLimits.ReplyBytesInAll"/>. It can be negative too.</summary>
+    public long FreeReplyBytes => Volatile.Read(ref _freeReplyBytes);
 
     public MessagingCounters Counters => counters;
 
@@ -57,6 +61,9 @@ internal sealed class LaneContext(FlowLimits limits, MessagingCounters counters)
     }
 
     public void ReturnSlots(int count) => Interlocked.Add(ref _freeSlots, count);
+
+    /// <summary>A negative number gives bytes back.</summary>
+    public void TakeReplyBytes(long bytes) => Interlocked.Add(ref _freeReplyBytes, -bytes);
 
     public void TakeBytes(int bytes) => Interlocked.Add(ref _freeBytes, -bytes);
 

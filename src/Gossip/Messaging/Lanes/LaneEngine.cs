@@ -36,13 +36,13 @@ internal sealed class LaneEngine
     {
         _context = context;
         _target = target;
-        _out = new OutgoingLane(context.NextLane());
+        _out = new OutgoingLane(context.NextLane()) { OnAnswersCounted = context.TakeReplyBytes };
         _in = new IncomingLane(Outbox);
         _backoff = new LaneBackoff(Outbox);
         _ackRequests = new AckRequests(Outbox);
         _stall = new StallDetector(Outbox);
         Calls = new LaneCalls(context, target, _out, _window, Outbox, _stall);
-        Answers = new AnswerBatch(_out, Outbox, context.Limits);
+        Answers = new AnswerBatch(_out, Outbox, context);
     }
 
     public LaneOutbox Outbox { get; } = new();
@@ -220,14 +220,11 @@ internal sealed class LaneEngine
         Answers.AddHandled(sequence);
     }
 
-    /// <inheritdoc cref="AnswerPath.Add"/>
-    public void AddAnswer(MessageMode mode, ulong sequence, in Answer answer)
+    /// <inheritdoc cref="AnswerBatch.TryAdd"/>
+    public bool AddAnswer(MessageMode mode, ulong sequence, in Answer answer)
     {
         _in.Finish(mode == MessageMode.Reliable ? 1UL : 0);
-        if (!IsClosed)
-        {
-            Answers.Add(mode, sequence, answer);
-        }
+        return IsClosed || Answers.TryAdd(mode, sequence, answer);
     }
 
     /// <summary>Sends the recorded answers. With <paramref name="mayDefer"/>, they may wait briefly for more.</summary>

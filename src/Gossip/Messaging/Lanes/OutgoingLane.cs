@@ -19,6 +19,8 @@ internal sealed class OutgoingLane(ulong id)
 
     private const int MinFrameSize = 1024;
 
+    private const int AnswerStep = 64 * 1024;
+
     /// <summary>The limit for sent, unacknowledged bytes. It is enough to keep a fast connection busy, and fits the send queue of a slow one.</summary>
     private const int MaxBytesInFlight = 4 << 20;
 
@@ -45,7 +47,21 @@ internal sealed class OutgoingLane(ulong id)
     public long Bytes { get; private set; }
 
     /// <summary>The size of the answers in unacknowledged frames, in bytes.</summary>
-    public long AnswerBytes { get; private set; }
+    public long AnswerBytes
+    {
+        get;
+        private set
+        {
+            field = value;
+            CountAnswers(value - (value % AnswerStep));
+        }
+    }
+
+    /// <summary>The same in whole steps, so that small answers never touch what all lanes share.</summary>
+    public long CountedAnswerBytes { get; private set; }
+
+    /// <summary>Gets each change of <see cref="CountedAnswerBytes"/>.</summary>
+    public Action<long>? OnAnswersCounted { get; init; }
 
     public bool HasFramesInFlight => _framesInFlight > 0;
 
@@ -291,6 +307,15 @@ internal sealed class OutgoingLane(ulong id)
         frame.Add(size, mode);
         Bytes += size;
         AnswerBytes += mode is null ? size : 0;
+    }
+
+    private void CountAnswers(long bytes)
+    {
+        if (bytes != CountedAnswerBytes)
+        {
+            OnAnswersCounted?.Invoke(bytes - CountedAnswerBytes);
+            CountedAnswerBytes = bytes;
+        }
     }
 
     private void Release(LaneFrame frame)

@@ -6,6 +6,12 @@ internal static class FlowDefaults
     private const long MaxDefaultBytes = 1L << 30;
     private const long MinReplyBytes = 64L << 20;
 
+    /// <summary>A running call takes about 2 KiB, so running calls get a quarter as much memory as waiting messages.</summary>
+    private const int BytesPerRunningCall = 8 * 1024;
+
+    /// <summary>Longer than a cold start or the failover of a database, and short enough to know the pace before a doubled load has filled a timeout.</summary>
+    private const double BurstShare = 0.5;
+
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(1);
 
     public static FlowLimits Resolve(MessagingOptions options, bool hasOrleans)
@@ -19,17 +25,18 @@ internal static class FlowDefaults
 
         if (hasOrleans && !options.HasChosenConcurrency)
         {
-            limits = limits with { RunningInAll = int.MaxValue, RunningInAllForIdle = long.MaxValue };
+            var running = (int)(quarterOfMemory / BytesPerRunningCall);
+            limits = limits with { RunningInAll = running, RunningInAllForIdle = 2L * running };
         }
 
         return limits;
     }
 
-    /// <summary>Gets the limits for the library's own requests. They wait where the application's messages do.</summary>
+    /// <summary>Gets the limits for the library's own requests. They wait where the application's messages do, however slow the others are.</summary>
     public static FlowLimits ForLibrary(FlowLimits application, int concurrency)
     {
         var limits = ByNumber(new MessagingOptions { HandlerConcurrency = concurrency }, MessageLimits.DefaultHandlerBytes);
-        return application.LetsMessagesWait ? ByMemory(limits, limits.HandlerBytes) : limits;
+        return application.LetsMessagesWait ? ByMemory(limits, limits.HandlerBytes) with { BurstShare = limits.BurstShare } : limits;
     }
 
     private static FlowLimits ByNumber(MessagingOptions options, long quarterOfMemory)
@@ -43,6 +50,7 @@ internal static class FlowDefaults
             ImpatientQueue = queue,
             HandlerBytes = options.HandlerBytes,
             OverheadBytes = 0,
+            BurstShare = double.PositiveInfinity,
             RunningPerHandler = options.HandlerConcurrency,
             RunningInAll = options.HandlerConcurrency,
             RunningInAllForIdle = options.HandlerConcurrency == 1 ? 1 : 2L * options.HandlerConcurrency, // 1 promises one message at a time
@@ -54,6 +62,7 @@ internal static class FlowDefaults
             PendingBytes = options.MaxPendingBytes ?? quarterOfMemory,
             PatientPendingBytes = options.MaxPendingBytes ?? long.MaxValue, // programs rely on it that a sender never refuses to wait
             ReplyBytesPerNode = MinReplyBytes,
+            ReplyBytesInAll = long.MaxValue,
         };
     }
 
@@ -64,10 +73,12 @@ internal static class FlowDefaults
         ImpatientQueue = byNumber.ImpatientQueue with { PlacesInAll = long.MaxValue },
         HandlerBytes = handlerBytes,
         OverheadBytes = long.MaxValue, // where no number limits the queue, even an empty message must take bytes
+        BurstShare = BurstShare,
         SweepPeriod = SweepPeriod,
         PendingCalls = int.MaxValue,
         PendingCallsPerKind = byNumber.PendingCalls,
         PatientPendingBytes = byNumber.PendingBytes,
         ReplyBytesPerNode = Math.Max(byNumber.PendingBytes / 2, MinReplyBytes),
+        ReplyBytesInAll = Math.Max(byNumber.PendingBytes, MinReplyBytes + (MinReplyBytes / FlowLimits.ShareFactor)),
     };
 }

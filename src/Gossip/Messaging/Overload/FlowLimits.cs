@@ -36,10 +36,13 @@ internal sealed record FlowLimits
     /// <summary>The most that the headers and objects of a message count beside its payload.</summary>
     public required long OverheadBytes { get; init; }
 
-    /// <summary>The number of calls that one handler runs at once.</summary>
+    /// <summary>The share of its timeout for which a handler must have been behind, before a message is refused because it would end too late.</summary>
+    public required double BurstShare { get; init; }
+
+    /// <summary>The number of calls that one handler runs at once, apart from those that await their own sends.</summary>
     public required int RunningPerHandler { get; init; }
 
-    /// <summary>The same for all handlers together.</summary>
+    /// <summary>The number of calls that all handlers run at once, with those that await their own sends.</summary>
     public required int RunningInAll { get; init; }
 
     /// <summary>The same for a handler that runs nothing yet. It is higher, so that other handlers cannot starve that one.</summary>
@@ -79,6 +82,9 @@ internal sealed record FlowLimits
 
     /// <summary>The size of the replies that may be under way to one node. Their frames can take twice that.</summary>
     public required long ReplyBytesPerNode { get; init; }
+
+    /// <summary>The same for all nodes together. One node gets its share of it.</summary>
+    public required long ReplyBytesInAll { get; init; }
 
     /// <summary>Whether a call needs an account. One without a limit takes nothing from the others.</summary>
     public bool Bounds(QueueFullMode whenFull) => whenFull != QueueFullMode.Wait || PatientPendingBytes < long.MaxValue;

@@ -14,6 +14,9 @@ internal enum Admission
     /// <summary>Refused, because the unfinished messages take too much memory.</summary>
     NoMemory,
 
+    /// <summary>Refused, because it would not end within its timeout. See <see cref="Backlog"/>.</summary>
+    NoTime,
+
     /// <summary>Refused, because the handler was disposed or the node has stopped.</summary>
     Closed,
 }
@@ -32,6 +35,9 @@ internal sealed class Load
 
     /// <summary>The number of those that occupy a thread, as opposed to being suspended in an await.</summary>
     public int Threads { get; set; }
+
+    /// <summary>The number of a handler's running calls that have a <see cref="HandlerSend"/>.</summary>
+    public int Sending { get; set; }
 }
 
 /// <summary>Decides whether a message starts, waits or is refused. Pure.</summary>
@@ -53,7 +59,8 @@ internal static class FlowRule
             return Admission.NoMemory;
         }
 
-        var waiting = handler.Places;
+        // Calls that run only because others are sending keep their places, so a handler is full at the same number either way.
+        var waiting = handler.Places + Math.Max(0, handler.Running - limits.RunningPerHandler);
         if (waiting == 0 && MayStart(limits, node, handler))
         {
             return Admission.Start;
@@ -68,6 +75,6 @@ internal static class FlowRule
     {
         var runningInAll = handler.Running == 0 ? limits.RunningInAllForIdle : limits.RunningInAll;
         var threads = handler.Threads == 0 ? 2L * limits.Threads : limits.Threads;
-        return handler.Running < limits.RunningPerHandler && node.Running < runningInAll && node.Threads < threads;
+        return handler.Running - handler.Sending < limits.RunningPerHandler && node.Running < runningInAll && node.Threads < threads;
     }
 }

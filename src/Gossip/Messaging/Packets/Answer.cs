@@ -7,6 +7,9 @@ namespace Gossip.Messaging;
 internal readonly record struct Answer(
     SendOutcome Outcome, string? Error = null, string? ErrorType = null, MessagePayload Reply = default, PartList Parts = default)
 {
+    /// <summary>A sender cannot see why its target is silent. This is the one cause that an option explains.</summary>
+    public const string SlowHandlerHint = "If the target runs, its handler is slow, or waits at MessagingOptions.HandlerConcurrency";
+
     private const string NoHandlerPrefix = "no handler for message type ";
 
     public static Answer MemberLeft => new(SendOutcome.Left, "the member left, died or restarted");
@@ -17,7 +20,7 @@ internal readonly record struct Answer(
     /// <summary>The outcome of a call that was still pending when this node stopped.</summary>
     public static Answer Stopped => new(SendOutcome.TimedOut, Refusal.Stopping);
 
-    public static Answer NoneWithin(TimeSpan timeout) => new(SendOutcome.TimedOut, $"no answer within {timeout}");
+    public static Answer NoneWithin(TimeSpan timeout) => new(SendOutcome.TimedOut, $"no answer within {timeout}. {SlowHandlerHint}");
 
     public static Answer NoSlotWithin(TimeSpan timeout) => new(SendOutcome.TimedOut, $"{Refusal.TooManyPending}; timed out after {timeout}");
 
@@ -36,6 +39,15 @@ internal readonly record struct Answer(
         : new(SendOutcome.NoHandler, error);
 
     public static Answer Refused(string reason) => new(SendOutcome.Refused, reason);
+
+    /// <summary>The handler has run, so this is no refusal, except for a reply that the requester's own limit rejects. Programs rely on that one.</summary>
+    public static Answer ReplyNotDelivered(int size, string? reason)
+    {
+        var error = $"the reply of {size} bytes could not be delivered: {reason}";
+        return reason?.StartsWith(Refusal.TooLargePrefix, StringComparison.Ordinal) == true ? Refused(error) : ReplyLost(error);
+    }
+
+    public static Answer ReplyLost(string reason) => new(SendOutcome.Failed, $"the request was handled, but {reason}", typeof(PayloadException).FullName);
 
     public static Answer Failed(Exception error, string? handler = null) => new(
         SendOutcome.Failed,
@@ -85,20 +97,22 @@ internal static class Refusal
     public const string Dropped = "dropped for a newer message: too many messages to this member were waiting (MessagingOptions.SendQueue)";
     public const string MissingParts = "some parts of the large payload are missing";
     public const string TooManyPending = "this node is at its limit of unfinished sends (MessagingOptions.MaxPending)";
-    public const string TooManyReplies =
-        "the request was handled, but too many replies to its sender are under way (MessagingOptions.MaxPendingBytes of the target)";
+    public const string TooLargePrefix = "too large";
 
     public static string SlowNode(string node) => $"{Overloaded}: {node} answers too slowly, and the calls that wait for it have used up their memory. "
         + "Send less at once, or raise MessagingOptions.MaxPendingBytes on the sender";
 
     public static string SlowHandler(string node) => $"{TargetBufferFull}. A handler of {node} is too slow. Send less at once, or raise that option there";
 
+    public static string HandlerBehind(string node) => $"{Overloaded}: a handler of {node} is so far behind that it would not finish the message in time. "
+        + "Send less, or check MessagingOptions.HandlerConcurrency and the handler's own options there";
+
     public static string UnknownCodec(int id) =>
         $"{UnknownCodecPrefix} {id}: add it to GossipOptions.MessageTypes on every node that may receive it, or use another codec";
 
     public static string UnknownCompression(int id) => $"{UnknownCompressionPrefix} {id}: add it to MessagingOptions.Compressors on every node";
 
-    /// <summary>Whether a reason shows that no handler began. Not every one does: a reply that cannot be delivered or read is refused, too.</summary>
+    /// <summary>Whether a reason shows that no handler began. Not every one does: older versions refuse replies, and a node's own options can.</summary>
     public static bool IsBeforeHandling(string? reason) =>
         reason is Stopping or WrongGeneration or Expired || reason?.StartsWith(Overloaded, StringComparison.Ordinal) == true;
 

@@ -82,7 +82,7 @@ internal ref partial struct AnswerFields
             byte[]? reassembled = null;
             if (!parts.IsEmpty && !store.TryReassemble(from, parts, Payload, out reassembled))
             {
-                return Answer.Refused(Refusal.MissingParts);
+                return Answer.ReplyLost("some parts of its large reply are missing");
             }
 
             return formats.TryDecode(Codec, Compression, Payload, reassembled, out var reply, out var refusal)

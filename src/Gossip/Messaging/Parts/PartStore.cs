@@ -29,7 +29,7 @@ internal sealed class PartStore
     public PartStore(SizeLimit maxMessageSize, long capacity, TimeProvider time)
     {
         MaxMessage = maxMessageSize.Bytes;
-        TooLarge = Answer.Refused($"too large: at the target, {maxMessageSize} bytes");
+        TooLarge = Answer.Refused($"{Refusal.TooLargePrefix}: at the target, {maxMessageSize} bytes");
         _maxParts = maxMessageSize.Bytes / PartFormat.PartSize;
         _capacity = capacity;
         _time = time;

@@ -11,6 +11,9 @@ internal readonly record struct Arrival(MessageMode Mode, TimeSpan Timeout, long
     /// <summary>Whether the sender prefers a wait beyond <see cref="MessagingOptions.HandlerQueue"/> to a refusal.</summary>
     public bool MayWait { get; init; }
 
+    /// <summary>Whether the message has waited so long that its handler would not end in time. It is refused when its turn comes.</summary>
+    public bool IsTooLate { get; init; }
+
     public long Deadline => Arrived + Timeout.Ticks;
 
     /// <summary>Whether the sender has stopped waiting. A best-effort message never expires.</summary>
@@ -28,7 +31,7 @@ internal readonly struct InboundMessage(HandlerEntry handler, MessageContext con
 
     public MessageContext Context { get; } = context;
 
-    public Arrival Arrival { get; } = arrival;
+    public Arrival Arrival { get; init; } = arrival;
 
     /// <summary>The ordering key. A handler gets messages with equal keys one after the other. Null for unordered messages.</summary>
     public object? Key { get; } = handler.HasGates ? handler.KeyOf(context, boxedSender) : null;

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 
 namespace Gossip.Messaging;
@@ -16,10 +17,10 @@ internal abstract class RequestCaller
         }
     }
 
-    public static RequestCaller Of(object request)
+    public static RequestCaller Of<TReply>(IGossipRequest<TReply> request)
     {
         ArgumentNullException.ThrowIfNull(request);
-        return Known.GetValue(request.GetType(), Create);
+        return ForReply<TReply>.Callers.GetValue(request.GetType(), static type => Known.GetValue(TypeToSend(type, typeof(IGossipRequest<TReply>)), Create));
     }
 
     public abstract Task<TReply> RequestAsync<TReply>(
@@ -27,6 +28,28 @@ internal abstract class RequestCaller
 
     public abstract IAsyncEnumerable<GatheredReply<TReply>> RequestEachAsync<TReply>(
         IGossipMessaging messages, Target target, IGossipRequest<TReply> request, RequestOptions? options, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Gets the type whose handler gives the reply that was asked for. That is the request's own type, unless a subclass has added another reply: the handler
+    /// of that subclass gives the added one.
+    /// </summary>
+    private static Type TypeToSend(Type own, Type asked)
+    {
+        var chosen = own;
+        for (var type = own; type.BaseType is { } parent && asked.IsAssignableFrom(parent); type = parent)
+        {
+            if (CountReplies(type) > CountReplies(parent))
+            {
+                chosen = parent;
+            }
+        }
+
+        return chosen;
+    }
+
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Trimming removes only an interface through which no request is sent.")]
+    private static int CountReplies(Type type) =>
+        type.GetInterfaces().Count(static one => one.IsGenericType && one.GetGenericTypeDefinition() == typeof(IGossipRequest<>));
 
     private static RequestCaller Create(Type type)
     {
@@ -36,6 +59,11 @@ internal abstract class RequestCaller
         }
 
         throw new MessageTypeException($"The request type {type} is not registered, which native AOT needs. Register it in GossipOptions.MessageTypes.");
+    }
+
+    private static class ForReply<TReply>
+    {
+        public static ConditionalWeakTable<Type, RequestCaller> Callers { get; } = [];
     }
 
     private sealed class Typed<TRequest> : RequestCaller

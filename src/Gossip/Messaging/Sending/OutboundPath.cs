@@ -18,12 +18,18 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     private readonly HostedMessages _hosted = messaging.Hosted;
     private readonly MessageSender _sender = messaging.Sender;
     private readonly PayloadReaders _readers = messaging.Sender.Readers;
+    private readonly bool _freesSlots = messaging.Limits.HasSlotsPerHandler;
 
     /// <summary>Starts a call. All errors are reported through the returned task.</summary>
     public ValueTask<TResult> RunAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken)
     {
         var measurement = _instruments.Find(operation, call.Type, call.Topic)?.Begin(call.Payload.Size, roughStart: 0) ?? default;
         var running = _middleware.IsEmpty ? SendAsync(call, ref measurement, cancellationToken) : RunMiddlewareAsync(call, cancellationToken);
+        if (_freesSlots && IsAwaited(call))
+        {
+            running = HandlerSend.Follow(running);
+        }
+
         if (measurement.Series is null)
         {
             return running; // no metrics are collected, or Start has taken over the measurement
@@ -55,6 +61,9 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     protected abstract OutboundResult Wrap(TResult result);
 
     protected abstract TResult Unwrap(in OutboundResult result);
+
+    /// <summary>Whether the caller gets a task for the call.</summary>
+    protected virtual bool IsAwaited(in OutboundCall<TOptions> call) => true;
 
     /// <summary>Whether the call cannot be sent in parts.</summary>
     protected virtual bool IsOneFrame(in OutboundCall<TOptions> call) => false;
@@ -169,6 +178,8 @@ internal abstract class OneWayPath<TResult>(MessagingService messaging, MessageO
         Delivery = call.Options.Delivery,
         Timeout = call.Options.Timeout,
     };
+
+    protected override bool IsAwaited(in OutboundCall<SendOptions> call) => !call.Options.IsPosted;
 
     protected override bool IsOneFrame(in OutboundCall<SendOptions> call) => call.Topic is not null || call.Options.Delivery == Delivery.BestEffort;
 

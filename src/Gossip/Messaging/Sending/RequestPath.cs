@@ -3,13 +3,13 @@ namespace Gossip.Messaging;
 /// <summary>The way of the application's requests.</summary>
 internal class RequestPath(MessagingService messaging) : OutboundPath<RequestOptions, MessagePayload>(messaging, MessageOperation.Request)
 {
-    private readonly MessageSender _sender = messaging.Sender;
+    private readonly RequestSender _sender = messaging.Sender.Requests;
 
     protected override ValueTask<MessagePayload> Start(
         in OutboundCall<RequestOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken) => call.Target switch
         {
-            Target.SenderItself => new(_sender.Requests.RequestHereAsync(call.Type, call.Payload, call.Options, cancellationToken)),
-            { IsSingleNode: true } => new(_sender.Requests.RequestReplyAsync(call.Target.SingleNodeId, call.Type, call.Payload, call.Options, cancellationToken)),
+            Target.SenderItself => new(_sender.RequestHereAsync(call.Type, call.Payload, call.Options, cancellationToken)),
+            { IsSingleNode: true } => new(_sender.RequestReplyAsync(call.Target.SingleNodeId, call.Type, call.Payload, call.Options, cancellationToken)),
             _ => throw new InvalidOperationException(
                 "An outbound middleware changed the target of a request to something other than a single node. Use Target.Node(id)."),
         };

@@ -53,7 +53,8 @@ internal sealed class ProxyHandover(INodeContext host, MessagingService messages
         async Task<NodeId[]> AskAsync(NodeId node, int type, IEnumerable<NodeId> members, double share)
         {
             var options = new RequestOptions { Timeout = new(Math.Clamp(TimeLeft(share).Ticks, 1, MessageLimits.DefaultTimeout.Ticks)), FailsFast = true };
-            var (_, answer) = await messages.Sender.Requests.RequestAsync(node, type, MemberList.Encode(members), options, cancellationToken).ConfigureAwait(false);
+            var (_, answer) = await messages.Sender.Requests.RequestAsync(node, type, MemberList.Encode(members), options, cancellationToken)
+                .ConfigureAwait(false);
             return MemberList.Read(answer.Reply) ?? [];
         }
 

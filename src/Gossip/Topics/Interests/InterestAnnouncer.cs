@@ -143,7 +143,8 @@ internal sealed class InterestAnnouncer(INodeContext host, MessageSender sender,
 
                 var page = local.NextPage(recipient, host.Logger);
                 var type = page.IsChanges ? TopicMessage.InterestChanges : TopicMessage.Interests;
-                var (target, answer) = await sender.Requests.RequestAsync(recipient.Node.Id, type, InterestFormat.Encode(page), Options, stopped).ConfigureAwait(false);
+                var (target, answer) = await sender.Requests.RequestAsync(recipient.Node.Id, type, InterestFormat.Encode(page), Options, stopped)
+                    .ConfigureAwait(false);
                 if (target == recipient.Node && InterestFormat.Read(answer) is { } reply)
                 {
                     lock (Gate)

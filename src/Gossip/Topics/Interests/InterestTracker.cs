@@ -255,7 +255,8 @@ internal sealed class InterestTracker(INodeContext host, SiloRoster silos, Messa
                 _answered.Remove(instance);
             }
 
-            var (target, answer) = await sender.Requests.RequestAsync(instance.Id, TopicMessage.GetInterests, InterestFormat.Encode(0, position), Options, stopped)
+            var question = InterestFormat.Encode(0, position);
+            var (target, answer) = await sender.Requests.RequestAsync(instance.Id, TopicMessage.GetInterests, question, Options, stopped)
                 .ConfigureAwait(false);
             if (target != instance || InterestFormat.Read(answer) is not { } page)
             {

@@ -109,7 +109,15 @@ internal sealed class LanePeer : AnswerPath
     {
         lock (Lane.Gate)
         {
-            _engine.AddAnswer(mode, sequence, answer);
+            if (_engine.AddAnswer(mode, sequence, answer))
+            {
+                return;
+            }
+        }
+
+        if (mode == MessageMode.Request && _table.ReplyWarnings.TryAcquire())
+        {
+            _table.Host.Logger.ReplyDropped(Instance);
         }
     }
 

@@ -40,6 +40,9 @@ internal sealed class LaneTable(
 
     public LaneContext Context { get; } = new(limits, counters) { Describe = node => silos.Audience.Describe(node) };
 
+    /// <summary>Limits the warnings about dropped replies.</summary>
+    public Throttle ReplyWarnings { get; } = new(host.TimeProvider, TimeSpan.FromMinutes(1));
+
     public BackgroundWorkTracker BackgroundWork => backgroundWork;
 
     /// <summary>Resumes the callers whose calls have ended.</summary>

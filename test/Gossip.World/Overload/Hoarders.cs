@@ -1,0 +1,73 @@
+using static Gossip.World.OverloadScene;
+using static Gossip.World.OverloadUsers;
+
+namespace Gossip.World;
+
+/// <summary>What takes memory outside a handler's queue: an inbox, replies, and running handlers.</summary>
+internal sealed class Hoarders(OverloadScene scene)
+{
+    private const string Topic = "prices";
+    private const double Timeout = OverloadScene.Timeout;
+
+    /// <summary>The seconds in which a client learns of a new subscription.</summary>
+    private const double Learning = 5;
+
+    private readonly NodeWorld _world = scene.World;
+
+    public async Task PlayUnreadInboxAsync()
+    {
+        var publisher = _world.Pick(scene.All).Node.Topics;
+        await using var inbox = await _world.Pick(scene.All).Node.Topics.OpenInboxAsync(Topic);
+        await _world.PassAsync(Learning);
+        var start = _world.Time.Now;
+        for (var i = 0; i < new SubscribeOptions().InboxCapacity + 20; i++)
+        {
+            var outcome = (await publisher.PublishAsync(Topic, (int)Work.Quick, MessagePayload.Empty)).Targets.Max(static target => target.Outcome);
+            Demand("true outcome", outcome == (i < inbox.Count ? SendOutcome.Handled : SendOutcome.Refused), $"publication {i} is {outcome}");
+        }
+
+        var seconds = (_world.Time.Now - start).TotalSeconds;
+        Demand("unread inbox", seconds < Timeout, $"the publisher has waited for {seconds:F0} s");
+    }
+
+    /// <summary>The replies exceed what may be under way. <see cref="OverloadUsers"/> checks that no handled request counts as refused.</summary>
+    public async Task PlayLargeRepliesAsync()
+    {
+        var server = _world.Pick(scene.Silos);
+        var asker = _world.Pick(scene.All.FindAll(node => node != server));
+        var pattern = new Call(asker, server, Way.Request, Work.Plain) { Runs = 1, Reply = MessagePayload.FromBytes(new byte[4_000_000]) };
+
+        var calls = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => scene.Users.CallAsync(pattern with { })));
+
+        var handled = calls.Count(static call => call.IsHandled);
+        Demand("bounded", handled < calls.Length, "all replies were kept");
+        Demand("waits", handled > calls.Length / 2, $"only {handled} replies arrived");
+    }
+
+    public async Task PlayManySubscriptionsAsync()
+    {
+        const int Subscriptions = 48;
+        const int Publications = 256;
+        const int StatedHandlers = ProcessMemory / (32 * 1024);
+        var subscriber = _world.Pick(scene.All).Node;
+        var publisher = _world.Pick(scene.All).Node;
+        var database = new TaskCompletionSource();
+        var begun = 0;
+        var subscriptions = await Task.WhenAll(Enumerable.Range(0, Subscriptions).Select(_ => subscriber.Topics.SubscribeAsync(Topic, (_, _) =>
+        {
+            begun++;
+            return new(database.Task);
+        })));
+        await _world.PassAsync(Learning);
+
+        var publishing = Task.WhenAll(Enumerable.Range(0, Publications).Select(_ => publisher.Topics.PublishAsync(Topic, (int)Work.Quick, MessagePayload.Empty).AsTask()));
+        await _world.PassAsync(AtOnce);
+        Demand("bounded", begun <= StatedHandlers, $"{begun} handlers run at once");
+        var others = await scene.Users.CallAsync(_world.Pick(scene.All), _world.Pick(scene.Silos), Work.Quick, count: 10);
+        Demand("delays only its own", others, static call => call is { IsHandled: true, Seconds: < AtOnce });
+        database.SetResult();
+
+        Demand("waits", (await publishing).All(static result => result.Succeeded) && begun == Subscriptions * Publications, $"{begun} handlers have run");
+        await Task.WhenAll(subscriptions.Select(static subscription => subscription.DisposeAsync().AsTask()));
+    }
+}

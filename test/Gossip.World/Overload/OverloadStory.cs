@@ -1,0 +1,38 @@
+namespace Gossip.World;
+
+/// <summary>Three silos and a client under more calls than they can handle. Checks each sentence of the manual's rule for overload.</summary>
+internal static class OverloadStory
+{
+    public static readonly Dictionary<string, Func<OverloadScene, Task>> Chapters = new(StringComparer.Ordinal)
+    {
+        ["bursts"] = static scene => new Bursts(scene).PlayAsync(),
+        ["long-burst"] = static scene => new SteadyLoads(scene).PlayLongBurstAsync(),
+        ["hiccup"] = static scene => new SteadyLoads(scene).PlayHiccupAsync(),
+        ["lasting"] = static scene => new SteadyLoads(scene).PlayLastingAsync(),
+        ["cascade"] = static scene => new Cascades(scene).PlayAsync(),
+        ["unread-inbox"] = static scene => new Hoarders(scene).PlayUnreadInboxAsync(),
+        ["large-replies"] = static scene => new Hoarders(scene).PlayLargeRepliesAsync(),
+        ["many-subscriptions"] = static scene => new Hoarders(scene).PlayManySubscriptionsAsync(),
+    };
+
+    /// <summary>Options that give up a part of the rule, so that its check must fail.</summary>
+    public static readonly Dictionary<string, Action<MessagingOptions>> Bugs = new(StringComparer.Ordinal)
+    {
+        ["short-queue"] = static options => options.HandlerQueue = 1024,
+        ["shared-slots"] = static options => options.HandlerConcurrency = 256,
+        ["no-bound"] = static options => options.MaxPendingBytes = options.HandlerBytes = 1L << 30,
+    };
+
+    public static async Task PlayAsync(NodeWorld world, IEnumerable<string> chapters, Action<MessagingOptions>? plant = null)
+    {
+        var scene = new OverloadScene(world);
+        await scene.StartAsync(plant);
+        foreach (var name in chapters)
+        {
+            world.Note($"chapter {name}");
+            await Chapters[name](scene);
+        }
+
+        world.Result = $"{world.Result}{scene.Users.Count} calls";
+    }
+}

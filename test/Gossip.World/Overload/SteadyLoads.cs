@@ -1,0 +1,103 @@
+using static Gossip.World.OverloadScene;
+using static Gossip.World.OverloadUsers;
+
+namespace Gossip.World;
+
+/// <summary>Calls at a fixed rate, to a handler whose capacity is known.</summary>
+internal sealed class SteadyLoads
+{
+    private const double Timeout = OverloadScene.Timeout;
+
+    /// <summary>Calls begin in small groups, as behind a web server.</summary>
+    private const double Step = 0.1;
+
+    /// <summary>The share of the mean by which a call's time can differ from it.</summary>
+    private const double Spread = 0.5;
+
+    private readonly NodeWorld _world;
+    private readonly OverloadUsers _users;
+    private readonly Call _pattern;
+    private readonly List<PlayedSilo> _senders;
+
+    public SteadyLoads(OverloadScene scene)
+    {
+        _world = scene.World;
+        _users = scene.Users;
+        var way = _world.Pick(Enum.GetValues<Way>());
+        var work = _world.Pick(Work.Plain, Work.Ordered, Work.Limited);
+
+        // Slow handlers keep the number of calls small.
+        var runs = work switch
+        {
+            Work.Plain => _world.Between(5, 7),
+            Work.Limited => _world.Between(0.5, 2),
+            _ => _world.Between(0.1, 0.5),
+        };
+        _pattern = new Call(_world.Pick(scene.All), scene.PickTarget(way), way, work) { Runs = runs };
+        _senders = work == Work.Ordered || _world.Pick(true, false) ? [_pattern.From] : scene.All;
+        _world.Note($"{_pattern} from {_senders.Count} senders");
+    }
+
+    /// <summary>In calls a second.</summary>
+    private double Capacity => ConcurrencyOf(_pattern.Work) / _pattern.Runs;
+
+    private double LongestRun => _pattern.Runs * (1 + Spread);
+
+    /// <summary>The handler falls behind for most of a timeout, but the last call can still end in time.</summary>
+    public async Task PlayLongBurstAsync()
+    {
+        const double Factor = 1.5;
+        var lastWait = 0.8 * (Timeout - LongestRun);
+        Demand("waits", await CallAsync(Factor, seconds: lastWait / (Factor - 1)), static call => call.IsHandled);
+    }
+
+    /// <summary>The handler is a little behind when it hangs for a while.</summary>
+    public async Task PlayHiccupAsync()
+    {
+        var first = CallAsync(factor: 2, seconds: 4);
+        await _world.PassAsync(4);
+        _users.Database = _world.PassAsync(_world.Between(1, 10));
+        var later = await CallAsync(factor: 0.5, seconds: Timeout);
+        Demand("waits", [.. await first, .. later], static call => call.IsHandled);
+    }
+
+    public async Task PlayLastingAsync()
+    {
+        const double Seconds = 3 * Timeout;
+        var factor = _world.Pick(2, 10);
+        var start = _world.Time.Now.TotalSeconds;
+        var calling = CallAsync(factor, Seconds);
+        await _world.PassAsync(Seconds + Timeout);
+        var afterwards = await _users.CallAsync(_pattern with { });
+        var calls = await calling;
+
+        var steadyFrom = start + LongestRun;
+        var successes = calls.Count(call => call.IsHandled && call.Ended >= steadyFrom && call.Ended < start + Seconds);
+        var share = successes / (Capacity * (Seconds - LongestRun));
+        _world.Result += $"{share:P0} at {factor} times, ";
+        Demand("keeps serving", share >= 0.9, $"at {factor} times its capacity, {share:P0} of it end in success: {_pattern}");
+
+        // Until then, the calls could have been a burst.
+        var excess = Array.FindAll(calls, call => !call.IsHandled && call.Began > start + (1.5 * Timeout));
+        var early = excess.Count(static call => call is { IsRefusedForRoom: true, Seconds: < AtOnce });
+        Demand("refused early", early >= 0.95 * excess.Length, $"{early} of {excess.Length} failed calls were refused at once: {_pattern}");
+        Demand("names the silo", calls.Where(static call => call.IsRefusedForRoom), static call => call.To.IsClient || call.Error!.Contains($"silo {call.To} ", StringComparison.Ordinal));
+        Demand("recovers", [afterwards], static call => call.IsHandled && call.Seconds < call.Runs + AtOnce);
+    }
+
+    private async Task<Call[]> CallAsync(double factor, double seconds)
+    {
+        List<Task<Call>> calls = [];
+        for (var passed = Step; passed <= seconds; passed += Step)
+        {
+            while (calls.Count < passed * factor * Capacity)
+            {
+                calls.Add(_users.CallAsync(_pattern with { From = _world.Pick(_senders), Runs = _pattern.Runs * _world.Between(1 - Spread, 1 + Spread) }));
+            }
+
+            await _world.PassAsync(Step);
+        }
+
+        return await Task.WhenAll(calls);
+    }
+}
