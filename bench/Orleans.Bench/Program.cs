@@ -34,6 +34,8 @@ switch (args)
         return await GrainCalls.MeasureAsync(count, ended.Token);
     case ["waiting", var runs] when IsCount(runs, out var count):
         return await WaitingCalls.MeasureAsync(count, ended.Token);
+    case ["overload"]:
+        return await OverloadRows.MeasureAsync(ended.Token);
     case ["rollout"]:
         return await Rollout.MeasureAsync(DefaultRollouts, Rollout.Rows, ended.Token);
     case ["rollout", var rounds, .. var names] when IsCount(rounds, out var count) && names.All(Rollout.Rows.Contains):
@@ -56,6 +58,7 @@ switch (args)
                              failures and starts beside Redis clustering; needs root
             messages ROUNDS  a message to five silos beside a grain service, in several shapes; needs root
             waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service
+            overload         successes and heaps at one, two and ten times a handler's capacity, beside a grain service
             rollout [ROUNDS [default] [distributed] [loading]]
                              a rolling update with DrainOnStop beside plain Orleans, for each grain directory and for grains that load
             placement [ROUNDS]

@@ -12,6 +12,10 @@ public record PriceList(List<PriceChanged> Prices);
 [GenerateSerializer]
 public record PriceToNote(string Product, decimal Price);
 
+/// <summary>A message whose handlers each await a slow database.</summary>
+[GenerateSerializer]
+public record PriceToStore(string Product, decimal Price);
+
 /// <summary>A message whose handlers block their thread.</summary>
 [GenerateSerializer]
 public record Block(TimeSpan Time);

@@ -1,5 +1,6 @@
 using Gossip;
 using Microsoft.Extensions.Logging;
+using Orleans.Bench.Calls;
 using Orleans.Concurrency;
 using Orleans.Placement;
 using Orleans.Runtime.Services;
@@ -18,6 +19,9 @@ public interface IPriceService : IGrainService
 
     /// <summary>Awaits a grain.</summary>
     ValueTask HandleAsync(PriceToNote message);
+
+    /// <summary>Awaits a slow database.</summary>
+    ValueTask HandleAsync(PriceToStore message);
 
     /// <summary>Blocks its thread.</summary>
     ValueTask HandleAsync(Block message);
@@ -46,6 +50,8 @@ internal sealed class PriceService(GrainId id, Silo silo, ILoggerFactory loggers
 
     public async ValueTask HandleAsync(PriceToNote message) => await grains.GetGrain<IPriceBook>(local.Name).NoteAsync(message.Product, message.Price);
 
+    public ValueTask HandleAsync(PriceToStore message) => SlowDatabase.WriteAsync();
+
     public ValueTask HandleAsync(Block message)
     {
         Thread.Sleep(message.Time);
@@ -58,11 +64,13 @@ internal sealed class PriceServices(IServiceProvider services) : GrainServiceCli
     public IPriceService Of(SiloAddress silo) => GetGrainService(silo);
 }
 
-internal sealed class PriceHandler : IMessageHandler<PriceChanged>, IMessageHandler<PriceList>, IMessageHandler<Block>
+internal sealed class PriceHandler : IMessageHandler<PriceChanged>, IMessageHandler<PriceList>, IMessageHandler<PriceToStore>, IMessageHandler<Block>
 {
     public ValueTask HandleAsync(PriceChanged message, MessageContext context, CancellationToken cancellationToken) => default;
 
     public ValueTask HandleAsync(PriceList message, MessageContext context, CancellationToken cancellationToken) => default;
+
+    public ValueTask HandleAsync(PriceToStore message, MessageContext context, CancellationToken cancellationToken) => SlowDatabase.WriteAsync();
 
     public ValueTask HandleAsync(Block message, MessageContext context, CancellationToken cancellationToken)
     {

@@ -46,6 +46,9 @@ internal sealed record SiloSettings(
     /// <summary>The names of the grain classes that the silo does not host.</summary>
     public string[] MissingClasses { get; init; } = [];
 
+    /// <summary>Whether the silo logs nothing. Orleans would warn of each call that times out.</summary>
+    public bool IsQuiet { get; init; }
+
     /// <summary>The certificate and key for Orleans' TLS, or null.</summary>
     public byte[]? Certificate { get; init; }
 }
@@ -97,6 +100,12 @@ internal static class Verb
 
     /// <summary>Does the same with calls of a grain service.</summary>
     public const string PileUpCalls = "pile-up-calls";
+
+    /// <summary>Calls the other silo at a fixed rate, and returns what became of the calls.</summary>
+    public const string SendSteadily = "send-steadily";
+
+    /// <summary>Returns the bytes of the live objects.</summary>
+    public const string Heap = "heap";
 
     /// <summary>Returns the seconds that the process has spent compiling.</summary>
     public const string Compiled = "compiled";

@@ -43,6 +43,8 @@ internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo
         Verb.ProcessorTime => Environment.CpuUsage.TotalTime.TotalMicroseconds,
         Verb.PileUpMessages => await WaitingCalls.PileUpMessagesAsync(services, NumberOf(command)),
         Verb.PileUpCalls => await WaitingCalls.PileUpCallsAsync(services, NumberOf(command)),
+        Verb.SendSteadily => await JsonSerializer.Deserialize<SteadyLoad>(command.Word)!.SendAsync(services),
+        Verb.Heap => GC.GetTotalMemory(forceFullCollection: true),
         Verb.Compiled => Compiler.Seconds,
         _ => throw new ArgumentException($"A silo cannot '{command.Verb}'.", nameof(command)),
     };

@@ -23,7 +23,7 @@ internal static class SiloHost
     {
         var settings = JsonSerializer.Deserialize<SiloSettings>(json)!;
         using var meters = settings.Key is null ? null : Sdk.CreateMeterProviderBuilder().AddMeter("Gossip").AddInMemoryExporter(new List<Metric>()).Build();
-        using var host = Build(settings, logs: true);
+        using var host = Build(settings, logs: !settings.IsQuiet);
         using var ended = new CancellationTokenSource();
         var desk = new TaskCompletionSource<SiloDesk>(TaskCreationOptions.RunContinuationsAsynchronously);
         var serving = Task.Factory.StartNew(() => Serve(desk.Task, ended), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);

@@ -58,6 +58,21 @@ public sealed class ShortCallTests
     }
 
     [Fact]
+    public async Task Request_with_two_replies_is_sent_as_the_type_whose_handler_gives_the_asked_one()
+    {
+        var messages = DispatchProxy.Create<IGossipMessaging, TypeMock>();
+        var mock = (TypeMock)messages;
+
+        await messages.RequestAsync<int>(Target.All, new CountHits(), Token);
+        await messages.RequestAsync<string>(Target.All, new CountHits(), Token);
+        await messages.RequestAsync<int>(Target.All, new CountNewHits(), Token);
+        await messages.RequestAsync<string>(Target.All, new CountNewHits(), Token);
+        await messages.RequestAsync(Target.All, new NarrowSearch(), Token);
+
+        Assert.Equal([typeof(CountHits), typeof(NarrowSearch), typeof(CountNewHits), typeof(NarrowSearch), typeof(NarrowSearch)], mock.Requests);
+    }
+
+    [Fact]
     public async Task Lock_is_awaited_until_the_timeout_or_the_cancellation()
     {
         await using var cluster = await StartAsync();
@@ -203,6 +218,26 @@ public sealed class ShortCallTests
     private sealed record Order(string Item, int Count);
 
     private sealed record AskName(int Number) : IGossipRequest<string>;
+
+    private record Search : IGossipRequest<string>;
+
+    private record NarrowSearch : Search;
+
+    private record CountHits : NarrowSearch, IGossipRequest<int>;
+
+    private sealed record CountNewHits : CountHits;
+
+    public class TypeMock : DispatchProxy
+    {
+        internal List<Type> Requests { get; } = [];
+
+        protected override object Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            var types = targetMethod!.GetGenericArguments();
+            Requests.Add(types[0]);
+            return types[1] == typeof(int) ? Task.FromResult(0) : Task.FromResult("");
+        }
+    }
 
     public class Mock : DispatchProxy
     {

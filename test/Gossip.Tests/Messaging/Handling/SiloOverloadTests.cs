@@ -141,6 +141,69 @@ public sealed class SiloOverloadTests
         Assert.All(await _cluster.Run(Task.WhenAll(calls)), got => Assert.Equal(reply.Size, got.Size));
     }
 
+    [Fact]
+    public async Task Replies_to_many_slow_nodes_are_bounded_together_and_a_quick_node_still_gets_its_own()
+    {
+        const int Size = 4_000_000;
+        const int Bound = 80 << 20;
+        var (target, quick) = (AddSilo(new() { MaxPendingBytes = Bound }), AddSilo());
+        TestNode[] slow = [AddSilo(), AddSilo(), AddSilo()];
+        var reply = MessagePayload.FromBytes(new byte[Size]);
+        target.Messages.HandleRequest(Type, (_, _) => new(reply));
+        _cluster.Network.Cut = (from, to, _) => from == target && to != quick.LocalEndpoint;
+        var calls = Begin(45, i => slow[i % slow.Length].Messages.RequestAsync(target.Id, Type, default, cancellationToken: Token));
+        await PassAsync(0.1);
+
+        Assert.Equal(Size, (await _cluster.Run(quick.Messages.RequestAsync(target.Id, Type, default, cancellationToken: Token))).Size);
+        _cluster.Network.Cut = static (_, _, _) => false;
+        await _cluster.RunUntil(() => calls.All(static call => call.IsCompleted));
+
+        Assert.InRange(calls.Count(static call => call.IsCompletedSuccessfully), Bound / Size * 3 / 4, (Bound / Size) + slow.Length);
+        Assert.All(calls.Where(static call => call.IsFaulted), static call => Assert.IsType<RequestTimeoutException>(call.Exception!.InnerException));
+        await _cluster.Run(Task.WhenAll(Begin(15, _ => quick.Messages.RequestAsync(target.Id, Type, default, cancellationToken: Token))));
+    }
+
+    [Fact]
+    public async Task Large_reply_to_a_stopping_silo_is_no_refusal()
+    {
+        var (sender, target) = (AddSilo(), AddSilo());
+        target.Messages.HandleRequest(Type, async (_, _) =>
+        {
+            await _release.Task;
+            return MessagePayload.FromBytes(new byte[5 << 20]);
+        });
+        var call = sender.Messages.RequestAsync(target.Id, Type, default, cancellationToken: Token);
+        await PassAsync(0.1);
+        var stopping = sender.Messages.Service.DrainAsync(Token);
+
+        var error = await Assert.ThrowsAsync<RemoteHandlerException>(() => ReleaseAsync([call]));
+
+        Assert.Contains("the request was handled", error.Message, StringComparison.Ordinal);
+        await _cluster.Run(stopping);
+    }
+
+    [Fact]
+    public async Task Overloaded_subscription_takes_no_publication_from_a_quick_one()
+    {
+        var (publisher, subscriber) = (_cluster.Add([]), _cluster.Add([]));
+        var quick = 0;
+        await _cluster.Run(subscriber.Topics.SubscribeAsync(
+            "t", (_, token) => new(Task.Delay(TimeSpan.FromSeconds(0.5), _cluster.Clock, token)), new() { MaxConcurrency = 1 }, Token));
+        await _cluster.Run(subscriber.Topics.SubscribeAsync("t", (_, _) => new(Task.FromResult(quick++)), cancellationToken: Token));
+        List<Task<PublishResult>> publications = [];
+
+        for (var i = 0; i < 100; i++)
+        {
+            publications.Add(publisher.Topics.PublishAsync("t", i, Token).AsTask());
+            await PassAsync(0.1);
+        }
+
+        var results = await _cluster.Run(Task.WhenAll(publications));
+        Assert.Equal(publications.Count, quick);
+        Assert.Contains(results, static result => result.Targets[0] is { Outcome: SendOutcome.Failed, Error: { } error } && error.Contains("so far behind", StringComparison.Ordinal));
+        Assert.DoesNotContain(results, static result => result.Targets[0].Outcome == SendOutcome.Refused);
+    }
+
     [Theory]
     [InlineData(null)]
     [InlineData(2)]
@@ -170,6 +233,20 @@ public sealed class SiloOverloadTests
         var read = await _cluster.Run(inbox.Take(Many).ToArrayAsync(Token).AsTask());
 
         Assert.Equal(Enumerable.Range(0, Many), read.Select(static context => context.Read<int>()));
+        Assert.All(await _cluster.Run(publishing), static result => Assert.True(result.Succeeded));
+    }
+
+    [Fact]
+    public async Task Publications_wait_for_a_reader_that_pauses_again_and_again()
+    {
+        var (inbox, publishing) = await FillInboxAsync(options: null);
+
+        for (var round = 0; round < 2; round++)
+        {
+            await PassAsync(20);
+            await _cluster.Run(inbox.Take(Many / 2).ToArrayAsync(Token).AsTask());
+        }
+
         Assert.All(await _cluster.Run(publishing), static result => Assert.True(result.Succeeded));
     }
 

@@ -1,0 +1,96 @@
+using Gossip.Messaging;
+using Xunit;
+
+namespace Gossip.Tests.Messaging.Handling;
+
+/// <summary>The edges of the rule. The world's story of overload shows what it achieves.</summary>
+public sealed class BacklogTests
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    private readonly BacklogClock _clock = new(burstShare: 0.5);
+    private Backlog _backlog;
+    private long _now;
+
+    [Fact]
+    public void Line_that_has_never_moved_takes_everything()
+    {
+        Wait(seconds: 100);
+
+        Assert.True(Admit(ahead: 1_000_000));
+    }
+
+    [Fact]
+    public void Pace_counts_after_half_of_the_timeout()
+    {
+        Move(perSecond: 10, seconds: 14);
+        Assert.True(Admit(ahead: 1_000_000));
+
+        Move(perSecond: 10, seconds: 2);
+        Assert.False(Admit(ahead: 1_000_000));
+        Assert.True(_backlog.Admit(Arrive() with { Timeout = 2 * Timeout }, ahead: 1_000_000, _clock));
+    }
+
+    [Fact]
+    public void Line_takes_a_whole_timeout_of_work_and_two_thirds_after_a_refusal()
+    {
+        Move(perSecond: 10, seconds: 20);
+
+        Assert.True(Admit(ahead: 295));
+        Assert.False(Admit(ahead: 305));
+        Assert.False(Admit(ahead: 205));
+        Assert.True(Admit(ahead: 195));
+    }
+
+    [Fact]
+    public void Best_effort_message_is_never_too_late()
+    {
+        Move(perSecond: 10, seconds: 20);
+        Assert.False(Admit(ahead: 1000));
+        var bestEffort = Arrive() with { Answers = null, Arrived = 0 };
+
+        Assert.True(_backlog.Admit(bestEffort, ahead: 1000, _clock));
+        Assert.True(_backlog.Pass(bestEffort, running: 1000, _clock));
+    }
+
+    [Fact]
+    public void Only_an_overloaded_line_refuses_a_message_whose_turn_has_come()
+    {
+        Move(perSecond: 10, seconds: 20);
+        var oneSecondLeft = Arrive() with { Arrived = _now - Timeout.Ticks + TimeSpan.TicksPerSecond };
+
+        Assert.True(_backlog.Pass(oneSecondLeft, running: 10, _clock));
+        Assert.False(Admit(ahead: 1000));
+        Assert.False(_backlog.Pass(oneSecondLeft, running: 10, _clock));
+        Assert.True(_backlog.Pass(oneSecondLeft, running: 5, _clock));
+    }
+
+    [Fact]
+    public void Pace_follows_a_handler_that_slows_down()
+    {
+        Move(perSecond: 100, seconds: 600);
+        Move(perSecond: 10, seconds: 120);
+
+        Assert.True(Admit(ahead: 290));
+        Assert.False(Admit(ahead: 330));
+    }
+
+    private Arrival Arrive() => new(MessageMode.Reliable, Timeout, _now, new OwnAnswer());
+
+    private bool Admit(int ahead) => _backlog.Admit(Arrive(), ahead, _clock);
+
+    private void Wait(double seconds)
+    {
+        _now += TimeSpan.FromSeconds(seconds).Ticks;
+        _clock.AdvanceTo(_now);
+    }
+
+    private void Move(int perSecond, int seconds)
+    {
+        for (var i = 0; i < perSecond * seconds; i++)
+        {
+            Wait(1.0 / perSecond);
+            Assert.True(_backlog.Pass(Arrive(), running: 1, _clock));
+        }
+    }
+}
