@@ -122,7 +122,7 @@ public sealed class HandlerSendTests
         middle.Messages.Handle(Inner, static (_, _) => default);
         middle.Messages.HandleRequest(Outer, async (_, _) =>
         {
-            inner.SetResult(await middle.Messages.SendAsync(Target.All.IncludingSelf(), Inner, default, cancellationToken: Token));
+            inner.SetResult(await middle.Messages.SendAsync(Target.All.IncludingSelf(), Inner, MessagePayload.Empty, cancellationToken: Token));
             return default;
         });
 
