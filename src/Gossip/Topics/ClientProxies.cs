@@ -257,7 +257,7 @@ internal sealed class ForwardingConsumer : TopicConsumer
             options = options with { Timeout = wait };
         }
 
-        using var send = wait > TimeSpan.Zero ? HandlerSend.Begin() : default; // any other client would refuse what exceeds its queue
+        using var send = wait > TimeSpan.Zero ? HandlerSend.BeginForwarding() : default; // any other client would refuse what exceeds its queue
         var result = await sender.SendAsync(
             Target.Node(client.Id), TopicMessage.Publication, MessagePayload.FromBytes(publication.Encode()), options, cancellationToken).ConfigureAwait(false);
         return result.Targets[0] switch

@@ -137,8 +137,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     public async Task<TopicInbox> OpenInboxAsync(string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default)
     {
         options = SubscribeOptions.Checked(options);
-        var buffer = new InboxBuffer(options, _options.HandlerBytes, _messages.Limits.BurstShare, _host.TimeProvider, _stopping);
-        var inbox = new TopicInbox(pattern, buffer, _stopped);
+        var inbox = new TopicInbox(pattern, new InboxBuffer(options, _options.HandlerBytes, _host.TimeProvider, _stopping), _stopped);
         try
         {
             inbox.Attach(await AddAsync(pattern, inbox.Messages, options, cancellationToken).ConfigureAwait(false));

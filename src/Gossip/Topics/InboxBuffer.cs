@@ -6,7 +6,7 @@ using Gossip.Primitives;
 namespace Gossip.Topics;
 
 /// <summary>The publications of a <see cref="TopicInbox"/> that wait to be read, limited in number and in bytes. Thread-safe.</summary>
-internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, double burstShare, TimeProvider time, CancellationToken stopping)
+internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeProvider time, CancellationToken stopping)
 {
     private readonly Lock _gate = new();
     private readonly Channel<MessageContext> _channel = Channel.CreateUnbounded<MessageContext>();
@@ -72,10 +72,10 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, doubl
         }
     }
 
-    /// <summary>A reader that takes nothing for longer than a burst may last has stopped, and must not hold up each publisher for a whole timeout.</summary>
+    /// <summary>A reader that takes nothing for a whole timeout has stopped. It must not hold up each further publication for as long.</summary>
     private TimeSpan TimeLeftOf(RoomWait wait)
     {
-        var readerIsGoneAt = Volatile.Read(ref _unreadSince) + (long)(wait.Timeout.Ticks * burstShare);
+        var readerIsGoneAt = Volatile.Read(ref _unreadSince) + wait.Timeout.Ticks;
         return TimeSpan.FromTicks(Math.Min(wait.Deadline, readerIsGoneAt) - time.GetTicks());
     }
 

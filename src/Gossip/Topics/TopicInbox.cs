@@ -9,7 +9,7 @@ namespace Gossip;
 /// </summary>
 /// <remarks>
 /// Between silos and their clients, publications wait for room instead, unless you set <see cref="SubscribeOptions.InboxCapacity"/>, or the reader has taken
-/// nothing for half of their timeout.
+/// nothing for as long as their timeout.
 /// </remarks>
 public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposable
 {

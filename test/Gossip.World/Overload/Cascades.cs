@@ -3,23 +3,48 @@ using static Gossip.World.OverloadUsers;
 
 namespace Gossip.World;
 
-/// <summary>More calls than a handler has slots, each of which awaits further calls of its own kind: to the same node, or to and fro.</summary>
+/// <summary>More calls than a handler has slots, each of which awaits further calls.</summary>
 internal sealed class Cascades(OverloadScene scene)
 {
+    private readonly NodeWorld _world = scene.World;
+    private readonly Way _way = scene.World.Pick(Enum.GetValues<Way>());
+
+    /// <summary>The calls come back to the first handler, directly or through a handler of another type.</summary>
     public async Task PlayAsync()
     {
-        var world = scene.World;
-        var way = world.Pick(Enum.GetValues<Way>());
-        var sender = world.Pick(scene.All);
-        var first = scene.PickTarget(way);
-        var second = scene.PickTarget(way);
-        world.Note($"{way} from {sender} to {first}, {second} and {first}");
-        Call[] calls = [.. Enumerable.Range(0, world.Pick(300, 1400)).Select(_ => Hop(sender, first, Hop(first, second, Hop(second, first, next: null))))];
+        var sender = _world.Pick(scene.All);
+        var first = scene.PickTarget(_way);
+        var second = scene.PickTarget(_way);
+        var isSameKind = _world.Pick(true, false);
+        var middle = isSameKind ? Work.Plain : Work.Quick;
+        _world.Note($"{_way} from {sender} to {first}, as {middle} to {second}, and back");
 
-        await Task.WhenAll(calls.Select(call => scene.Users.CallAsync(call)));
+        var calls = await Task.WhenAll(Enumerable.Range(0, _world.Pick(300, 1400)).Select(_ => scene.Users.CallAsync(
+            new Call(sender, first, _way, Work.Plain) { Next = new(first, second, _way, middle) { Next = new(second, first, _way, Work.Plain) } })));
 
         Demand("no deadlock", calls, static call => call is { IsHandled: true, Next: { IsHandled: true, Next.IsHandled: true } });
+        var isSameTopic = _way != Way.Publish || first == second;
+        Demand("no deadlock", calls, call => call.Seconds < AtOnce || !isSameKind || !isSameTopic);
+    }
 
-        Call Hop(PlayedSilo from, PlayedSilo to, Call? next) => new(from, to, way, Work.Plain) { Next = next };
+    /// <summary>The calls never come back, so the handler keeps its limit. That may be all that protects a database.</summary>
+    public async Task PlayForwardingAsync()
+    {
+        var sender = _world.Pick(scene.All);
+        var front = scene.PickTarget(_way);
+        var back = scene.PickTarget(_way);
+        var runs = _world.Between(0.1, 4);
+
+        var calling = Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => scene.Users.CallAsync(
+            new Call(sender, front, _way, Work.Plain) { Next = new(front, back, _way, Work.Quick) { Runs = runs } })));
+
+        while (!calling.IsCompleted)
+        {
+            var running = scene.Users.Running.Count(static call => call.Work == Work.Plain);
+            Demand("bounded", running <= ConcurrencyOf(Work.Plain), $"{running} calls of one handler run at once");
+            await _world.PassAsync(0.05);
+        }
+
+        Demand("waits", await calling, static call => call is { IsHandled: true, Next.IsHandled: true });
     }
 }

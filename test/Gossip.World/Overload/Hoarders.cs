@@ -16,18 +16,29 @@ internal sealed class Hoarders(OverloadScene scene)
 
     public async Task PlayUnreadInboxAsync()
     {
+        const int Excess = 20;
         var publisher = _world.Pick(scene.All).Node.Topics;
         await using var inbox = await _world.Pick(scene.All).Node.Topics.OpenInboxAsync(Topic);
         await _world.PassAsync(Learning);
+        var capacity = new SubscribeOptions().InboxCapacity;
+
+        // A reader that comes within the timeout misses nothing.
+        var burst = Task.WhenAll(Enumerable.Range(0, capacity + Excess).Select(_ => PublishAsync()));
+        await _world.PassAsync(_world.Between(1, 0.8 * Timeout));
+        await inbox.Take(Excess).CountAsync();
+        Demand("waits", Array.TrueForAll(await burst, static outcome => outcome == SendOutcome.Handled), "a publication has not waited for the reader");
+
+        // The inbox is full again. Only the first publication may wait in vain.
+        Demand("true outcome", await PublishAsync() != SendOutcome.Handled, "a full inbox has taken a publication");
         var start = _world.Time.Now;
-        for (var i = 0; i < new SubscribeOptions().InboxCapacity + 20; i++)
+        for (var i = 0; i < Excess; i++)
         {
-            var outcome = (await publisher.PublishAsync(Topic, (int)Work.Quick, MessagePayload.Empty)).Targets.Max(static target => target.Outcome);
-            Demand("true outcome", outcome == (i < inbox.Count ? SendOutcome.Handled : SendOutcome.Refused), $"publication {i} is {outcome}");
+            Demand("unread inbox", await PublishAsync() == SendOutcome.Refused, $"publication {i} was not refused");
         }
 
-        var seconds = (_world.Time.Now - start).TotalSeconds;
-        Demand("unread inbox", seconds < Timeout, $"the publisher has waited for {seconds:F0} s");
+        Demand("unread inbox", (_world.Time.Now - start).TotalSeconds < AtOnce, "the publisher has waited again");
+
+        async Task<SendOutcome> PublishAsync() => (await publisher.PublishAsync(Topic, (int)Work.Quick, MessagePayload.Empty)).Targets.Max(static target => target.Outcome);
     }
 
     /// <summary>The replies exceed what may be under way. <see cref="OverloadUsers"/> checks that no handled request counts as refused.</summary>

@@ -32,6 +32,9 @@ internal sealed class OverloadUsers(NodeWorld world)
 
     public int Count => _calls.Count;
 
+    /// <summary>The calls whose handlers run now.</summary>
+    public HashSet<Call> Running { get; } = new(ReferenceEqualityComparer.Instance);
+
     /// <summary>The number of one sender's calls that a handler runs at once.</summary>
     public static int ConcurrencyOf(Work work) => work switch
     {
@@ -101,18 +104,19 @@ internal sealed class OverloadUsers(NodeWorld world)
     {
         var node = call.From.Node;
         var target = Target.Tag($"{call.To}").IncludingSelf();
+        var timeout = TimeSpan.FromSeconds(call.Timeout);
         switch (call.Way)
         {
             case Way.Send:
-                var sent = (await node.Messages.SendAsync(target, (int)call.Work, payload)).Targets.Single();
+                var sent = (await node.Messages.SendAsync(target, (int)call.Work, payload, new() { Timeout = timeout })).Targets.Single();
                 return (sent.Outcome, sent.Error);
             case Way.Publish:
                 // A client's publication to itself also goes to the silo that subscribes for it.
-                var targets = (await node.Topics.PublishAsync($"{call.Work}.{call.To}", (int)call.Work, payload)).Targets;
+                var targets = (await node.Topics.PublishAsync($"{call.Work}.{call.To}", (int)call.Work, payload, new() { Timeout = timeout })).Targets;
                 var published = targets.Single(one => call.From != call.To || one.Target.Id == node.Id);
                 return (published.Outcome, published.Error);
             default:
-                await node.Messages.RequestAsync(target, (int)call.Work, payload);
+                await node.Messages.RequestAsync(target, (int)call.Work, payload, new() { Timeout = timeout });
                 return (SendOutcome.Handled, null);
         }
     }
@@ -138,12 +142,15 @@ internal sealed class OverloadUsers(NodeWorld world)
             CheckOrder(call, number);
         }
 
+        Running.Add(call);
         await (call.Work == Work.Quick ? Task.CompletedTask : Database);
         await call.To.Process.PassAsync(call.Runs);
         if (call.Next is { } next)
         {
             await CallAsync(next);
         }
+
+        Running.Remove(call);
     }
 
     private void CheckOrder(Call call, int number)
@@ -161,6 +168,8 @@ internal sealed class OverloadUsers(NodeWorld world)
     {
         /// <summary>The seconds that the handler takes.</summary>
         public double Runs { get; init; } = Work == Work.Ordered ? 0.002 : 0.05;
+
+        public double Timeout { get; init; } = OverloadScene.Timeout;
 
         /// <summary>The call that the handler then makes and awaits.</summary>
         public Call? Next { get; init; }

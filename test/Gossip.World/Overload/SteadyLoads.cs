@@ -29,7 +29,7 @@ internal sealed class SteadyLoads
         // Slow handlers keep the number of calls small.
         var runs = work switch
         {
-            Work.Plain => _world.Between(5, 7),
+            Work.Plain => _world.Between(4, 6),
             Work.Limited => _world.Between(0.5, 2),
             _ => _world.Between(0.1, 0.5),
         };
@@ -61,9 +61,36 @@ internal sealed class SteadyLoads
         Demand("waits", [.. await first, .. later], static call => call.IsHandled);
     }
 
+    /// <summary>
+    /// A fixed number of workers keep the handler behind, through a stall and beside a call with a short timeout. A refused worker would run through all its
+    /// jobs at once.
+    /// </summary>
+    public async Task PlayBatchAsync()
+    {
+        var spare = 0.8 * (Timeout - (2 * LongestRun));
+        var wait = _world.Between(0.1, 0.9) * spare;
+        var workers = ConcurrencyOf(_pattern.Work) + (int)(wait * Capacity);
+        var end = _world.Time.Now + TimeSpan.FromSeconds(3 * Timeout);
+        List<Call> calls = [];
+        var working = Task.WhenAll(Enumerable.Range(0, workers).Select(async _ =>
+        {
+            while (_world.Time.Now < end && calls is not [.., { IsHandled: false }])
+            {
+                calls.Add(await _users.CallAsync(Vary(_pattern)));
+            }
+        }));
+
+        await _world.PassAsync(_world.Pick(LongestRun, _world.Between(0, Timeout)));
+        await (_users.Database = _world.PassAsync(spare - wait));
+        await _users.CallAsync(_pattern with { Timeout = 1 });
+        await working;
+
+        Demand("waits", calls, static call => call.IsHandled);
+    }
+
     public async Task PlayLastingAsync()
     {
-        const double Seconds = 3 * Timeout;
+        const double Seconds = 4 * Timeout;
         var factor = _world.Pick(2, 10);
         var start = _world.Time.Now.TotalSeconds;
         var calling = CallAsync(factor, Seconds);
@@ -85,6 +112,8 @@ internal sealed class SteadyLoads
         Demand("recovers", [afterwards], static call => call.IsHandled && call.Seconds < call.Runs + AtOnce);
     }
 
+    private Call Vary(Call pattern) => pattern with { From = _world.Pick(_senders), Runs = pattern.Runs * _world.Between(1 - Spread, 1 + Spread) };
+
     private async Task<Call[]> CallAsync(double factor, double seconds)
     {
         List<Task<Call>> calls = [];
@@ -92,7 +121,7 @@ internal sealed class SteadyLoads
         {
             while (calls.Count < passed * factor * Capacity)
             {
-                calls.Add(_users.CallAsync(_pattern with { From = _world.Pick(_senders), Runs = _pattern.Runs * _world.Between(1 - Spread, 1 + Spread) }));
+                calls.Add(_users.CallAsync(Vary(_pattern)));
             }
 
             await _world.PassAsync(Step);

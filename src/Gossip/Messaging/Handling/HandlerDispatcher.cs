@@ -23,7 +23,7 @@ internal sealed class HandlerDispatcher
         _limits = limits;
         _counter = new LoadCounter(limits);
         _load = _counter.Node;
-        _clock = new BacklogClock(limits.BurstShare);
+        _clock = new BacklogClock(limits.BurstTimeouts);
         _turns = new HandlerTurns(limits, _load, _clock);
         _slots = new SlotPool(this, run);
         _chain = new WorkChain(threadTime, HandlerSlot.FlushAnswers) { Patience = BlockingCheck.DelayAt };
@@ -172,8 +172,8 @@ internal sealed class HandlerDispatcher
         }
     }
 
-    /// <summary>Removes the messages at the front of each line whose senders no longer wait. The caller answers them.</summary>
-    public List<InboundMessage> TakeExpired(long now)
+    /// <summary>Removes the first messages of each line whose senders no longer wait, which the caller answers. Frees the handlers that are stuck.</summary>
+    public List<InboundMessage> Sweep(long now)
     {
         lock (_gate)
         {
@@ -184,6 +184,7 @@ internal sealed class HandlerDispatcher
                 _counter.Withdraw(message);
             }
 
+            _turns.LendWhereStuck();
             StartSlots(); // also takes the handlers without messages off the list
             SignalWhenIdle();
             return expired;
@@ -237,8 +238,9 @@ internal sealed class HandlerDispatcher
         }
     }
 
-    /// <inheritdoc cref="HandlerSend.Begin"/>
-    public HandlerSend BeginSend(HandlerSlot slot)
+    /// <param name="slot">The slot of the sending handler.</param>
+    /// <param name="kind">What it sends, or null for the message that it handles.</param>
+    public HandlerSend BeginSend(HandlerSlot slot, CallKind? kind)
     {
         if (!_limits.HasSlotsPerHandler)
         {
@@ -252,9 +254,12 @@ internal sealed class HandlerDispatcher
                 return default; // the caller has outlived its handler
             }
 
-            if (slot.Sends++ == 0)
+            var load = slot.Handler.Load;
+            var handled = slot.Messages[0].Context;
+            load.Sending += slot.Sends++ == 0 ? 1 : 0;
+            load.LendsSlots |= kind is null || kind == new CallKind(handled.Type, handled.Topic);
+            if (load.LendsSlots)
             {
-                slot.Handler.Load.Sending++;
                 StartSlots();
             }
 
@@ -397,9 +402,11 @@ internal sealed class HandlerDispatcher
             _excluded.Remove(slot);
         }
 
-        if (slot.Sends > 0)
+        var load = slot.Handler.Load;
+        load.Sending -= slot.Sends > 0 ? 1 : 0;
+        if (load.LendsSlots && slot.Handler.Ready.Count == 0 && load.Running <= _limits.RunningPerHandler)
         {
-            slot.Handler.Load.Sending--;
+            load.LendsSlots = false; // the handler has caught up
         }
 
         var last = slot.Messages[^1];

@@ -62,7 +62,8 @@ internal sealed class HandlerGate(int limit)
     /// </summary>
     public int TakeBatch(Span<InboundMessage> batch, BacklogClock clock)
     {
-        var most = (int)Math.Clamp(_waiting.CountWithin(BatchTime, clock), 1, batch.Length);
+        var allButOne = _waiting.Count - 1; // an empty line forgets its pace
+        var most = (int)Math.Clamp(Math.Min(_waiting.CountWithin(BatchTime, clock), allButOne), 1, batch.Length);
         var count = 0;
         for (var bytes = 0L; count < most && bytes < MaxBatchBytes && _waiting.TryTake(_inside, clock, out var next); count++)
         {

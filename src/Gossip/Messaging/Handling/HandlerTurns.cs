@@ -6,6 +6,9 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class HandlerTurns(FlowLimits limits, Load node, BacklogClock clock)
 {
+    /// <summary>The share of a timeout after which a handler counts as stuck. Few sends take that long, and the rest is enough for a cascade to end.</summary>
+    private const double StuckShare = 0.2;
+
     private readonly Queue<HandlerEntry> _ready = new(); // handlers with messages that only wait for a slot
     private readonly HashSet<HandlerEntry> _gated = []; // handlers whose gates are in use
     private readonly Queue<InboundMessage> _passed = new(); // messages that have just passed their last gate
@@ -98,6 +101,16 @@ internal sealed class HandlerTurns(FlowLimits limits, Load node, BacklogClock cl
         }
 
         return expired;
+    }
+
+    /// <summary>Lets each handler lend its slots whose calls all await their sends, and whose line stands still.</summary>
+    public void LendWhereStuck()
+    {
+        foreach (var handler in _ready)
+        {
+            var load = handler.Load;
+            load.LendsSlots |= load.Sending > 0 && load.Sending == load.Running && handler.Ready.HasStoodFor(StuckShare, clock.Now);
+        }
     }
 
     public InboundMessage[] TakeAllOf(HandlerEntry handler)

@@ -7,6 +7,7 @@ internal sealed class WaitingLine
 
     private readonly Queue<InboundMessage> _messages = new();
     private Backlog _backlog;
+    private long _movedAt = long.MinValue;
 
     public int Count => _messages.Count;
 
@@ -31,6 +32,7 @@ internal sealed class WaitingLine
             return false;
         }
 
+        _movedAt = clock.Now;
         if (_messages.Count > 0 && !message.Arrival.IsTooLate && !_backlog.Pass(message.Arrival, running, clock))
         {
             message = message with { Arrival = message.Arrival with { IsTooLate = true } };
@@ -39,6 +41,10 @@ internal sealed class WaitingLine
         EndIfEmpty();
         return true;
     }
+
+    /// <summary>Whether the first message has waited for a share of its timeout, in which no other one has left.</summary>
+    public bool HasStoodFor(double share, long now) =>
+        _messages.TryPeek(out var first) && now - Math.Max(_movedAt, first.Arrival.Arrived) >= first.Arrival.Timeout.Ticks * share;
 
     /// <summary>Gets the first message, if its sender no longer waits.</summary>
     public bool TryPeekExpired(long now, out InboundMessage message) => _messages.TryPeek(out message) && message.Arrival.IsExpired(now);

@@ -4,34 +4,24 @@ namespace Gossip.Messaging;
 /// The pace at which a line of waiting messages has moved since it was last empty, and from that, whether a message can end within its timeout. Pure.
 /// </summary>
 /// <remarks>
-/// A pace misleads while a handler warms up or hangs for a moment. So it counts only from the first message that left the line, and only after a share of the
-/// judged message's timeout. Until then the messages are a burst, and all of them wait.
+/// A pace misleads while a handler warms up or hangs for a moment. So it counts only when the line has moved for a whole timeout, and it is the average over at
+/// least that time. A burst that can be handled within its timeout has ended by then. A fixed number of workers is refused only if its calls would time out.
 /// </remarks>
 internal struct Backlog
 {
-    /// <summary>The pace is an average over this time, or at least half of it, so that it follows a handler that slows down.</summary>
-    private const long MemoryTicks = 30 * TimeSpan.TicksPerSecond;
-
     /// <summary>The share of its timeout that a message may need once the line has refused one. The rest is for calls that take longer than most.</summary>
     private const double ShareInOverload = 2.0 / 3;
 
-    private State _state;
+    private bool _isMoving;
     private long _movingSince;
     private long _countedSince;
     private double _passed;
+    private long _longestTimeout;
 
-    private enum State : byte
-    {
-        /// <summary>No message has left the line yet.</summary>
-        Standing,
+    /// <summary>The longest timeout of a refused message. A line that is too slow for short timeouts may be fine for longer ones.</summary>
+    private long _refusedTimeout;
 
-        Moving,
-
-        /// <summary>The line has refused a message.</summary>
-        Overloaded,
-    }
-
-    /// <summary>Decides whether a message may join the line. A refusal marks the line as overloaded.</summary>
+    /// <summary>Decides whether a message may join the line.</summary>
     /// <param name="arrival">The message.</param>
     /// <param name="ahead">The number of messages in the line, and of those that have left it and still run.</param>
     /// <param name="clock">The time.</param>
@@ -42,13 +32,13 @@ internal struct Backlog
             return true;
         }
 
-        var allowed = arrival.Timeout.Ticks * (_state == State.Overloaded ? ShareInOverload : 1);
+        var allowed = arrival.Timeout.Ticks * (IsOverloadedFor(arrival) ? ShareInOverload : 1);
         if (TimeFor(ahead, clock.Now) <= allowed)
         {
             return true;
         }
 
-        _state = State.Overloaded;
+        _refusedTimeout = Math.Max(_refusedTimeout, arrival.Timeout.Ticks);
         return false;
     }
 
@@ -60,19 +50,20 @@ internal struct Backlog
     public bool Pass(in Arrival arrival, int running, BacklogClock clock)
     {
         var now = clock.Now;
-        var isJudged = _state == State.Overloaded && IsKnownFor(arrival, clock);
+        var isJudged = IsOverloadedFor(arrival) && IsKnownFor(arrival, clock);
         if (arrival.IsExpired(now) || (isJudged && TimeFor(running, now) > (arrival.Deadline - now) * ShareInOverload))
         {
             return false;
         }
 
-        if (_state == State.Standing)
+        if (!_isMoving)
         {
-            _state = State.Moving;
+            _isMoving = true;
             _movingSince = now;
             _countedSince = now;
         }
 
+        _longestTimeout = Math.Max(_longestTimeout, arrival.Timeout.Ticks);
         Forget(now);
         _passed++;
         return true;
@@ -80,30 +71,33 @@ internal struct Backlog
 
     /// <summary>Gets the number of messages that leave the line within a time. It is unlimited until the line has moved for that long.</summary>
     public readonly double CountWithin(TimeSpan time, long now) =>
-        _state == State.Standing || now - _countedSince < time.Ticks ? double.PositiveInfinity : _passed * time.Ticks / (now - _countedSince);
+        !_isMoving || now - _countedSince < time.Ticks ? double.PositiveInfinity : _passed * time.Ticks / (now - _countedSince);
 
     /// <summary>A best-effort message has no timeout.</summary>
     private readonly bool IsKnownFor(in Arrival arrival, BacklogClock clock) =>
-        _state != State.Standing && arrival.Answers is not null && clock.Now - _movingSince >= arrival.Timeout.Ticks * clock.BurstShare;
+        _isMoving && arrival.Answers is not null && clock.Now - _movingSince >= arrival.Timeout.Ticks * clock.BurstTimeouts;
+
+    private readonly bool IsOverloadedFor(in Arrival arrival) => arrival.Timeout.Ticks <= _refusedTimeout;
 
     private readonly double TimeFor(int messages, long now) => (double)messages * (now - _countedSince) / Math.Max(_passed, 1);
 
+    /// <summary>Keeps the average at one to two timeouts, so that it follows a handler that slows down.</summary>
     private void Forget(long now)
     {
         var counted = now - _countedSince;
-        if (counted > MemoryTicks)
+        if (counted > 2 * _longestTimeout)
         {
-            _passed *= MemoryTicks / 2.0 / counted;
-            _countedSince = now - (MemoryTicks / 2);
+            _passed *= (double)_longestTimeout / counted;
+            _countedSince = now - _longestTimeout;
         }
     }
 }
 
 /// <summary>What a <see cref="Backlog"/> needs to know of its node. Guarded by the lock of <see cref="HandlerDispatcher"/>.</summary>
-/// <param name="burstShare">See <see cref="FlowLimits.BurstShare"/>.</param>
-internal sealed class BacklogClock(double burstShare)
+internal sealed class BacklogClock(double burstTimeouts)
 {
-    public double BurstShare => burstShare;
+    /// <inheritdoc cref="FlowLimits.BurstTimeouts"/>
+    public double BurstTimeouts => burstTimeouts;
 
     /// <summary>The time of the latest arrival or sweep. That is exact under a load, and no message pays for reading the clock.</summary>
     public long Now { get; private set; } = long.MinValue;

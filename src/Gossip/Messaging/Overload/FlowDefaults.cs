@@ -9,9 +9,6 @@ internal static class FlowDefaults
     /// <summary>A running call takes about 2 KiB, so running calls get a quarter as much memory as waiting messages.</summary>
     private const int BytesPerRunningCall = 8 * 1024;
 
-    /// <summary>Longer than a cold start or the failover of a database, and short enough to know the pace before a doubled load has filled a timeout.</summary>
-    private const double BurstShare = 0.5;
-
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(1);
 
     public static FlowLimits Resolve(MessagingOptions options, bool hasOrleans)
@@ -36,7 +33,7 @@ internal static class FlowDefaults
     public static FlowLimits ForLibrary(FlowLimits application, int concurrency)
     {
         var limits = ByNumber(new MessagingOptions { HandlerConcurrency = concurrency }, MessageLimits.DefaultHandlerBytes);
-        return application.LetsMessagesWait ? ByMemory(limits, limits.HandlerBytes) with { BurstShare = limits.BurstShare } : limits;
+        return application.LetsMessagesWait ? ByMemory(limits, limits.HandlerBytes) with { BurstTimeouts = limits.BurstTimeouts } : limits;
     }
 
     private static FlowLimits ByNumber(MessagingOptions options, long quarterOfMemory)
@@ -50,7 +47,7 @@ internal static class FlowDefaults
             ImpatientQueue = queue,
             HandlerBytes = options.HandlerBytes,
             OverheadBytes = 0,
-            BurstShare = double.PositiveInfinity,
+            BurstTimeouts = double.PositiveInfinity,
             RunningPerHandler = options.HandlerConcurrency,
             RunningInAll = options.HandlerConcurrency,
             RunningInAllForIdle = options.HandlerConcurrency == 1 ? 1 : 2L * options.HandlerConcurrency, // 1 promises one message at a time
@@ -73,7 +70,7 @@ internal static class FlowDefaults
         ImpatientQueue = byNumber.ImpatientQueue with { PlacesInAll = long.MaxValue },
         HandlerBytes = handlerBytes,
         OverheadBytes = long.MaxValue, // where no number limits the queue, even an empty message must take bytes
-        BurstShare = BurstShare,
+        BurstTimeouts = 1,
         SweepPeriod = SweepPeriod,
         PendingCalls = int.MaxValue,
         PendingCallsPerKind = byNumber.PendingCalls,

@@ -36,13 +36,13 @@ internal sealed record FlowLimits
     /// <summary>The most that the headers and objects of a message count beside its payload.</summary>
     public required long OverheadBytes { get; init; }
 
-    /// <summary>The share of its timeout for which a handler must have been behind, before a message is refused because it would end too late.</summary>
-    public required double BurstShare { get; init; }
+    /// <summary>For how many of its timeouts a handler must have been behind, before a message is refused because it would end too late.</summary>
+    public required double BurstTimeouts { get; init; }
 
-    /// <summary>The number of calls that one handler runs at once, apart from those that await their own sends.</summary>
+    /// <summary>The number of calls that one handler runs at once, apart from those that lend their slots (<see cref="Load.LendsSlots"/>).</summary>
     public required int RunningPerHandler { get; init; }
 
-    /// <summary>The number of calls that all handlers run at once, with those that await their own sends.</summary>
+    /// <summary>The number of calls that all handlers run at once, with those that lend their slots.</summary>
     public required int RunningInAll { get; init; }
 
     /// <summary>The same for a handler that runs nothing yet. It is higher, so that other handlers cannot starve that one.</summary>

@@ -38,6 +38,12 @@ internal sealed class Load
 
     /// <summary>The number of a handler's running calls that have a <see cref="HandlerSend"/>.</summary>
     public int Sending { get; set; }
+
+    /// <summary>
+    /// Whether those calls may wait for the handler itself, so that they lend it their slots. Otherwise they keep them, because the limit may be all that
+    /// protects a database behind the send.
+    /// </summary>
+    public bool LendsSlots { get; set; }
 }
 
 /// <summary>Decides whether a message starts, waits or is refused. Pure.</summary>
@@ -59,7 +65,7 @@ internal static class FlowRule
             return Admission.NoMemory;
         }
 
-        // Calls that run only because others are sending keep their places, so a handler is full at the same number either way.
+        // Calls that run in lent slots keep their places, so a handler is full at the same number either way.
         var waiting = handler.Places + Math.Max(0, handler.Running - limits.RunningPerHandler);
         if (waiting == 0 && MayStart(limits, node, handler))
         {
@@ -75,6 +81,7 @@ internal static class FlowRule
     {
         var runningInAll = handler.Running == 0 ? limits.RunningInAllForIdle : limits.RunningInAll;
         var threads = handler.Threads == 0 ? 2L * limits.Threads : limits.Threads;
-        return handler.Running - handler.Sending < limits.RunningPerHandler && node.Running < runningInAll && node.Threads < threads;
+        var lent = handler.LendsSlots ? handler.Sending : 0;
+        return handler.Running - lent < limits.RunningPerHandler && node.Running < runningInAll && node.Threads < threads;
     }
 }

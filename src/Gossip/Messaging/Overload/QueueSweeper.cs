@@ -36,7 +36,7 @@ internal sealed class QueueSweeper
     {
         var now = _time.GetTicks();
         HashSet<AnswerPath?> outlets = [];
-        foreach (var message in _dispatcher.TakeExpired(now))
+        foreach (var message in _dispatcher.Sweep(now))
         {
             _invocation.Finish(message, Answer.Refused(Refusal.Expired));
             outlets.Add(message.Answers?.Outlet);

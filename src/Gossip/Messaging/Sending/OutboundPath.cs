@@ -18,16 +18,16 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     private readonly HostedMessages _hosted = messaging.Hosted;
     private readonly MessageSender _sender = messaging.Sender;
     private readonly PayloadReaders _readers = messaging.Sender.Readers;
-    private readonly bool _freesSlots = messaging.Limits.HasSlotsPerHandler;
+    private readonly bool _mayLendSlots = messaging.Limits.HasSlotsPerHandler;
 
     /// <summary>Starts a call. All errors are reported through the returned task.</summary>
     public ValueTask<TResult> RunAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken)
     {
         var measurement = _instruments.Find(operation, call.Type, call.Topic)?.Begin(call.Payload.Size, roughStart: 0) ?? default;
         var running = _middleware.IsEmpty ? SendAsync(call, ref measurement, cancellationToken) : RunMiddlewareAsync(call, cancellationToken);
-        if (_freesSlots && IsAwaited(call))
+        if (_mayLendSlots && IsAwaited(call))
         {
-            running = HandlerSend.Follow(running);
+            running = HandlerSend.Follow(running, new CallKind(call.Type, call.Topic));
         }
 
         if (measurement.Series is null)

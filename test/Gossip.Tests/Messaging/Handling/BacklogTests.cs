@@ -8,7 +8,7 @@ public sealed class BacklogTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly BacklogClock _clock = new(burstShare: 0.5);
+    private readonly BacklogClock _clock = new(burstTimeouts: 1);
     private Backlog _backlog;
     private long _now;
 
@@ -21,9 +21,9 @@ public sealed class BacklogTests
     }
 
     [Fact]
-    public void Pace_counts_after_half_of_the_timeout()
+    public void Pace_counts_after_a_whole_timeout()
     {
-        Move(perSecond: 10, seconds: 14);
+        Move(perSecond: 10, seconds: 29);
         Assert.True(Admit(ahead: 1_000_000));
 
         Move(perSecond: 10, seconds: 2);
@@ -34,7 +34,7 @@ public sealed class BacklogTests
     [Fact]
     public void Line_takes_a_whole_timeout_of_work_and_two_thirds_after_a_refusal()
     {
-        Move(perSecond: 10, seconds: 20);
+        Move(perSecond: 10, seconds: 40);
 
         Assert.True(Admit(ahead: 295));
         Assert.False(Admit(ahead: 305));
@@ -43,9 +43,18 @@ public sealed class BacklogTests
     }
 
     [Fact]
+    public void Refusal_of_a_short_timeout_takes_nothing_from_a_longer_one()
+    {
+        Move(perSecond: 10, seconds: 40);
+
+        Assert.False(_backlog.Admit(Arrive() with { Timeout = TimeSpan.FromSeconds(1) }, ahead: 295, _clock));
+        Assert.True(Admit(ahead: 295));
+    }
+
+    [Fact]
     public void Best_effort_message_is_never_too_late()
     {
-        Move(perSecond: 10, seconds: 20);
+        Move(perSecond: 10, seconds: 40);
         Assert.False(Admit(ahead: 1000));
         var bestEffort = Arrive() with { Answers = null, Arrived = 0 };
 
@@ -56,7 +65,7 @@ public sealed class BacklogTests
     [Fact]
     public void Only_an_overloaded_line_refuses_a_message_whose_turn_has_come()
     {
-        Move(perSecond: 10, seconds: 20);
+        Move(perSecond: 10, seconds: 40);
         var oneSecondLeft = Arrive() with { Arrived = _now - Timeout.Ticks + TimeSpan.TicksPerSecond };
 
         Assert.True(_backlog.Pass(oneSecondLeft, running: 10, _clock));
@@ -69,7 +78,7 @@ public sealed class BacklogTests
     public void Pace_follows_a_handler_that_slows_down()
     {
         Move(perSecond: 100, seconds: 600);
-        Move(perSecond: 10, seconds: 120);
+        Move(perSecond: 10, seconds: 240);
 
         Assert.True(Admit(ahead: 290));
         Assert.False(Admit(ahead: 330));

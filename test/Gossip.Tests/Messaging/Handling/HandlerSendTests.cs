@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Handling;
 
-/// <summary>Which sends free the slot of their handler, and which limits hold all the same. The world's story of overload plays whole cascades.</summary>
+/// <summary>Which sends lend the slot of their handler, and which limits hold all the same. The world's story of overload plays whole cascades.</summary>
 [Virtual]
 public sealed class HandlerSendTests
 {
@@ -20,21 +20,23 @@ public sealed class HandlerSendTests
 
     [Theory]
     [InlineData("defaults", Slots + 50)]
+    [InlineData("other type", Slots)]
     [InlineData("HandlerConcurrency", Slots)]
     [InlineData("MaxConcurrency", Slots)]
     [InlineData("no Orleans", Slots)]
     [InlineData("TryPost", Slots)]
-    public async Task Slot_is_free_during_a_send_only_at_the_default_of_a_silo(string setting, int expected)
+    public async Task Slot_is_lent_only_for_a_send_of_the_same_type_at_the_default_of_a_silo(string setting, int expected)
     {
         _cluster.HasOrleans = setting != "no Orleans";
         var (sender, middle, last) = AddNodes(setting == "HandlerConcurrency" ? new() { HandlerConcurrency = Slots } : null);
+        var type = setting == "other type" ? Inner : Outer;
         middle.Messages.UseOutbound(static (message, next, token) => next(message, token)); // so that a post takes the path of a send
         middle.Messages.Handle(
             Outer,
             async (_, _) =>
             {
                 _begun++;
-                Assert.True(setting == "TryPost" ? middle.Messages.TryPost(last.Id, Inner, default) : await SendAsync(middle, last, Inner));
+                Assert.True(setting == "TryPost" ? middle.Messages.TryPost(last.Id, type, default) : await SendAsync(middle, last, type));
                 await _outerEnds.Task;
             },
             new() { MaxConcurrency = setting == "MaxConcurrency" ? Slots : null });
@@ -46,13 +48,39 @@ public sealed class HandlerSendTests
     }
 
     [Fact]
+    public async Task Stuck_handler_lends_its_slots_until_it_has_caught_up()
+    {
+        var (sender, middle, last) = AddNodes();
+        var type = Inner;
+        last.Messages.Handle(Inner + 1, (_, _) => new(_outerEnds.Task));
+        middle.Messages.Handle(Outer, async (_, _) =>
+        {
+            _begun++;
+            await SendAsync(middle, last, type);
+        });
+        var first = SendManyAsync(sender, middle, Slots + 50);
+
+        await PassAsync(seconds: 11);
+        Assert.Equal(Slots, _begun);
+        await PassAsync(seconds: 3);
+        Assert.Equal(Slots + 50, _begun);
+
+        _innerEnds.SetResult();
+        await _cluster.Run(first);
+        (type, _begun) = (Inner + 1, 0);
+        _ = SendManyAsync(sender, middle, Slots + 50);
+        await PassAsync();
+        Assert.Equal(Slots, _begun);
+    }
+
+    [Fact]
     public async Task Handler_counts_again_when_its_send_has_ended()
     {
         var (sender, middle, last) = AddNodes();
         middle.Messages.Handle(Outer, async (_, _) =>
         {
             _begun++;
-            await SendAsync(middle, last, Inner);
+            await SendAsync(middle, last, Outer);
             await _outerEnds.Task;
         });
         var first = SendManyAsync(sender, middle, Slots);
@@ -80,7 +108,7 @@ public sealed class HandlerSendTests
                 return new(_outerEnds.Task);
             }
 
-            leftBehind.Add(SendAsync(middle, last, Inner));
+            leftBehind.Add(SendAsync(middle, last, Outer));
             return default;
         });
         await _cluster.Run(SendManyAsync(sender, middle, Slots));
@@ -100,7 +128,7 @@ public sealed class HandlerSendTests
     {
         const int Queue = 100;
         var (sender, middle, last) = AddNodes(new() { HandlerQueue = Queue });
-        middle.Messages.Handle(Outer, async (_, _) => await SendAsync(middle, last, Inner));
+        middle.Messages.Handle(Outer, async (_, _) => await SendAsync(middle, last, Outer));
 
         List<Task<bool>> sends = [];
         while (sends.Count < Slots + Queue + 20)
@@ -142,6 +170,7 @@ public sealed class HandlerSendTests
     {
         var nodes = (Sender: _cluster.Add([]), Middle: _cluster.Add([], ofMiddle), Last: _cluster.Add([]));
         nodes.Last.Messages.Handle(Inner, (_, _) => new(_innerEnds.Task));
+        nodes.Last.Messages.Handle(Outer, (_, _) => new(_innerEnds.Task));
         return nodes;
     }
 

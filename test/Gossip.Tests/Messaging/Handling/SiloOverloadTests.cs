@@ -192,7 +192,7 @@ public sealed class SiloOverloadTests
         await _cluster.Run(subscriber.Topics.SubscribeAsync("t", (_, _) => new(Task.FromResult(quick++)), cancellationToken: Token));
         List<Task<PublishResult>> publications = [];
 
-        for (var i = 0; i < 100; i++)
+        for (var i = 0; i < 120; i++)
         {
             publications.Add(publisher.Topics.PublishAsync("t", i, Token).AsTask());
             await PassAsync(0.1);
@@ -243,7 +243,7 @@ public sealed class SiloOverloadTests
 
         for (var round = 0; round < 2; round++)
         {
-            await PassAsync(20);
+            await PassAsync(25);
             await _cluster.Run(inbox.Take(Many / 2).ToArrayAsync(Token).AsTask());
         }
 
