@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Silos;
 

@@ -24,12 +24,9 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     public ValueTask<TResult> RunAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken)
     {
         var measurement = _instruments.Find(operation, call.Type, call.Topic)?.Begin(call.Payload.Size, roughStart: 0) ?? default;
-        var running = _middleware.IsEmpty ? SendAsync(call, ref measurement, cancellationToken) : RunMiddlewareAsync(call, cancellationToken);
-        if (_mayLendSlots && IsAwaited(call))
-        {
-            running = HandlerSend.Follow(running, new CallKind(call.Type, call.Topic));
-        }
-
+        var running = _mayLendSlots && IsAwaited(call)
+            ? HandlerSend.Follow(BeginAsync(call, ref measurement, cancellationToken), new CallKind(call.Type, call.Topic))
+            : BeginAsync(call, ref measurement, cancellationToken);
         if (measurement.Series is null)
         {
             return running; // no metrics are collected, or Start has taken over the measurement
@@ -70,6 +67,9 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
 
     /// <summary>Gets the first failure in a result, or null.</summary>
     protected virtual (SendOutcome Outcome, string? Error)? FindFailure(TResult result) => null;
+
+    private ValueTask<TResult> BeginAsync(in OutboundCall<TOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken) =>
+        _middleware.IsEmpty ? SendAsync(call, ref measurement, cancellationToken) : RunMiddlewareAsync(call, cancellationToken);
 
     private async ValueTask<TResult> MeasureAsync(ValueTask<TResult> running, CallMeasurement measurement)
     {
