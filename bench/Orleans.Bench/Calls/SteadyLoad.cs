@@ -6,7 +6,7 @@ using Orleans.Bench.Messages;
 
 namespace Orleans.Bench.Calls;
 
-/// <summary>What became of a <see cref="SteadyLoad"/> in its last third.</summary>
+/// <summary>What became of a <see cref="SteadyLoad"/> after its first two timeouts.</summary>
 /// <param name="Successes">The calls a second that succeeded.</param>
 /// <param name="FailureSeconds">The median time until a call failed, or null.</param>
 /// <param name="LaterSeconds">The time of one more call, a timeout after the load. Null if it failed.</param>
@@ -18,13 +18,14 @@ internal sealed record SteadyLoad(Side Side, int Factor)
     /// <summary>Orleans' default. Messages end a second sooner.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan Measured = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(10);
 
     public async Task<SteadyResult> SendAsync(IServiceProvider services)
     {
         var call = Prepare(services);
-        var end = 3 * Timeout;
-        var measuredFrom = end - Timeout;
+        var measuredFrom = 2 * Timeout;
+        var end = measuredFrom + Measured;
         var failures = new ConcurrentQueue<double>();
         var successes = 0;
         var clock = Stopwatch.StartNew();
@@ -39,7 +40,7 @@ internal sealed record SteadyLoad(Side Side, int Factor)
         await Task.Delay(Timeout);
         var laterAt = clock.Elapsed;
         double? later = await call() ? (clock.Elapsed - laterAt).TotalSeconds : null;
-        return new(successes / Timeout.TotalSeconds, failures.IsEmpty ? null : failures.Order().ElementAt(failures.Count / 2), later);
+        return new(successes / Measured.TotalSeconds, failures.IsEmpty ? null : failures.Order().ElementAt(failures.Count / 2), later);
 
         async Task CountAsync()
         {

@@ -104,6 +104,10 @@ internal sealed class SteadyLoads
         _world.Result += $"{share:P0} at {factor} times, ";
         Demand("keeps serving", share >= 0.9, $"at {factor} times its capacity, {share:P0} of it end in success: {_pattern}");
 
+        // The first refusals must not shut out all newer calls, while the handler works off the old ones.
+        var second = calls.Count(call => call.IsHandled && call.Began >= start + Timeout + LongestRun && call.Began < start + (2 * Timeout));
+        Demand("keeps serving", second >= 0.7 * Capacity * (Timeout - LongestRun), $"only {second} calls of the second timeout succeed: {_pattern}");
+
         // Until then, the calls could have been a burst.
         var excess = Array.FindAll(calls, call => !call.IsHandled && call.Began > start + (1.5 * Timeout));
         var early = excess.Count(static call => call is { IsRefusedForRoom: true, Seconds: < AtOnce });

@@ -99,7 +99,7 @@ public sealed class ReminderCopyTests : IAsyncDisposable
     public async Task Plan_does_not_wait_for_a_store_without_a_majority()
     {
         await using var cluster = await SiloCluster.StartAsync(
-            3, static silo => silo.UseInMemoryReminderService(), static options => options.InitializationTimeout = TimeSpan.FromHours(1));
+            3, static silo => silo.UseInMemoryReminderService(), static options => options.InitializationTimeout = TimeSpan.FromMinutes(4));
         var silo = cluster.Test.GetSiloServiceProvider(cluster.Test.Silos[0].SiloAddress);
         await Awaiting.UntilAsync(async () => (await silo.GetRequiredService<global::Gossip.GossipNode>().GetTableStatusAsync(Token)).Voters.Length == 3);
         await GossipReminderCopy.PlanAsync(silo, ReminderHome.GossipStore, ReminderHome.Database, Token);

@@ -12,6 +12,9 @@ internal struct Backlog
     /// <summary>The share of its timeout that a message may need once the line has refused one. The rest is for calls that take longer than most.</summary>
     private const double ShareInOverload = 2.0 / 3;
 
+    /// <summary>The work that such a line keeps, as a share of the timeout. It is a little more, so that a wavering pace sheds nothing.</summary>
+    private const double ShareToKeep = 3.0 / 4;
+
     private bool _isMoving;
     private long _movingSince;
     private long _countedSince;
@@ -42,16 +45,19 @@ internal struct Backlog
         return false;
     }
 
-    /// <summary>Records that a message leaves the line. Returns false if it is too late to begin it.</summary>
+    /// <summary>Records that a message leaves the line. Returns false if it is to be refused.</summary>
     /// <remarks>
-    /// An overloaded line still has the messages that it took for a burst. A handler that began them just before their timeouts would be busy, and finish none
-    /// in time. By Little's law, a call runs for as long as the line takes to pass as many messages as run at once.
+    /// An overloaded line still has all that it took for a burst. The handler would begin each of those just before its timeout, and finish none in time. So
+    /// the line sheds its oldest messages.
     /// </remarks>
-    public bool Pass(in Arrival arrival, int running, BacklogClock clock)
+    /// <param name="arrival">The message.</param>
+    /// <param name="others">The number of messages that stay in the line, and of those that have left it and still run.</param>
+    /// <param name="clock">The time.</param>
+    public bool Pass(in Arrival arrival, int others, BacklogClock clock)
     {
         var now = clock.Now;
         var isJudged = IsOverloadedFor(arrival) && IsKnownFor(arrival, clock);
-        if (arrival.IsExpired(now) || (isJudged && TimeFor(running, now) > (arrival.Deadline - now) * ShareInOverload))
+        if (arrival.IsExpired(now) || (isJudged && TimeFor(others, now) > arrival.Timeout.Ticks * ShareToKeep))
         {
             return false;
         }

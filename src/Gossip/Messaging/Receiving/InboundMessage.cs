@@ -11,7 +11,7 @@ internal readonly record struct Arrival(MessageMode Mode, TimeSpan Timeout, long
     /// <summary>Whether the sender prefers a wait beyond <see cref="MessagingOptions.HandlerQueue"/> to a refusal.</summary>
     public bool MayWait { get; init; }
 
-    /// <summary>Whether the message has waited so long that its handler would not end in time. It is refused when its turn comes.</summary>
+    /// <summary>Whether the message has expired in a line, or an overloaded line has shed it. It is refused when its turn comes.</summary>
     public bool IsTooLate { get; init; }
 
     public long Deadline => Arrived + Timeout.Ticks;

@@ -59,19 +59,18 @@ public sealed class BacklogTests
         var bestEffort = Arrive() with { Answers = null, Arrived = 0 };
 
         Assert.True(_backlog.Admit(bestEffort, ahead: 1000, _clock));
-        Assert.True(_backlog.Pass(bestEffort, running: 1000, _clock));
+        Assert.True(_backlog.Pass(bestEffort, others: 1000, _clock));
     }
 
     [Fact]
-    public void Only_an_overloaded_line_refuses_a_message_whose_turn_has_come()
+    public void Only_an_overloaded_line_sheds_its_oldest_messages()
     {
         Move(perSecond: 10, seconds: 40);
-        var oneSecondLeft = Arrive() with { Arrived = _now - Timeout.Ticks + TimeSpan.TicksPerSecond };
 
-        Assert.True(_backlog.Pass(oneSecondLeft, running: 10, _clock));
+        Assert.True(_backlog.Pass(Arrive(), others: 1000, _clock));
         Assert.False(Admit(ahead: 1000));
-        Assert.False(_backlog.Pass(oneSecondLeft, running: 10, _clock));
-        Assert.True(_backlog.Pass(oneSecondLeft, running: 5, _clock));
+        Assert.False(_backlog.Pass(Arrive(), others: 230, _clock));
+        Assert.True(_backlog.Pass(Arrive(), others: 220, _clock));
     }
 
     [Fact]
@@ -99,7 +98,7 @@ public sealed class BacklogTests
         for (var i = 0; i < perSecond * seconds; i++)
         {
             Wait(1.0 / perSecond);
-            Assert.True(_backlog.Pass(Arrive(), running: 1, _clock));
+            Assert.True(_backlog.Pass(Arrive(), others: 1, _clock));
         }
     }
 }
