@@ -1,3 +1,4 @@
+using Gossip;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -98,12 +99,17 @@ public sealed class ReminderCopyTests : IAsyncDisposable
     [Fact]
     public async Task Plan_does_not_wait_for_a_store_without_a_majority()
     {
-        await using var cluster = await SiloCluster.StartAsync(
-            3, static silo => silo.UseInMemoryReminderService(), static options => options.InitializationTimeout = TimeSpan.FromMinutes(4));
-        var silo = cluster.Test.GetSiloServiceProvider(cluster.Test.Silos[0].SiloAddress);
-        await Awaiting.UntilAsync(async () => (await silo.GetRequiredService<global::Gossip.GossipNode>().GetTableStatusAsync(Token)).Voters.Length == 3);
-        await GossipReminderCopy.PlanAsync(silo, ReminderHome.GossipStore, ReminderHome.Database, Token);
-        await Task.WhenAll(cluster.Test.Silos.Skip(1).ToList().Select(other => cluster.Test.KillSiloAsync(other, Token)));
+        var isVoter = true;
+        await using var cluster = await SiloCluster.StartAsync(1, static silo => silo.UseInMemoryReminderService(), options =>
+        {
+            options.InitializationTimeout = TimeSpan.FromMinutes(4);
+            options.Table!.Founding = isVoter ? TableFounding.Single : TableFounding.Never;
+            options.Table.Votes = isVoter;
+        });
+        var voter = cluster.Test.Silos[0];
+        isVoter = false;
+        var silo = cluster.Test.GetSiloServiceProvider((await cluster.Test.StartAdditionalSiloAsync()).SiloAddress);
+        await cluster.Test.KillSiloAsync(voter, Token);
 
         await Assert.ThrowsAsync<ReminderException>(() => GossipReminderCopy.PlanAsync(silo, ReminderHome.GossipStore, ReminderHome.Database, Token).InTime());
     }
@@ -124,7 +130,7 @@ public sealed class ReminderCopyTests : IAsyncDisposable
 
     private static ISiloBuilder AddStore(ISiloBuilder silo) => silo.AddGossip(static options =>
     {
-        options.Profile = global::Gossip.GossipProfile.Lan;
+        options.Profile = GossipProfile.Lan;
         options.StopTimeout = TimeSpan.FromMinutes(1);
         options.Table!.InitialNodes = 1;
         options.Table.OperationTimeout = TimeSpan.FromMinutes(2);
