@@ -169,6 +169,27 @@ public sealed class DrainTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Grain_that_arrives_as_a_drain_ends_is_not_reported_as_busy()
+    {
+        await _cluster.StartAsync(1);
+        await _cluster.FillAsync<PlainTally>(0, 1);
+        var looks = 0;
+
+        var report = await new MoveRun(_cluster[0].Get<GrainMover>(), ArriveLate(), StayReason.Busy).RunAsync(Token);
+
+        Assert.Empty(report.Stayed);
+
+        // The first round finds nothing, and neither does the question whether a second one is needed.
+        IEnumerable<LocalGrain> ArriveLate()
+        {
+            foreach (var grain in ++looks > 2 ? _cluster[0].Get<LocalGrains>().All : [])
+            {
+                yield return grain;
+            }
+        }
+    }
+
+    [Fact]
     public async Task Rebalancer_moves_nothing_back_until_the_cordon_is_lifted()
     {
 #pragma warning disable ORLEANSEXP002 // the rebalancer is experimental

@@ -31,13 +31,17 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<LocalGrain> due, par
         await After.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await RunRoundAsync(cancellationToken).ConfigureAwait(false);
         var since = TimeProvider.System.GetTimestamp();
-        while (due.Any(IsOpen) && TimeProvider.System.GetElapsedTime(since) < Patience)
+
+        // The report lists the same grains as the last check. One that arrives between the two would count as busy, although it was never tried.
+        var left = due.ToList();
+        while (left.Exists(IsOpen) && TimeProvider.System.GetElapsedTime(since) < Patience)
         {
             await Task.Delay(Pause, TimeProvider.System, cancellationToken).ConfigureAwait(false);
             await RunRoundAsync(cancellationToken).ConfigureAwait(false);
+            left = [.. due];
         }
 
-        return Tally.ToReport(waiting: 0, ListStayed());
+        return Tally.ToReport(waiting: 0, ListStayed(left));
     }
 
     private bool IsOpen(LocalGrain grain) => !_stayed.TryGetValue(grain, out var stayed) || passingReasons.Contains(stayed.Reason);
@@ -68,10 +72,10 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<LocalGrain> due, par
         }
     }
 
-    private StayedGrains[] ListStayed()
+    private StayedGrains[] ListStayed(List<LocalGrain> left)
     {
         var groups =
-            from grain in due
+            from grain in left
             let stayed = _stayed.GetValueOrDefault(grain, Late)
             let row = new StayedGrains(grain.Instance.GetType().Name, 1, $"{grain.Id}", stayed.Reason, stayed.Explanation)
             group row by (row.GrainClass, row.Reason) into rows
