@@ -35,7 +35,10 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
 
     public TablePresence(NodeRuntime runtime, NodeTable table, RegisterSettings settings, TimeProvider time)
     {
-        (_runtime, _table, _time, _lookupInterval) = (runtime, table.Agreement, time, settings.Timing.CallInterval * CallsPerLookup);
+        _runtime = runtime;
+        _table = table.Agreement;
+        _time = time;
+        _lookupInterval = settings.Timing.CallInterval * CallsPerLookup;
         _providerInterval = settings.Timing.ReconnectMin;
         _hasHadSeeds = settings.IsFoundByPolling;
         _own = table.StoredLineage.IsNone ? null : new OwnTable(table.StoredLineage.ToMark(), HasMajority: true, []);

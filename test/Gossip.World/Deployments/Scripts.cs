@@ -226,7 +226,7 @@ internal static class Scripts
     }
 
     /// <summary>A front end outlives all silos, and must then use the table of the new ones.</summary>
-    /// <summary>Only a worker's data directory remembers the table. It learns of the new silos from its provider, which has listed nobody so far.</summary>
+    /// <summary>A worker restarts while no silo runs, so its seed provider lists nobody. New silos must still learn of the table on the worker's disk.</summary>
     private static async Task RestartWorkerBesideEmptyListAsync(Deployment cluster)
     {
         var disk = cluster.World.CreateDisk();
