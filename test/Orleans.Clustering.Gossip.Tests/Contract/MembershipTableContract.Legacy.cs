@@ -146,7 +146,7 @@ public partial class MembershipTableContract
         await using var cluster = await StartAsync();
         await using var client = cluster.NewClient();
         await client.Gateways.InitializeGatewayListProvider();
-        var entries = Enumerable.Range(0, 10).Select(_ => Entries.New()).ToArray();
+        var entries = Enumerable.Range(91, 10).Select(static generation => Entries.New(generation, SiloStatus.Joining)).ToArray();
         foreach (var index in new[] { 3, 5, 9 })
         {
             entries[index].Status = SiloStatus.Active;
@@ -161,7 +161,7 @@ public partial class MembershipTableContract
         var gateways = await client.Gateways.GetGateways();
 
         Assert.Equal(
-            new[] { 5, 9 }.Select(index => $"gwy.tcp://127.0.0.1:30000/{entries[index].SiloAddress.Generation}"),
-            gateways.Select(static uri => uri.ToString()));
+            ["gwy.tcp://127.0.0.1:30000/100", "gwy.tcp://127.0.0.1:30000/96"],
+            gateways.Select(static uri => uri.ToString()).Order(StringComparer.Ordinal)); // Orleans' contract names no order
     }
 }
