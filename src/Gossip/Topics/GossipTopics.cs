@@ -20,6 +20,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     private readonly MessagingOptions _options;
     private readonly MessagingService _messages;
     private readonly LocalSubscriptions _local = new();
+    private readonly InboxMemory _inboxMemory;
     private readonly InterestTracker _tracker;
     private readonly InterestAnnouncer _announcer;
     private readonly ClientSubscriptions _clientSubscriptions;
@@ -35,6 +36,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     internal GossipTopics(INodeContext host, MessagingService messages, MessagingOptions options)
     {
         (_host, _messages, _types, _options, _stopped) = (host, messages, messages.Types, options, messages.Stopped);
+        _inboxMemory = new InboxMemory(messages.Limits.InboxBytes);
         _tracker = new InterestTracker(_host, messages.Silos, messages.Sender, _stopped);
         _announcer = new InterestAnnouncer(_host, messages.Sender, _local, _stopped);
         _delivery = new TopicDelivery(_host, messages, _local, sender => _clientSubscriptions!.IsProxy(sender));
@@ -137,7 +139,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     public async Task<TopicInbox> OpenInboxAsync(string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default)
     {
         options = SubscribeOptions.Checked(options);
-        var inbox = new TopicInbox(pattern, new InboxBuffer(options, _options.HandlerBytes, _host.TimeProvider, _stopping), _stopped);
+        var inbox = new TopicInbox(pattern, new InboxBuffer(options, _options.HandlerBytes, _inboxMemory, _host.TimeProvider, _stopping), _stopped);
         try
         {
             inbox.Attach(await AddAsync(pattern, inbox.Messages, options, cancellationToken).ConfigureAwait(false));

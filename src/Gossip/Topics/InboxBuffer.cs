@@ -6,10 +6,11 @@ using Gossip.Primitives;
 namespace Gossip.Topics;
 
 /// <summary>The publications of a <see cref="TopicInbox"/> that wait to be read, limited in number and in bytes. Thread-safe.</summary>
-internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeProvider time, CancellationToken stopping)
+internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, InboxMemory memory, TimeProvider time, CancellationToken stopping)
 {
     private readonly Lock _gate = new();
     private readonly Channel<MessageContext> _channel = Channel.CreateUnbounded<MessageContext>();
+    private readonly HashSet<MessageContext> _counted = []; // those in the channel that count in the memory of all inboxes
     private bool _letsWait = options.ChosenInboxCapacity is null;
     private TaskCompletionSource? _changed;
     private int _count;
@@ -19,7 +20,9 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeP
     public int Count => _channel.Reader.Count;
 
     /// <summary>Without the lock, the result is only a hint.</summary>
-    public bool HasRoom(int size, int ahead) => _count + ahead < options.InboxCapacity && _bytes + size <= maxBytes;
+    /// <remarks>An empty inbox does not ask for the memory of all. Unread inboxes then cannot stop it, and a publication only waits for its own reader.</remarks>
+    public bool HasRoom(int size, int ahead) =>
+        _count + ahead < options.InboxCapacity && _bytes + size <= maxBytes && (_count == 0 || memory.HasRoom(size, _bytes));
 
     public bool LetsWait(MessageContext context) => _letsWait && context.Wait.IsAllowed && !stopping.IsCancellationRequested;
 
@@ -37,7 +40,13 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeP
             await changed.WaitAsync(left, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return _channel.Writer.TryWrite(context) ? default : throw new AnswerException(new Answer(SendOutcome.NoHandler, "the subscription has ended"));
+        if (_channel.Writer.TryWrite(context))
+        {
+            return default;
+        }
+
+        ReleaseAll();
+        throw new AnswerException(new Answer(SendOutcome.NoHandler, "the subscription has ended"));
     }
 
     /// <summary>Refuses the publications that wait for room, and lets no further one wait.</summary>
@@ -54,6 +63,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeP
     {
         EndWaiting();
         _channel.Writer.TryComplete();
+        ReleaseAll();
     }
 
     public async IAsyncEnumerable<MessageContext> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -65,6 +75,11 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeP
                 _unreadSince = time.GetTicks();
                 _count--;
                 _bytes -= context.HeldBytes;
+                if (_counted.Remove(context))
+                {
+                    memory.Release(context);
+                }
+
                 SignalChange();
             }
 
@@ -91,6 +106,11 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeP
                 _unreadSince = _count == 0 ? time.GetTicks() : _unreadSince;
                 _count++;
                 _bytes += context.HeldBytes;
+                if (_counted.Add(context))
+                {
+                    memory.Hold(context);
+                }
+
                 return true;
             }
 
@@ -101,6 +121,20 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, TimeP
             }
 
             return false;
+        }
+    }
+
+    /// <summary>What an ended inbox still holds may never be read. It is freed with the inbox.</summary>
+    private void ReleaseAll()
+    {
+        lock (_gate)
+        {
+            foreach (var context in _counted)
+            {
+                memory.Release(context);
+            }
+
+            _counted.Clear();
         }
     }
 

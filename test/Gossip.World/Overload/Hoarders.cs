@@ -41,6 +41,54 @@ internal sealed class Hoarders(OverloadScene scene)
         async Task<SendOutcome> PublishAsync() => (await publisher.PublishAsync(Topic, (int)Work.Quick, MessagePayload.Empty)).Targets.Max(static target => target.Outcome);
     }
 
+    /// <summary>Each inbox stays within its own limits, but together they would take more than the memory allows.</summary>
+    public async Task PlayManyInboxesAsync()
+    {
+        const int Inboxes = 16;
+        const int Size = 1 << 20;
+        const int PerInbox = Bound / Size;
+        const int Stated = (ProcessMemory / 4 / Size) + Inboxes;
+        var topics = _world.Pick(scene.Silos).Node.Topics;
+        var payload = MessagePayload.FromBytes(new byte[Size]);
+        var options = new SendOptions { Timeout = TimeSpan.FromSeconds(1) };
+
+        var sharing = await OpenAsync(_ => Topic);
+        await FillAsync(Topic);
+        Demand("waits", Array.TrueForAll(sharing, static inbox => inbox.Count == PerInbox), "a publication has counted once for each inbox");
+        await CloseAsync(sharing);
+
+        var unread = await OpenAsync(static i => $"unread.{i}");
+        for (var i = 0; i < Inboxes; i++)
+        {
+            await FillAsync($"unread.{i}");
+        }
+
+        var held = unread.Sum(static inbox => inbox.Count);
+        Demand("bounded", held <= Stated, $"the inboxes hold {held} MiB");
+
+        await using var read = await topics.OpenInboxAsync(Topic);
+        var reading = read.Take(PerInbox).CountAsync().AsTask();
+        await FillAsync(Topic);
+        await _world.PassAsync(AtOnce);
+        Demand("delays only its own", reading.IsCompleted, "the reader has missed a publication");
+
+        await CloseAsync(unread);
+        await FillAsync(Topic);
+        Demand("waits", read.Count == PerInbox, "closed inboxes still take memory");
+
+        Task<TopicInbox[]> OpenAsync(Func<int, string> topicOf) => Task.WhenAll(Enumerable.Range(0, Inboxes).Select(i => topics.OpenInboxAsync(topicOf(i))));
+
+        static Task CloseAsync(TopicInbox[] inboxes) => Task.WhenAll(inboxes.Select(static inbox => inbox.DisposeAsync().AsTask()));
+
+        async Task FillAsync(string topic)
+        {
+            for (var i = 0; i < PerInbox; i++)
+            {
+                await topics.PublishAsync(topic, (int)Work.Quick, payload, options);
+            }
+        }
+    }
+
     /// <summary>The replies exceed what may be under way. <see cref="OverloadUsers"/> checks that no handled request counts as refused.</summary>
     public async Task PlayLargeRepliesAsync()
     {

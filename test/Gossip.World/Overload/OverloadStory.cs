@@ -13,6 +13,7 @@ internal static class OverloadStory
         ["cascade"] = static scene => new Cascades(scene).PlayAsync(),
         ["forward"] = static scene => new Cascades(scene).PlayForwardingAsync(),
         ["unread-inbox"] = static scene => new Hoarders(scene).PlayUnreadInboxAsync(),
+        ["many-inboxes"] = static scene => new Hoarders(scene).PlayManyInboxesAsync(),
         ["large-replies"] = static scene => new Hoarders(scene).PlayLargeRepliesAsync(),
         ["many-subscriptions"] = static scene => new Hoarders(scene).PlayManySubscriptionsAsync(),
     };

@@ -18,6 +18,7 @@ internal static class FlowDefaults
         if (hasOrleans && !options.HasChosenCounts)
         {
             limits = ByMemory(limits, options.HasChosenHandlerBytes ? options.HandlerBytes : quarterOfMemory);
+            limits = limits with { InboxBytes = Math.Max(limits.HandlerBytes, quarterOfMemory) };
         }
 
         if (hasOrleans && !options.HasChosenConcurrency)
@@ -46,6 +47,7 @@ internal static class FlowDefaults
             PatientQueue = queue,
             ImpatientQueue = queue,
             HandlerBytes = options.HandlerBytes,
+            InboxBytes = long.MaxValue,
             OverheadBytes = 0,
             BurstTimeouts = double.PositiveInfinity,
             RunningPerHandler = options.HandlerConcurrency,

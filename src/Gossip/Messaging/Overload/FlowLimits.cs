@@ -33,6 +33,9 @@ internal sealed record FlowLimits
     /// <summary>The memory for all messages that wait or run.</summary>
     public required long HandlerBytes { get; init; }
 
+    /// <summary>The memory for the publications in all inboxes.</summary>
+    public required long InboxBytes { get; init; }
+
     /// <summary>The most that the headers and objects of a message count beside its payload.</summary>
     public required long OverheadBytes { get; init; }
 
