@@ -246,12 +246,12 @@ internal sealed class GossipEngine
     }
 
     /// <summary>Handles a lifeline that the member's host has closed, and probes the member at once.</summary>
-    public void OnLifelineClosed(in Moment now, NodeInstance instance)
+    public void OnLifelineClosed(in Moment now, NodeInstance instance, bool isDirect)
     {
         _context.Now = now;
         if (Find(instance) is { } member)
         {
-            Verdicts.OnLifelineClosed(member);
+            Verdicts.OnLifelineClosed(member, isDirect);
             TryProbe(now, member.Endpoint);
         }
     }

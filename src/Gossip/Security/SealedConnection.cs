@@ -30,6 +30,8 @@ internal sealed class SealedConnection(SealedTransport owner, ITransportConnecti
 
     public int LocalPort => inner.LocalPort;
 
+    public bool IsMarked => inner.IsMarked;
+
     public RemoteEnding Ending => inner.Ending;
 
     public bool IsReplaced => inner.IsReplaced;

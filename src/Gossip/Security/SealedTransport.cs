@@ -139,6 +139,8 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
 
     public Task CheckConnectionAsync(in NodeEndpoint peer) => _inner.CheckConnectionAsync(peer);
 
+    public bool ResetsAtExit => _inner.ResetsAtExit;
+
     public bool IsReceivingFrom(in NodeEndpoint peer) => _inner.IsReceivingFrom(peer);
 
     // Wrap would keep an entry for ever if the dial fails.

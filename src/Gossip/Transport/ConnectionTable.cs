@@ -296,7 +296,13 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
 
     private StreamConnection DialApart(in NodeEndpoint peer, ConnectionUse use)
     {
-        var connection = new StreamConnection(++_lastId, peer, options.Dialer(peer), this) { Use = use, Peer = default };
+        var opening = options.Dialer(peer);
+        if (use == ConnectionUse.Private)
+        {
+            opening.Mark();
+        }
+
+        var connection = new StreamConnection(++_lastId, peer, opening, this) { Use = use, Peer = default };
         _ = Run(connection);
         return connection;
     }

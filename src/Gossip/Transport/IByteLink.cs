@@ -21,6 +21,9 @@ internal interface IByteLink : IDisposable
     /// <summary>The port of this side's TCP socket, or 0 if the link has no socket of its own.</summary>
     int LocalPort => 0;
 
+    /// <summary>Whether the link has arrived with the <see cref="SegmentMark"/>.</summary>
+    bool IsMarked => false;
+
     /// <summary>Receives bytes. Returns 0 when the peer will send no more.</summary>
     ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken);
 
@@ -37,6 +40,12 @@ internal interface IByteLink : IDisposable
 /// </summary>
 internal interface ILinkOpening : IDisposable
 {
+    /// <summary>Asks for the <see cref="SegmentMark"/>. Call it before <see cref="OpenAsync"/>.</summary>
+    void Mark()
+    {
+        // Optional: only a dial with a socket of its own can set the mark.
+    }
+
     /// <summary>Establishes the link. Call it once. When it throws, it leaves nothing open.</summary>
     ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken);
 }

@@ -94,6 +94,9 @@ internal interface ITransportConnection
     /// <inheritdoc cref="IByteLink.LocalPort"/>
     int LocalPort => 0;
 
+    /// <inheritdoc cref="IByteLink.IsMarked"/>
+    bool IsMarked => false;
+
     /// <summary>How the other side has ended the connection. Read it after <see cref="ITransportSink.OnDisconnected"/>.</summary>
     RemoteEnding Ending => RemoteEnding.None;
 
@@ -127,6 +130,9 @@ internal interface ITransport : IAsyncDisposable
 
     /// <summary>Whether the transport cannot send datagrams, and therefore sends every packet as a frame.</summary>
     bool StreamOnly { get; }
+
+    /// <summary>Whether the system resets the connections of an ended process, instead of closing them.</summary>
+    bool ResetsAtExit => OperatingSystem.IsWindows();
 
     /// <summary>Starts receiving. Call it once.</summary>
     void Start(ITransportSink sink);
@@ -186,7 +192,8 @@ internal interface ITransport : IAsyncDisposable
 
     /// <summary>
     /// Dials a connection that only the caller uses. It has no <see cref="ITransportConnection.Peer"/>, and outlasts <see cref="Disconnect"/>. Neither a
-    /// failed dial nor lost frames are reported. Returns null if the transport has stopped, or has no such connections.
+    /// failed dial nor lost frames are reported. It has the <see cref="SegmentMark"/> if possible. Returns null if the transport has stopped, or has no such
+    /// connections.
     /// </summary>
     ITransportConnection? DialPrivate(in NodeEndpoint peer) => null;
 

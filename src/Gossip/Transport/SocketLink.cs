@@ -12,9 +12,7 @@ internal sealed class SocketLink(WatchedSocket socket) : IByteLink
 
     public int LocalPort => socket.LocalPort;
 
-    /// <summary>Dials a TCP connection.</summary>
-    public static async ValueTask<IByteLink> ConnectAsync(NodeEndpoint target, CancellationToken cancellationToken) =>
-        new SocketLink(await WatchedSocket.ConnectAsync(target, cancellationToken).ConfigureAwait(false));
+    public bool IsMarked => socket.IsMarked;
 
     public ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken) =>
         _hasStartedReading ? socket.ReceiveAsync(buffer, cancellationToken) : ReceiveFirstAsync(buffer, cancellationToken);

@@ -71,6 +71,8 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     public int LocalPort { get; private set; }
 
+    public bool IsMarked { get; private set; }
+
     public RemoteEnding Ending { get; private set; }
 
     private bool IsAccepted => Dialled.IsNone;
@@ -233,6 +235,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
             RemoteEndpoint = link.RemoteEndpoint;
             RemoteNode = link.RemoteNode;
             LocalPort = link.LocalPort;
+            IsMarked = link.IsMarked;
             var now = _options.TimeProvider.GetTicks();
             Volatile.Write(ref _openedAt, now);
             Volatile.Write(ref _lastActivityAt, now);

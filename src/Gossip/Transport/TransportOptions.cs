@@ -22,7 +22,7 @@ internal sealed record TransportOptions
     public Predicate<NodeEndpoint>? Admits { get; init; }
 
     /// <summary>Dials peers. Default: TCP.</summary>
-    public LinkDialer Dialer { get; init; } = static peer => new LinkDial(peer, SocketLink.ConnectAsync);
+    public LinkDialer Dialer { get; init; } = SocketDial.Plain;
 
     /// <summary>Establishes accepted connections. Default: TCP.</summary>
     public Func<Socket, ILinkOpening> AcceptedLinkFactory { get; init; } = static socket => new AcceptedSocket(socket);

@@ -49,6 +49,7 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
             KeepAlive.TurnOn(socket);
             Remote = NodeEndpoint.From((IPEndPoint)socket.RemoteEndPoint!);
             LocalPort = ((IPEndPoint)socket.LocalEndPoint!).Port;
+            IsMarked = SegmentMark.IsOn(socket);
             Watcher.Guard(socket, OnReadable);
         }
         catch
@@ -62,15 +63,22 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
 
     public int LocalPort { get; }
 
+    public bool IsMarked { get; }
+
     /// <summary>Connects a socket to <paramref name="target"/>.</summary>
     /// <exception cref="SocketException">The target does not answer.</exception>
-    public static async ValueTask<WatchedSocket> ConnectAsync(NodeEndpoint target, CancellationToken cancellationToken)
+    public static async ValueTask<WatchedSocket> ConnectAsync(NodeEndpoint target, bool isMarked, CancellationToken cancellationToken)
     {
         var endpoint = target.ToIPEndPoint();
         var socket = QuickRefusal.CreateSocket(endpoint);
         try
         {
             socket.Blocking = false;
+            if (isMarked)
+            {
+                SegmentMark.Set(socket);
+            }
+
             try
             {
                 socket.Connect(endpoint);

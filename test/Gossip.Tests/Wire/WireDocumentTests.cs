@@ -110,7 +110,7 @@ public class WireDocumentTests
             ("Bundle", BundleFormat.Encode(new(new(PayloadKind.MessagePack, new byte[1]), new byte[1], new byte[4]) { FirstObject = 0, WasOrleansOnly = true, BypassesConverter = true }).ToArray()),
             ("Bundle", SharedTexts.Write([1], [])),
             ("SiloNotice", WireEncoding.Encode(new SiloNotice(GoldenPackets.A, IsStopping: true, 1), SiloNotice.Write)),
-            ("LifelineMessage", WireEncoding.Encode(new LifelineMessage(GoldenPackets.A, true, 1, true, true), LifelineMessage.Write)),
+            ("LifelineMessage", WireEncoding.Encode(new LifelineMessage(GoldenPackets.A, true, 1, true, true, true), LifelineMessage.Write)),
             ("NodeUpdate", new NodeUpdate().AddTag("a").Encode()),
             ("HandOverRequest", WireEncoding.Encode(new HandOverRequest("a", node, 1, node), HandOverRequest.Write)),
             .. Messaging.ClientFanOutTests.Samples(),

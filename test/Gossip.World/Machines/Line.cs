@@ -9,12 +9,14 @@ internal sealed class Line
     private readonly Wire _there;
     private readonly Wire _back;
 
-    public Line(NodeNetwork network, ProcessTransport dialler, ProcessTransport dialled)
+    public Line(NodeNetwork network, ProcessTransport dialler, ProcessTransport dialled, bool isMarked)
     {
         (_there, _back) = (new Wire(network, dialler.Machine, dialled.Machine), new Wire(network, dialled.Machine, dialler.Machine));
         var isProxied = network.Proxied.Overlaps([dialler.Machine, dialled.Machine]);
-        Near = new LineEnd(dialler, dialled.LocalEndpoint, _back, _there) { LocalPort = dialler.LocalEndpoint.Port + (isProxied ? 1 : 0) };
-        Far = new LineEnd(dialled, dialler.LocalEndpoint, _there, _back);
+        var changesPort = isProxied && !network.ProxiesKeepPorts;
+        var isOfLinux = !network.Windows.Overlaps([dialler.Machine, dialled.Machine]);
+        Near = new LineEnd(dialler, dialled.LocalEndpoint, _back, _there) { LocalPort = dialler.LocalEndpoint.Port + (changesPort ? 1 : 0) };
+        Far = new LineEnd(dialled, dialler.LocalEndpoint, _there, _back) { IsMarked = isMarked && isOfLinux && !isProxied };
     }
 
     /// <summary>The end of the process that dialled.</summary>
@@ -59,6 +61,8 @@ internal sealed class LineEnd(ProcessTransport owner, NodeEndpoint remote, Wire 
     public NodeEndpoint RemoteEndpoint => remote;
 
     public int LocalPort { get; init; }
+
+    public bool IsMarked { get; init; }
 
     public bool IsClosed { get; private set; }
 

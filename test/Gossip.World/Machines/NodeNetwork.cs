@@ -41,6 +41,12 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     /// <summary>The machines whose new connections pass a proxy, so that the two ends see different ports.</summary>
     public HashSet<int> Proxied { get; } = [];
 
+    /// <summary>Whether those proxies dial from the port of their client.</summary>
+    public bool ProxiesKeepPorts { get; set; }
+
+    /// <summary>The machines that answer lifelines as Windows does.</summary>
+    public HashSet<int> Windows { get; } = [];
+
     /// <summary>Whether a cut refuses dials, as a firewall can.</summary>
     public bool Rejects { get; set; }
 
@@ -135,7 +141,7 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
         return true;
     }
 
-    public async ValueTask<IByteLink> DialAsync(ProcessTransport from, NodeEndpoint address, CancellationToken cancellationToken)
+    public async ValueTask<IByteLink> DialAsync(ProcessTransport from, NodeEndpoint address, bool isMarked, CancellationToken cancellationToken)
     {
         var to = MachineOf(address);
         while (!Rejects && (IsCut(from.Machine, to) || IsCut(to, from.Machine) || _walls.Contains((from.Machine, to))))
@@ -152,7 +158,7 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
             throw new SocketException((int)SocketError.ConnectionRefused);
         }
 
-        var line = new Line(this, from, listener);
+        var line = new Line(this, from, listener, isMarked);
         _lines.RemoveAll(static line => line.IsOver);
         _lines.Add(line);
         counts.Count(Happening.Connected);

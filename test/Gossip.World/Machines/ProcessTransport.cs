@@ -26,6 +26,8 @@ internal sealed class ProcessTransport : ITransport, IVirtualNetwork, ILoopback
 
     public bool StreamOnly { get; set; }
 
+    public bool ResetsAtExit => _network.Windows.Contains(Machine);
+
     public bool Listens { get; set; }
 
     public bool IsUnplugged { get; private set; }
@@ -88,7 +90,11 @@ internal sealed class ProcessTransport : ITransport, IVirtualNetwork, ILoopback
 
     private sealed class Dial(ProcessTransport from, NodeEndpoint to) : ILinkOpening
     {
-        public ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) => from._network.DialAsync(from, to, cancellationToken);
+        private bool _isMarked;
+
+        public void Mark() => _isMarked = true;
+
+        public ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) => from._network.DialAsync(from, to, _isMarked, cancellationToken);
 
         public void Dispose()
         {

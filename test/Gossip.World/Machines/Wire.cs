@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+
 namespace Gossip.World;
 
 /// <summary>
@@ -193,7 +195,7 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
     {
         if (_isBroken || !isOpen)
         {
-            throw new IOException("The simulated connection broke.");
+            throw new IOException("The simulated connection broke.", new SocketException((int)SocketError.ConnectionReset));
         }
     }
 }

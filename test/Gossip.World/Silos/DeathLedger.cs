@@ -12,6 +12,7 @@ internal sealed class DeathLedger(Deployment cluster, Patience patience, bool vo
 
     private readonly Dictionary<NodeProcess, HashSet<NodeProcess>> _votes = []; // of the active silos
     private readonly Dictionary<(int From, int To), TimeSpan> _cutSince = [];
+    private readonly HashSet<NodeProcess> _endedBeforeCut = [];
     private readonly List<(NodeProcess Silo, TimeSpan Start, TimeSpan End)> _absences = [];
 
     private TimeSpan Now => cluster.World.Time.Now;
@@ -32,6 +33,9 @@ internal sealed class DeathLedger(Deployment cluster, Patience patience, bool vo
     /// <summary>Records that no connection between two machines comes about, also at their silo ports.</summary>
     public void Cut(int one, int other) => _cutSince[(one, other)] = _cutSince[(other, one)] = Now;
 
+    /// <summary>Records that the others could see a silo's end before they lost its machine.</summary>
+    public void EndedBeforeCut(NodeProcess silo) => _endedBeforeCut.Add(silo);
+
     public void Heal() => _cutSince.Clear();
 
     /// <summary>Records that a silo is paused, or cut off from all others.</summary>
@@ -45,7 +49,7 @@ internal sealed class DeathLedger(Deployment cluster, Patience patience, bool vo
         return watching;
     }
 
-    private async Task<PortAnswer> CheckPortsAsync(NodeProcess reporter, NodeProcess silo)
+    private async Task<PortAnswer> CheckPortsAsync(NodeProcess reporter, NodeProcess silo, TimeSpan timeout)
     {
         var isCut = _cutSince.ContainsKey((reporter.Machine, silo.Machine));
         if (isCut && cluster.World.Network.Rejects)
@@ -55,15 +59,16 @@ internal sealed class DeathLedger(Deployment cluster, Patience patience, bool vo
         }
 
         var listens = cluster.World.Processes.Exists(other => other.Machine == silo.Machine && !other.HasCrashed);
-        await reporter.PassAsync(isCut ? DeathRule.ConnectTimeout.TotalSeconds : 0.002);
-        return isCut ? PortAnswer.None : listens ? PortAnswer.Accepting : PortAnswer.Refusing;
+        await reporter.PassAsync(isCut ? timeout.TotalSeconds : 0.002);
+        return isCut ? PortAnswer.Silent : listens ? PortAnswer.Accepting : PortAnswer.Refusing;
     }
 
     private async Task ReportAsync(NodeProcess reporter, NodeProcess silo, Func<DeathReport> decide)
     {
         var report = decide();
         cluster.World.Note($"{reporter} reports {silo}: {report}");
-        if (_cutSince.TryGetValue((reporter.Machine, silo.Machine), out var since) || !silo.HasCrashed)
+        var isCut = _cutSince.TryGetValue((reporter.Machine, silo.Machine), out var since);
+        if ((isCut && !_endedBeforeCut.Contains(silo)) || !silo.HasCrashed)
         {
             var silence = since == default ? default : _absences.Where(absence => absence.Silo == reporter && absence.End > since)
                 .Aggregate(Now - since, (rest, absence) => rest - ((absence.End < Now ? absence.End : Now) - (absence.Start > since ? absence.Start : since)));
@@ -100,7 +105,7 @@ internal sealed class DeathLedger(Deployment cluster, Patience patience, bool vo
 
         protected override bool IsSameSilo(ClusterMember successor) => false;
 
-        protected override Task<PortAnswer> CheckPortsAsync(CancellationToken cancellationToken) => ledger.CheckPortsAsync(reporter, silo);
+        protected override Task<PortAnswer> CheckPortsAsync(TimeSpan timeout, CancellationToken cancellationToken) => ledger.CheckPortsAsync(reporter, silo, timeout);
 
         protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) => DeathLedger.HasMajorityAsync(reporter);
 

@@ -46,7 +46,8 @@ internal sealed class DeathStory(Deployment cluster, DeathLedger ledger)
             await SettleAsync();
             var victim = World.Pick(cluster.Instances);
             var happen = World.Pick<Func<Instance, Task>>(
-                CrashAsync, LoseAsync, PauseAsync, CutAsync, BlockGossipAsync, _ => BlackOutAsync(), PartitionAsync, ResetAsync, RestartSidecarAsync, OutliveDeathAsync);
+                CrashAsync, LoseAsync, PauseAsync, CutAsync, BlockGossipAsync, _ => BlackOutAsync(), PartitionAsync, ResetAsync, RestartSidecarAsync, OutliveDeathAsync,
+                CrashContainerAsync, LoseTransparentProxyAsync, ResetWindowsAsync);
             await happen(victim);
             ledger.Heal();
             await World.PassAsync(5);
@@ -77,6 +78,52 @@ internal sealed class DeathStory(Deployment cluster, DeathLedger ledger)
         await CalmAsync();
         await cluster.CrashAsync(victim);
         await (IsPair ? World.PassAsync(AfterEnd) : DemandDeadAsync(victim.Process, AfterEnd));
+    }
+
+    /// <summary>The address goes a moment after the process, so no dial is refused.</summary>
+    private async Task CrashContainerAsync(Instance victim)
+    {
+        await CalmAsync();
+        var silo = victim.Process;
+        await cluster.CrashAsync(victim);
+        await World.PassAsync(World.Between(0.005, 0.5));
+        ledger.EndedBeforeCut(silo);
+        var cut = IsolateAsync(victim, 2 * AfterEnd);
+        await (IsPair ? Task.CompletedTask : DemandDeadAsync(silo, AfterEnd));
+        await cut;
+    }
+
+    /// <summary>A proxy that keeps ports closes its connections just as a cut begins. Only the size of its segments tells that from a container's crash.</summary>
+    private async Task LoseTransparentProxyAsync(Instance victim)
+    {
+        World.Note($"{victim} gets a transparent proxy");
+        World.Network.Proxied.Add(victim.Machine);
+        World.Network.ProxiesKeepPorts = true;
+        await RedialAsync(victim);
+        World.Network.LinesOf(victim.Machine).ForEach(static line => line.End());
+        await World.PassAsync(0.005);
+        await IsolateAsync(victim, World.Between(3, 12));
+        World.Network.Proxied.Clear();
+        World.Network.ProxiesKeepPorts = false;
+        await RedialAsync(victim);
+    }
+
+    /// <summary>A firewall resets even the quiet connections of a silo on Windows, and then drops all packets. The end of that silo looks the same.</summary>
+    private async Task ResetWindowsAsync(Instance victim)
+    {
+        World.Note($"{victim} runs on Windows");
+        World.Network.Windows.Add(victim.Machine);
+        await RedialAsync(victim);
+        World.Network.LinesOf(victim.Machine).ForEach(static line => line.Break());
+        await IsolateAsync(victim, World.Between(3, 12));
+        World.Network.Windows.Clear();
+        await RedialAsync(victim);
+    }
+
+    private Task RedialAsync(Instance victim)
+    {
+        World.Network.LinesOf(victim.Machine).ForEach(static line => line.Break());
+        return World.PassAsync(10);
     }
 
     private async Task LoseAsync(Instance victim)
@@ -132,8 +179,7 @@ internal sealed class DeathStory(Deployment cluster, DeathLedger ledger)
     {
         World.Note($"{victim} gets a sidecar");
         World.Network.Proxied.Add(victim.Machine);
-        World.Network.LinesOf(victim.Machine).ForEach(static line => line.Break());
-        await World.PassAsync(10);
+        await RedialAsync(victim);
         World.Network.LinesOf(victim.Machine).ForEach(static line => line.End());
         World.Network.Proxied.Clear();
         await World.PassAsync(0.005);

@@ -145,8 +145,8 @@ public sealed class LivenessTests
         });
         var silo = cluster.Test.Silos[0];
 
-        Assert.Equal(PortAnswer.Refusing, await SiloPortCheck.CheckAsync([silo.SiloAddress.Endpoint], Token));
-        Assert.Equal(PortAnswer.Mixed, await SiloPortCheck.CheckAsync(SiloPortCheck.EndpointsOf(silo.SiloAddress, cluster.Service<GossipNode>(silo).View.Local), Token));
+        Assert.Equal(PortAnswer.Refusing, await SiloPortCheck.CheckAsync([silo.SiloAddress.Endpoint], DeathRule.ConnectTimeout, Token));
+        Assert.Equal(PortAnswer.Mixed, await SiloPortCheck.CheckAsync(SiloPortCheck.EndpointsOf(silo.SiloAddress, cluster.Service<GossipNode>(silo).View.Local), DeathRule.ConnectTimeout, Token));
     }
 
     /// <summary>Orleans ends the process by default.</summary>

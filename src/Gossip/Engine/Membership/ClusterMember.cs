@@ -108,6 +108,9 @@ public sealed record ClusterMember
 
     internal bool IsLifelineClosed { get; init; }
 
+    /// <inheritdoc cref="Member.WasLifelineDirect"/>
+    internal bool WasLifelineDirect { get; init; }
+
     internal string? OwnName { get; init; }
 
     /// <summary>Whether the member has announced tags, metadata or a name, and none of them has arrived yet.</summary>

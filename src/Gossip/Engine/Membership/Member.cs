@@ -77,6 +77,9 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     /// <summary>When its host closed this node's lifeline, in engine ticks, unless it has been heard since. See <see cref="Verdicts"/>.</summary>
     public long? LifelineClosedAt { get => _sightings?.LifelineClosedAt; set => (_sightings ??= new()).LifelineClosedAt = value; }
 
+    /// <summary>Whether that lifeline is known to have passed no proxy.</summary>
+    public bool WasLifelineDirect { get => _sightings?.WasLifelineDirect == true; set => (_sightings ??= new()).WasLifelineDirect = value; }
+
     /// <summary>Whether the <see cref="ProbeSchedule"/> holds the member.</summary>
     public bool Scheduled { get; set; }
 
@@ -204,5 +207,7 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
         public bool IsUnlisted { get; set; }
 
         public long? LifelineClosedAt { get; set; }
+
+        public bool WasLifelineDirect { get; set; }
     }
 }

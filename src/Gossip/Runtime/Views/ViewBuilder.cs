@@ -40,6 +40,7 @@ internal static class ViewBuilder
         Refuses = member.Refuses,
         IsUnlisted = member.IsUnlisted,
         IsLifelineClosed = member.LifelineClosedAt is not null,
+        WasLifelineDirect = member.WasLifelineDirect,
         Incarnation = member.Incarnation,
         TcpOnly = member.StreamOnly,
         IsUdpBlocked = member.IsUdpBlocked,

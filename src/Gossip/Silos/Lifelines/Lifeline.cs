@@ -51,6 +51,9 @@ internal sealed class Lifeline(TimeSpan openedAt)
         SiloThatResets,
     }
 
+    /// <summary>Whether nothing but the silo's own system can end the line unnoticed: no proxy has made a connection of its own, and no reset counts.</summary>
+    public bool IsDirect { get; private set; }
+
     /// <param name="now">The time.</param>
     /// <param name="isWanted">Whether the silo may be asked. A paused silo may not, because unread bytes turn the close at its end into a reset.</param>
     public LifelineStep OnTick(TimeSpan now, bool isWanted)
@@ -80,6 +83,7 @@ internal sealed class Lifeline(TimeSpan openedAt)
         if (answer.SeenPort == localPort)
         {
             _farEnd = answer.ResetsAtExit ? FarEnd.SiloThatResets : FarEnd.SiloThatCloses;
+            IsDirect = answer.SeesMark && !answer.ResetsAtExit;
         }
     }
 

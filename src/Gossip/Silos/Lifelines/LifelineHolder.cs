@@ -53,7 +53,8 @@ internal sealed class LifelineHolder(NodeContext node)
         {
             if (Find(connection) is { } held && held.Line.OnEnded(Now, connection.Ending))
             {
-                node.Runtime.Pump.Tell((engine, now) => engine.OnLifelineClosed(now, held.Silo));
+                var isDirect = held.Line.IsDirect;
+                node.Runtime.Pump.Tell((engine, now) => engine.OnLifelineClosed(now, held.Silo, isDirect));
             }
         }
     }

@@ -8,13 +8,15 @@ namespace Gossip.Silos;
 /// <param name="SeenPort">In an answer: the TCP port from which the question has come.</param>
 /// <param name="ResetsAtExit">In an answer: whether the sender's system resets the connections of an ended process, as Windows does.</param>
 /// <param name="IsDeathNotice">Whether Orleans' table, as the sender knows it, lists the receiver's silo as dead.</param>
+/// <param name="SeesMark">In an answer: whether the connection has arrived with the <see cref="Transport.SegmentMark"/>.</param>
 [WireMessage]
 internal sealed partial record LifelineMessage(
     [Field(1)] NodeInstance To,
     [Field(2)] bool IsQuestion = false,
     [Field(3)] int SeenPort = 0,
     [Field(4)] bool ResetsAtExit = false,
-    [Field(5)] bool IsDeathNotice = false)
+    [Field(5)] bool IsDeathNotice = false,
+    [Field(6)] bool SeesMark = false)
 {
     public byte[] ToPacket(PacketHeader header)
     {

@@ -45,7 +45,8 @@ internal sealed class LifelineService(NodeContext node, SiloRoster roster, Actio
         switch (message)
         {
             case { IsQuestion: true }:
-                var answer = new LifelineMessage(header.Sender, SeenPort: connection.RemoteEndpoint.Port, ResetsAtExit: OperatingSystem.IsWindows());
+                var answer = new LifelineMessage(
+                    header.Sender, SeenPort: connection.RemoteEndpoint.Port, ResetsAtExit: node.Transport.ResetsAtExit, SeesMark: connection.IsMarked);
                 connection.TrySend(answer.ToPacket(node.Header()));
                 break;
             case { SeenPort: not 0 }:

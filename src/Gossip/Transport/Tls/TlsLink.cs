@@ -10,6 +10,8 @@ internal sealed class TlsLink(SslStream stream, WatchedSocket socket, NodeId pee
 
     public int LocalPort => socket.LocalPort;
 
+    public bool IsMarked => socket.IsMarked;
+
     public NodeId RemoteNode => peer;
 
     public ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken) => stream.ReadAsync(buffer, cancellationToken);

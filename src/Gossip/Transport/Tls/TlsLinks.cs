@@ -34,7 +34,7 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
     /// <summary>The id of this node, which <see cref="TlsIntroduction"/> sends to the other side. Set it before the first connection.</summary>
     public NodeId Self { get; set; }
 
-    public ILinkOpening Dial(NodeEndpoint peer) => new LinkDial(peer, ConnectAsync);
+    public ILinkOpening Dial(NodeEndpoint peer) => new SocketDial(peer, OpenDialledAsync);
 
     public ILinkOpening Accept(Socket socket) => new AcceptedOpening(this, socket);
 
@@ -95,16 +95,15 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
             },
             cancellationToken);
 
-    private async ValueTask<IByteLink> ConnectAsync(NodeEndpoint peer, CancellationToken cancellationToken)
+    private async ValueTask<IByteLink> OpenDialledAsync(WatchedSocket socket, CancellationToken cancellationToken)
     {
-        var socket = await WatchedSocket.ConnectAsync(peer, cancellationToken).ConfigureAwait(false);
         try
         {
             return await OpenAsync(socket, isDialled: true, cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
-            throw TlsRefusedException.HandshakeTimedOut(peer); // TCP connected, but the handshake did not finish in time
+            throw TlsRefusedException.HandshakeTimedOut(socket.Remote); // TCP connected, but the handshake did not finish in time
         }
     }
 

@@ -123,8 +123,8 @@ internal sealed partial class DeathReporter(
 
         protected override bool IsSameSilo(Member successor) => address.Equals(SiloAddressMetadata.SiloOf(successor));
 
-        protected override Task<PortAnswer> CheckPortsAsync(CancellationToken cancellationToken) =>
-            SiloPortCheck.CheckAsync(SiloPortCheck.EndpointsOf(address, Suspect), cancellationToken);
+        protected override Task<PortAnswer> CheckPortsAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+            SiloPortCheck.CheckAsync(SiloPortCheck.EndpointsOf(address, Suspect), timeout, cancellationToken);
 
         protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) => reporter.HasMajorityAsync(membership.CurrentSnapshot);
 

@@ -25,6 +25,9 @@ internal sealed class DeathRule(Patience patience, int turn)
     /// <summary>So many failed checks for a majority mean a partition, after which gossip can take a minute to find all living members again.</summary>
     private const int MaxStepsWithoutMajority = 3;
 
+    /// <summary>The timeout after a direct proof. The check then only looks for a silo that has outlived its node, whose ports answer within a round trip.</summary>
+    private static readonly TimeSpan TimeoutAfterProof = TimeSpan.FromMilliseconds(400);
+
     private readonly SilenceClock _silence = new(patience.IgnoresPorts);
     private PortAnswer _ports = PortAnswer.None;
     private int _steps;
@@ -35,6 +38,8 @@ internal sealed class DeathRule(Patience patience, int turn)
     private bool Accepts => _ports is PortAnswer.Accepting or PortAnswer.Mixed;
 
     private bool ShowsLife => Accepts && !patience.IgnoresPorts;
+
+    public static TimeSpan TimeoutOfPorts(in Sighting seen) => seen.IsProofDirect ? TimeoutAfterProof : ConnectTimeout;
 
     /// <summary>Gets the report that the evidence allows at this moment.</summary>
     public DeathReport Decide(TimeSpan now, in Sighting seen) => Judge(now, seen) switch
@@ -127,8 +132,16 @@ internal sealed class DeathRule(Patience patience, int turn)
         _steps++;
     }
 
-    /// <summary>Whether the process has ended. Its node could stop while the silo runs on, so the silo's port must refuse too.</summary>
-    private bool HasEnded(in Sighting seen) => _ports == PortAnswer.Refusing && (seen.IsEndProven || seen.Verdict == MemberVerdict.Ended);
+    /// <summary>
+    /// Whether the process has ended. Its node could stop while the silo runs on, so no port may accept. A container takes its address with it, and refuses
+    /// nothing. That looks like a cut, so it needs a proof that no device in between can cause.
+    /// </summary>
+    private bool HasEnded(in Sighting seen) => _ports switch
+    {
+        PortAnswer.Refusing => seen.IsEndProven || seen.Verdict == MemberVerdict.Ended,
+        PortAnswer.Silent => seen.IsProofDirect,
+        _ => false,
+    };
 
     private bool WatchesSilence(in Sighting seen)
     {

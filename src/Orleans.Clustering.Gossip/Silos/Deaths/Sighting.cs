@@ -5,8 +5,11 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>What a silo's ports answer to a connection attempt.</summary>
 internal enum PortAnswer
 {
-    /// <summary>No port accepts, and not all refuse: the host is lost or cut off.</summary>
+    /// <summary>The ports have not been checked, or only one refuses and the other gives no answer.</summary>
     None,
+
+    /// <summary>No port accepts or refuses: the address is gone, or the host is lost or cut off.</summary>
+    Silent,
 
     /// <summary>Only one port accepts. So the process exists, and a firewall may be in the way.</summary>
     Mixed,
@@ -29,4 +32,7 @@ internal readonly record struct Sighting(MemberVerdict Verdict, bool IsDead, boo
 
     /// <inheritdoc cref="global::Gossip.ClusterMember.IsEndProven"/>
     public bool IsEndProven { get; init; }
+
+    /// <summary>Whether neither a proxy nor a firewall can have caused that proof.</summary>
+    public bool IsProofDirect { get; init; }
 }

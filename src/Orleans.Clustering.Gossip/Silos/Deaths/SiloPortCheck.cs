@@ -21,9 +21,9 @@ internal static class SiloPortCheck
     public static EndPoint[] EndpointsOf(SiloAddress silo, global::Gossip.ClusterMember member) =>
         [silo.Endpoint, member is { Address.Port: 0, WebAddress: { } web } ? new DnsEndPoint(web.IdnHost, web.Port) : member.Address];
 
-    public static async Task<PortAnswer> CheckAsync(IEnumerable<EndPoint> endpoints, CancellationToken cancellationToken)
+    public static async Task<PortAnswer> CheckAsync(IEnumerable<EndPoint> endpoints, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var results = await Task.WhenAll(endpoints.Select(endpoint => ConnectAsync(endpoint, cancellationToken))).ConfigureAwait(false);
+        var results = await Task.WhenAll(endpoints.Select(endpoint => ConnectAsync(endpoint, timeout, cancellationToken))).ConfigureAwait(false);
         if (Array.TrueForAll(results, static result => result == SocketError.Success))
         {
             return PortAnswer.Accepting;
@@ -34,7 +34,12 @@ internal static class SiloPortCheck
             return PortAnswer.Refusing;
         }
 
-        return results.Contains(SocketError.Success) ? PortAnswer.Mixed : PortAnswer.None;
+        if (results.Contains(SocketError.Success))
+        {
+            return PortAnswer.Mixed;
+        }
+
+        return results.Contains(SocketError.ConnectionRefused) ? PortAnswer.None : PortAnswer.Silent;
     }
 
     private static async Task<(IPAddress[] Addresses, int Port)> ResolveAsync(EndPoint endpoint, CancellationToken cancellationToken)
@@ -49,10 +54,10 @@ internal static class SiloPortCheck
         return ([numeric.Address], numeric.Port);
     }
 
-    private static async Task<SocketError> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken)
+    private static async Task<SocketError> ConnectAsync(EndPoint endpoint, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeoutSource.CancelAfter(DeathRule.ConnectTimeout);
+        timeoutSource.CancelAfter(timeout);
         try
         {
             var (addresses, port) = await ResolveAsync(endpoint, timeoutSource.Token).ConfigureAwait(false);

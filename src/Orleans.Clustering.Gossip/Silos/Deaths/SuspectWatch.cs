@@ -96,7 +96,7 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
     /// <summary>Whether a later generation of the suspect's node belongs to the same silo.</summary>
     protected abstract bool IsSameSilo(Member successor);
 
-    protected abstract Task<PortAnswer> CheckPortsAsync(CancellationToken cancellationToken);
+    protected abstract Task<PortAnswer> CheckPortsAsync(TimeSpan timeout, CancellationToken cancellationToken);
 
     protected abstract Task<bool> HasMajorityAsync(CancellationToken cancellationToken);
 
@@ -120,7 +120,7 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
     {
         if (rule.NeedsPorts(before))
         {
-            rule.OnPorts(await CheckPortsAsync(cancellationToken).ConfigureAwait(false));
+            rule.OnPorts(await CheckPortsAsync(DeathRule.TimeoutOfPorts(before), cancellationToken).ConfigureAwait(false));
         }
 
         if (Look() is { } seen)
@@ -150,7 +150,11 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
         }
 
         Suspect = member;
-        return new(member.Verdict, IsDead: member.State == MemberState.Dead, MayReportSilence, hearsOthers) { IsEndProven = member.IsEndProven };
+        return new(member.Verdict, IsDead: member.State == MemberState.Dead, MayReportSilence, hearsOthers)
+        {
+            IsEndProven = member.IsEndProven,
+            IsProofDirect = member.IsEndProven && member.WasLifelineDirect,
+        };
     }
 
     private Suspicion Review(Member latest)

@@ -80,7 +80,7 @@ public sealed class EndProofTests
 
     private void AnswerDatagram() => _a.Answer('b', MessageKind.Ack, sequence: 1);
 
-    private void CloseLifeline() => _a.Do(static (engine, now) => engine.OnLifelineClosed(now, TestNodes.Instance('b')));
+    private void CloseLifeline() => _a.Do(static (engine, now) => engine.OnLifelineClosed(now, TestNodes.Instance('b'), isDirect: true));
 
     private void Suspect() => _a.Hear('c', TestNodes.Says('b', MemberState.Suspect));
 }

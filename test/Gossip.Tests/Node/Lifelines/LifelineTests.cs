@@ -28,6 +28,18 @@ public sealed class LifelineTests
         Assert.Equal(isProof, _line.OnEnded(TimeSpan.FromSeconds(at), Enum.Parse<RemoteEnding>(ending)));
     }
 
+    [Theory]
+    [InlineData(OwnPort, true, false, true)]
+    [InlineData(OwnPort, false, false, false)] // a proxy that keeps ports, or an older silo
+    [InlineData(OwnPort + 1, true, false, false)]
+    [InlineData(OwnPort, true, true, false)] // a firewall can cause a reset
+    public void Line_is_direct_if_the_silo_sees_its_port_and_its_mark(int seenPort, bool seesMark, bool resets, bool isDirect)
+    {
+        _line.OnAnswer(TimeSpan.Zero, new LifelineMessage(default, SeenPort: seenPort, ResetsAtExit: resets, SeesMark: seesMark), OwnPort);
+
+        Assert.Equal(isDirect, _line.IsDirect);
+    }
+
     [Fact]
     public void End_before_the_first_answer_is_no_proof() => Assert.False(_line.OnEnded(TimeSpan.Zero, RemoteEnding.Closed));
 

@@ -303,7 +303,7 @@ public sealed class DeathReporterTests
 
         protected override bool IsSameSilo(global::Gossip.ClusterMember successor) => false;
 
-        protected override Task<PortAnswer> CheckPortsAsync(CancellationToken cancellationToken)
+        protected override Task<PortAnswer> CheckPortsAsync(TimeSpan timeout, CancellationToken cancellationToken)
         {
             Checks++;
             return Task.FromResult(PortAnswer.Refusing);

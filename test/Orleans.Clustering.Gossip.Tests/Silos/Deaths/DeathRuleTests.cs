@@ -46,6 +46,7 @@ public sealed class DeathRuleTests
     [InlineData(MemberVerdict.Unlisted, true, "R", "1 Declaration")]
     [InlineData(MemberVerdict.Refusing, true, "M", "never")] // only its node has stopped
     [InlineData(MemberVerdict.Silent, true, "N", "never")]
+    [InlineData(MemberVerdict.Silent, true, "S", "never")] // a proxy or a firewall may have ended the lifeline
     [InlineData(MemberVerdict.Refusing, false, "R", "never")]
     [InlineData(MemberVerdict.Silent, false, "AAR", "never")]
     [InlineData(MemberVerdict.Silent, false, "N", "never")]
@@ -60,6 +61,16 @@ public sealed class DeathRuleTests
         Assert.Equal(expected, Play(OnProof, seen with { HearsOthers = false }, ports));
         Assert.Equal(expected, Play(OnProof with { HasList = true }, seen, ports));
     }
+
+    [Theory]
+    [InlineData("S", "1 Vote")]
+    [InlineData("NS", "2 Vote")] // the address went during the first check
+    [InlineData("R", "1 Vote")]
+    [InlineData("N", "never")]
+    [InlineData("M", "never")]
+    [InlineData("A", "never")]
+    public void Direct_proof_needs_no_refusal(string ports, string expected) =>
+        Assert.Equal(expected, Play(OnProof, Silent with { IsEndProven = true, IsProofDirect = true }, ports));
 
     [Fact]
     public void Silence_that_cannot_lead_to_a_report_costs_no_dial_and_no_read()
@@ -93,6 +104,7 @@ public sealed class DeathRuleTests
     [InlineData(MemberVerdict.Silent, "A", true, "never")]
     [InlineData(MemberVerdict.Unlisted, "A", true, "never")]
     [InlineData(MemberVerdict.Silent, "N", true, "15 Vote")]
+    [InlineData(MemberVerdict.Silent, "S", true, "15 Vote")]
     [InlineData(MemberVerdict.Silent, "NNNNNNNNAN", true, "28 Vote")]
     [InlineData(MemberVerdict.Silent, "N", false, "never")]
     [InlineData(MemberVerdict.Unlisted, "N", false, "6 Declaration")]

@@ -23,7 +23,19 @@ public sealed class SiloPortCheckTests
         Skipping.Unless(silo != Port.Full || OperatingSystem.IsLinux(), "Only Linux is known to leave a connection unanswered when the queue is full.");
         using var first = new Listener(silo);
         using var second = new Listener(gossip);
-        Assert.Equal(hasEnded, await SiloPortCheck.CheckAsync([first.Endpoint, second.Endpoint], Token) == PortAnswer.Refusing);
+        Assert.Equal(hasEnded, await SiloPortCheck.CheckAsync([first.Endpoint, second.Endpoint], DeathRule.ConnectTimeout, Token) == PortAnswer.Refusing);
+    }
+
+    [Theory]
+    [InlineData(Port.Full, true)]
+    [InlineData(Port.Closed, false)] // the node has stopped, and its silo may only be paused
+    [InlineData(Port.Open, false)]
+    public async Task Address_is_silent_only_when_no_port_answers(Port gossip, bool isSilent)
+    {
+        Skipping.Unless(OperatingSystem.IsLinux(), "Only Linux is known to leave a connection unanswered when the queue is full.");
+        using var first = new Listener(Port.Full);
+        using var second = new Listener(gossip);
+        Assert.Equal(isSilent, await SiloPortCheck.CheckAsync([first.Endpoint, second.Endpoint], DeathRule.ConnectTimeout, Token) == PortAnswer.Silent);
     }
 
     public enum Port

@@ -19,11 +19,12 @@ internal sealed class Verdicts(EngineContext context)
     public static bool IsEndProven(MemberState state, bool isLifelineClosed) => isLifelineClosed && (state is MemberState.Suspect or MemberState.Dead);
 
     /// <summary>A proxy that keeps the ports of its connections could have closed the lifeline. It leaves datagrams alone, so these must have worked.</summary>
-    public void OnLifelineClosed(Member member)
+    public void OnLifelineClosed(Member member, bool isDirect)
     {
         var hasAnsweredDatagrams = member.Path.LastAnswer != long.MinValue;
         if (hasAnsweredDatagrams && !member.StreamOnly)
         {
+            member.WasLifelineDirect = isDirect;
             RecordLifeline(member, context.Now.Ticks);
         }
     }
