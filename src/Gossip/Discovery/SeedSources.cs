@@ -34,9 +34,6 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
 
     public bool IsEmpty => _sources.Length == 0;
 
-    /// <summary>Whether a provider has failed at its latest call.</summary>
-    public bool HasFailure => Array.Exists(_sources, static source => source.Problem is not null);
-
     /// <summary>The seeds that were not in the latest batch, because their list is too long to try at once.</summary>
     public IEnumerable<string> DeferredSeeds => _sources.SelectMany(static source => source.DeferredSeeds);
 

@@ -110,16 +110,12 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
         while (_areSeedsAway);
     }
 
-    /// <summary>It runs beside the lookups, which a slow provider must not delay. A failing provider is left to the slower attempts of the joins.</summary>
+    /// <summary>It runs beside the lookups, which a slow provider must not delay. A failing provider is asked as often, because new seeds do not wait.</summary>
     private async Task PollProvidersAsync()
     {
         while (_areSeedsAway)
         {
-            if (!_runtime.Seeds.HasFailingProvider)
-            {
-                await _runtime.Seeds.PollProvidersAsync(_runtime.Stopped).ConfigureAwait(false);
-            }
-
+            await _runtime.Seeds.PollProvidersAsync(_runtime.Stopped).ConfigureAwait(false);
             await Task.Delay(_providerInterval, _time, _runtime.Stopped).ConfigureAwait(false);
         }
     }

@@ -8,9 +8,9 @@ namespace Gossip.Tests.Tables;
 public sealed class TablePresenceTests
 {
     [Theory]
-    [InlineData(false, 100, 150)]
-    [InlineData(true, 1, 15)]
-    public async Task Provider_is_asked_often_unless_it_fails(bool fails, int fewest, int most)
+    [InlineData(false)]
+    [InlineData(true)] // a new seed can start just after the provider has recovered
+    public async Task Provider_is_asked_within_the_wait_of_a_new_seed(bool fails)
     {
         await using var cluster = new LocalCluster();
         var calls = 0;
@@ -28,6 +28,6 @@ public sealed class TablePresenceTests
 
         await Task.Delay(TimeSpan.FromMinutes(1), VirtualRun.TimeOfTest, TestContext.Current.CancellationToken);
 
-        Assert.InRange(calls, fewest, most);
+        Assert.InRange(calls, 100, 150);
     }
 }

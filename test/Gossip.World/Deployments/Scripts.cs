@@ -225,7 +225,6 @@ internal static class Scripts
         await Task.WhenAll([site.StopAsync(), .. old.Select(cluster.StopAsync)]);
     }
 
-    /// <summary>A front end outlives all silos, and must then use the table of the new ones.</summary>
     /// <summary>A worker restarts while no silo runs, so its seed provider lists nobody. New silos must still learn of the table on the worker's disk.</summary>
     private static async Task RestartWorkerBesideEmptyListAsync(Deployment cluster)
     {
@@ -253,6 +252,7 @@ internal static class Scripts
         await cluster.ScaleAsync(cluster.Layout.Nodes);
     }
 
+    /// <summary>A front end outlives all silos, and must then use the table of the new ones.</summary>
     private static async Task ReplaceAllBesideSiteAsync(Deployment cluster)
     {
         var site = cluster.StartSite();

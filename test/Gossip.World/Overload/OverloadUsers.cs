@@ -30,6 +30,9 @@ internal sealed class OverloadUsers(NodeWorld world)
     /// <summary>Each handler but the quick one awaits this.</summary>
     public Task Database { get; set; } = Task.CompletedTask;
 
+    /// <summary>Whether handlers that begin now take no time.</summary>
+    public bool IsQuick { get; set; }
+
     public int Count => _calls.Count;
 
     /// <summary>The calls whose handlers run now.</summary>
@@ -144,7 +147,7 @@ internal sealed class OverloadUsers(NodeWorld world)
 
         Running.Add(call);
         await (call.Work == Work.Quick ? Task.CompletedTask : Database);
-        await call.To.Process.PassAsync(call.Runs);
+        await call.To.Process.PassAsync(IsQuick ? 0 : call.Runs);
         if (call.Next is { } next)
         {
             await CallAsync(next);

@@ -88,6 +88,56 @@ internal sealed class SteadyLoads
         Demand("waits", calls, static call => call.IsHandled);
     }
 
+    /// <summary>For over a timeout, the handler is too slow. At that pace the last calls would end too late, but it speeds up in time.</summary>
+    public async Task PlaySlowPhaseAsync()
+    {
+        const double Factor = 2;
+        var seconds = _world.Between(1, 1.15) * Timeout;
+        var calling = CallAsync(Factor, seconds);
+        await _world.PassAsync(seconds);
+        _users.IsQuick = true;
+        var calls = await calling;
+        _users.IsQuick = false;
+
+        Demand("waits", calls, static call => call.IsHandled);
+    }
+
+    /// <summary>Workers wait for most of their timeout, and a burst adds a little too much. That may cost some calls, but no worker may run through its jobs.</summary>
+    public async Task PlayCrowdedBatchAsync()
+    {
+        var workers = ConcurrencyOf(_pattern.Work) + (int)(0.8 * (Timeout - (2 * LongestRun)) * Capacity);
+        var burst = (int)(0.4 * Timeout * Capacity);
+        var end = _world.Time.Now + TimeSpan.FromSeconds(3 * Timeout);
+        var failed = 0;
+        var working = Task.WhenAll(Enumerable.Range(0, workers).Select(async _ =>
+        {
+            while (_world.Time.Now < end && failed <= burst)
+            {
+                var call = await _users.CallAsync(Vary(_pattern));
+                failed += call.IsHandled ? 0 : 1;
+            }
+        }));
+
+        await _world.PassAsync(1.2 * Timeout);
+        await Task.WhenAll(Enumerable.Range(0, burst).Select(_ => _users.CallAsync(Vary(_pattern))));
+        await working;
+
+        Demand("waits", failed <= burst, $"a burst of {burst} calls has cost {workers} workers more than that: {_pattern}");
+    }
+
+    /// <summary>The load is too small to count as an overload, but it lasts. The handler must not spend its time on calls that end too late.</summary>
+    public async Task PlayMildAsync()
+    {
+        const double Factor = 1.3;
+        const double Seconds = 7 * Timeout;
+        var end = _world.Time.Now.TotalSeconds + Seconds;
+        var calls = await CallAsync(Factor, Seconds);
+
+        var share = calls.Count(call => call.IsHandled && call.Ended >= end - Timeout && call.Ended < end) / (Capacity * Timeout);
+        _world.Result += $"{share:P0} at {Factor} times, ";
+        Demand("keeps serving", share >= 0.5, $"{share:P0} of the capacity end in success: {_pattern}");
+    }
+
     public async Task PlayLastingAsync()
     {
         const double Seconds = 4 * Timeout;

@@ -33,7 +33,7 @@ internal sealed class WaitingLine
         }
 
         _movedAt = clock.Now;
-        if (_messages.Count > 0 && !message.Arrival.IsTooLate && !_backlog.Pass(message.Arrival, Count + running, clock))
+        if (_messages.Count > 0 && !message.Arrival.IsTooLate && !_backlog.Pass(message.Arrival, Count, running, clock))
         {
             message = message with { Arrival = message.Arrival with { IsTooLate = true } };
         }

@@ -5,20 +5,33 @@ namespace Gossip.Messaging;
 /// </summary>
 /// <remarks>
 /// A pace misleads while a handler warms up or hangs for a moment. So it counts only when the line has moved for a whole timeout, and it is the average over at
-/// least that time. A burst that can be handled within its timeout has ended by then. A fixed number of workers is refused only if its calls would time out.
+/// least that time. A burst that can be handled within its timeout has ended by then.
 /// </remarks>
 internal struct Backlog
 {
+    /// <summary>
+    /// The work, in timeouts, beyond which a line is overloaded. Twice the capacity leads to two timeouts. A smaller excess often passes by itself, and a quick
+    /// refusal would then do harm: a worker that is refused at once runs through all its jobs.
+    /// </summary>
+    private const double ShareOfOverload = 1.5;
+
     /// <summary>The share of its timeout that a message may need once the line has refused one. The rest is for calls that take longer than most.</summary>
     private const double ShareInOverload = 2.0 / 3;
 
     /// <summary>The work that such a line keeps, as a share of the timeout. It is a little more, so that a wavering pace sheds nothing.</summary>
     private const double ShareToKeep = 3.0 / 4;
 
+    /// <summary>An overload has ended when the line refuses fewer messages than this share of those that pass.</summary>
+    private const double FewRefusals = 0.25;
+
+    /// <summary>The share of its timeout that a message leaves for its way here, and for the way of its answer.</summary>
+    private const double ShareForTravel = 0.02;
+
     private bool _isMoving;
     private long _movingSince;
     private long _countedSince;
     private double _passed;
+    private double _refused;
     private long _longestTimeout;
 
     /// <summary>The longest timeout of a refused message. A line that is too slow for short timeouts may be fine for longer ones.</summary>
@@ -35,30 +48,33 @@ internal struct Backlog
             return true;
         }
 
-        var allowed = arrival.Timeout.Ticks * (IsOverloadedFor(arrival) ? ShareInOverload : 1);
+        var allowed = arrival.Timeout.Ticks * (IsOverloadedFor(arrival) ? ShareInOverload : ShareOfOverload);
         if (TimeFor(ahead, clock.Now) <= allowed)
         {
             return true;
         }
 
+        _refused++;
         _refusedTimeout = Math.Max(_refusedTimeout, arrival.Timeout.Ticks);
         return false;
     }
 
     /// <summary>Records that a message leaves the line. Returns false if it is to be refused.</summary>
-    /// <remarks>
-    /// An overloaded line still has all that it took for a burst. The handler would begin each of those just before its timeout, and finish none in time. So
-    /// the line sheds its oldest messages.
-    /// </remarks>
     /// <param name="arrival">The message.</param>
-    /// <param name="others">The number of messages that stay in the line, and of those that have left it and still run.</param>
+    /// <param name="waiting">The number of messages that stay in the line.</param>
+    /// <param name="running">The number of messages that have left it, and still run.</param>
     /// <param name="clock">The time.</param>
-    public bool Pass(in Arrival arrival, int others, BacklogClock clock)
+    public bool Pass(in Arrival arrival, int waiting, int running, BacklogClock clock)
     {
         var now = clock.Now;
-        var isJudged = IsOverloadedFor(arrival) && IsKnownFor(arrival, clock);
-        if (arrival.IsExpired(now) || (isJudged && TimeFor(others, now) > arrival.Timeout.Ticks * ShareToKeep))
+        if (arrival.IsExpired(now))
         {
+            return false;
+        }
+
+        if (IsKnownFor(arrival, clock) && (WouldEndTooLate(arrival, running, now) || IsSurplus(arrival, waiting + running, now)))
+        {
+            _refused++;
             return false;
         }
 
@@ -85,17 +101,34 @@ internal struct Backlog
 
     private readonly bool IsOverloadedFor(in Arrival arrival) => arrival.Timeout.Ticks <= _refusedTimeout;
 
+    /// <summary>A handler that began each message just before its timeout would finish none in time. A call takes as long as all running ones need to pass.</summary>
+    private readonly bool WouldEndTooLate(in Arrival arrival, int running, long now) =>
+        now + TimeFor(Math.Max(running, 1), now) + (arrival.Timeout.Ticks * ShareForTravel) > arrival.Deadline;
+
+    /// <summary>An overloaded line still has all that it took for a burst. It sheds its oldest messages, so that newer ones need not be refused.</summary>
+    private readonly bool IsSurplus(in Arrival arrival, int others, long now) =>
+        IsOverloadedFor(arrival) && TimeFor(others, now) > arrival.Timeout.Ticks * ShareToKeep;
+
     private readonly double TimeFor(int messages, long now) => (double)messages * (now - _countedSince) / Math.Max(_passed, 1);
 
-    /// <summary>Keeps the average at one to two timeouts, so that it follows a handler that slows down.</summary>
+    /// <summary>Keeps the average at one to two timeouts, so that it follows a handler that slows down, and an overload that ends.</summary>
     private void Forget(long now)
     {
         var counted = now - _countedSince;
-        if (counted > 2 * _longestTimeout)
+        if (counted <= 2 * _longestTimeout)
         {
-            _passed *= (double)_longestTimeout / counted;
-            _countedSince = now - _longestTimeout;
+            return;
         }
+
+        if (_refused < _passed * FewRefusals)
+        {
+            _refusedTimeout = 0;
+        }
+
+        var kept = (double)_longestTimeout / counted;
+        _passed *= kept;
+        _refused *= kept;
+        _countedSince = now - _longestTimeout;
     }
 }
 

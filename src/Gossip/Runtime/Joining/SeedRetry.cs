@@ -46,9 +46,6 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     /// <summary>Whether the node has seeds other than guessed ones.</summary>
     public bool IsConfigured => GetSeeds(includeGuessed: false).Count > 0;
 
-    /// <inheritdoc cref="SeedSources.HasFailure"/>
-    public bool HasFailingProvider => sources.HasFailure;
-
     /// <summary>The endpoints of those seeds at the latest lookup. The same list is returned until they change.</summary>
     public IReadOnlyList<NodeEndpoint> Endpoints => _endpoints;
 

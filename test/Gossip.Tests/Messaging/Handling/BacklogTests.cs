@@ -32,12 +32,12 @@ public sealed class BacklogTests
     }
 
     [Fact]
-    public void Line_takes_a_whole_timeout_of_work_and_two_thirds_after_a_refusal()
+    public void Line_takes_one_and_a_half_timeouts_of_work_and_two_thirds_after_a_refusal()
     {
         Move(perSecond: 10, seconds: 40);
 
-        Assert.True(Admit(ahead: 295));
-        Assert.False(Admit(ahead: 305));
+        Assert.True(Admit(ahead: 445));
+        Assert.False(Admit(ahead: 455));
         Assert.False(Admit(ahead: 205));
         Assert.True(Admit(ahead: 195));
     }
@@ -59,7 +59,7 @@ public sealed class BacklogTests
         var bestEffort = Arrive() with { Answers = null, Arrived = 0 };
 
         Assert.True(_backlog.Admit(bestEffort, ahead: 1000, _clock));
-        Assert.True(_backlog.Pass(bestEffort, others: 1000, _clock));
+        Assert.True(_backlog.Pass(bestEffort, waiting: 1000, running: 0, _clock));
     }
 
     [Fact]
@@ -67,10 +67,10 @@ public sealed class BacklogTests
     {
         Move(perSecond: 10, seconds: 40);
 
-        Assert.True(_backlog.Pass(Arrive(), others: 1000, _clock));
+        Assert.True(_backlog.Pass(Arrive(), waiting: 1000, running: 0, _clock));
         Assert.False(Admit(ahead: 1000));
-        Assert.False(_backlog.Pass(Arrive(), others: 230, _clock));
-        Assert.True(_backlog.Pass(Arrive(), others: 220, _clock));
+        Assert.False(_backlog.Pass(Arrive(), waiting: 230, running: 0, _clock));
+        Assert.True(_backlog.Pass(Arrive(), waiting: 220, running: 0, _clock));
     }
 
     [Fact]
@@ -79,8 +79,31 @@ public sealed class BacklogTests
         Move(perSecond: 100, seconds: 600);
         Move(perSecond: 10, seconds: 240);
 
-        Assert.True(Admit(ahead: 290));
-        Assert.False(Admit(ahead: 330));
+        Assert.True(Admit(ahead: 435));
+        Assert.False(Admit(ahead: 495));
+    }
+
+    [Fact]
+    public void Overload_ends_with_its_refusals_although_the_line_is_never_empty()
+    {
+        Move(perSecond: 10, seconds: 40);
+        Assert.False(Admit(ahead: 1000));
+        Assert.False(Admit(ahead: 250));
+
+        Move(perSecond: 10, seconds: 30);
+
+        Assert.True(Admit(ahead: 250));
+    }
+
+    [Theory]
+    [InlineData(4, true)]
+    [InlineData(3, false)]
+    public void Message_is_shed_if_a_call_takes_longer_than_it_has_left(int secondsLeft, bool passes)
+    {
+        Move(perSecond: 10, seconds: 40);
+        var old = Arrive() with { Arrived = _now - (Timeout - TimeSpan.FromSeconds(secondsLeft)).Ticks };
+
+        Assert.Equal(passes, _backlog.Pass(old, waiting: 1, running: 30, _clock));
     }
 
     private Arrival Arrive() => new(MessageMode.Reliable, Timeout, _now, new OwnAnswer());
@@ -98,7 +121,7 @@ public sealed class BacklogTests
         for (var i = 0; i < perSecond * seconds; i++)
         {
             Wait(1.0 / perSecond);
-            Assert.True(_backlog.Pass(Arrive(), others: 1, _clock));
+            Assert.True(_backlog.Pass(Arrive(), waiting: 1, running: 0, _clock));
         }
     }
 }
