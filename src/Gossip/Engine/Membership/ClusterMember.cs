@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Text.Json.Serialization;
@@ -59,6 +60,11 @@ public sealed record ClusterMember
     /// </summary>
     [JsonIgnore]
     public bool IsEndProven => Verdicts.IsEndProven(State, IsLifelineClosed);
+
+    /// <summary>Whether <see cref="IsEndProven"/> is true, and neither a proxy nor a firewall can have closed that connection.</summary>
+    [JsonIgnore]
+    [EditorBrowsable(EditorBrowsableState.Never)] // for Orleans' provider
+    public bool IsProofDirect => IsEndProven && WasLifelineDirect;
 
     /// <summary>
     /// A counter that only the member itself increments, for example to refute a suspicion (SWIM §4.2). Within one generation, a state with a higher

@@ -33,6 +33,6 @@ internal readonly record struct Sighting(MemberVerdict Verdict, bool IsDead, boo
     /// <inheritdoc cref="global::Gossip.ClusterMember.IsEndProven"/>
     public bool IsEndProven { get; init; }
 
-    /// <summary>Whether neither a proxy nor a firewall can have caused that proof.</summary>
+    /// <inheritdoc cref="global::Gossip.ClusterMember.IsProofDirect"/>
     public bool IsProofDirect { get; init; }
 }

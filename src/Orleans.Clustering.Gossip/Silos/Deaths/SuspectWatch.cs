@@ -153,7 +153,7 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
         return new(member.Verdict, IsDead: member.State == MemberState.Dead, MayReportSilence, hearsOthers)
         {
             IsEndProven = member.IsEndProven,
-            IsProofDirect = member.IsEndProven && member.WasLifelineDirect,
+            IsProofDirect = member.IsProofDirect,
         };
     }
 
