@@ -27,6 +27,9 @@ internal enum EngineEventKind
     /// <summary>Another process uses this node's identity at another address.</summary>
     IdentityConflict,
 
+    /// <summary>This node must give way to such a process. See <see cref="IdentityClaim"/>.</summary>
+    IdentityLost,
+
     /// <summary>A new node was refused because the member table is full.</summary>
     TableFull,
 

@@ -59,6 +59,8 @@ internal sealed record EngineOptions
     /// <summary>The maximum total size of the kept broadcasts, in bytes. Must be at least <see cref="BroadcastLimits.MinBytes"/>.</summary>
     public int MaxBroadcastBytes { get; init; } = BroadcastLimits.DefaultBytes;
 
+    public IdentityClaim Claim { get; init; } = new();
+
     public BroadcastCounters BroadcastCounters { get; init; } = new();
 
     public ProbeCounters ProbeCounters { get; init; } = new();

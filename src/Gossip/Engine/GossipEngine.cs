@@ -46,7 +46,7 @@ internal sealed class GossipEngine
         _window = new BroadcastWindow(options.BroadcastWindow.Ticks, options.MaxBroadcastBytes, options.BroadcastCounters);
         _repair = new BroadcastRepair(_context, _window, broadcastTiming);
         _introduction = new Introduction(_context);
-        _join = new JoinProtocol(_context, _rules, OnAdmitted);
+        _join = new JoinProtocol(_context, _rules, _detector, OnAdmitted);
         var former = new FormerMembers(_context, _join);
         _reconnector = new Reconnector(_context, _detector, former);
         _reaper = new Reaper(_context, former);

@@ -38,10 +38,11 @@ internal sealed class PacketHandler(
         }
 
         var body = packet[PacketHeader.Size..];
-        if (header.ClusterHash != context.Options.ClusterHash || !context.Options.Versions.Contains(header.Version) || header.Sender.Id == context.Self.Id)
+        var isReadable = header.ClusterHash == context.Options.ClusterHash && context.Options.Versions.Contains(header.Version);
+        if (!isReadable || header.Sender.Id == context.Self.Id || context.Options.Claim.LostTo is not null)
         {
-            // The sender belongs to another cluster, writes an unsupported version, or uses this node's id. Join messages are still handled, so that a
-            // refused node learns the reason.
+            // The sender belongs to another cluster, writes an unsupported version, or uses this node's id, or this node has lost that id. Join messages are
+            // still handled, so that a refused node learns the reason.
             Refused++;
             HandleJoinOnly(header, source, body);
             return;

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Gossip.Hosting;
 
 /// <summary>
-/// Reports whether the node takes part in the cluster. The result is unhealthy if the node is not running. It is degraded if the node has seeds but found
+/// Reports whether the node takes part in the cluster. The result is unhealthy if the node is not running. It is degraded if the node has other seeds but found
 /// no other member, if it or its messages do not reach an active Orleans silo, if its own UDP is blocked, or if its probes often go unanswered.
 /// </summary>
 /// <remarks>
@@ -37,7 +37,7 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
     {
         if (node.State != GossipNodeState.Running || node.RuntimeOrNull is not { } runtime)
         {
-            return context.Failed($"The gossip node is {node.State}.");
+            return context.Failed($"The gossip node is {node.State}. {node.FatalError?.Message}".TrimEnd());
         }
 
         if (node.IsHostAskedToStop)
@@ -112,6 +112,18 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
         }
     }
 
+    /// <summary>Whether the seeds lead only to this node, as with one replica. Dead members may be behind a cut, unless the seeds list all nodes.</summary>
+    private static async Task<bool> IsOnlyNodeAsync(NodeRuntime runtime, ClusterView view, CancellationToken cancellationToken)
+    {
+        if (runtime.AllNodes is null && view.InState(MemberState.Dead).Any())
+        {
+            return false;
+        }
+
+        var hasOthers = await runtime.Seeds.HasUnknownNodesAsync(includeUnresolved: true, cancellationToken).ConfigureAwait(false);
+        return !hasOthers && runtime.Seeds.Endpoints.Count > 0;
+    }
+
     /// <summary>Reads the configuration as well as the options, because a reload does not change the node's options.</summary>
     private string[] ReadConfiguredKeys() => configuration is { } current
         ? [.. node.Options.EncryptionKeys, .. KeySections.SelectMany(path => TextValue.SplitList(current.GetSection(path), commasOnly: true))]
@@ -164,7 +176,8 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
         }
 
         var summary = string.Create(CultureInfo.InvariantCulture, $"Members present: {present}.");
-        if (present == 1 && !node.Options.GuessesSeeds() && (!node.Options.HasSilosAsSeeds || node.Options.Client))
+        var expectsOthers = !node.Options.GuessesSeeds() && (!node.Options.HasSilosAsSeeds || node.Options.Client);
+        if (present == 1 && expectsOthers && !await IsOnlyNodeAsync(runtime, view, cancellationToken).ConfigureAwait(false))
         {
             return HealthCheckResult.Degraded("The node has seeds, but is the only member. See the log for the result of contacting each seed.", data: data);
         }

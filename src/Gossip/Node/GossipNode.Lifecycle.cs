@@ -55,6 +55,7 @@ public sealed partial class GossipNode
     /// None of the seeds' host names can be resolved (see <see cref="GossipOptions.SeedsMustResolve"/>).
     /// </exception>
     /// <exception cref="TableStoreException">The data directory of the table cannot be used (see <see cref="TableOptions.DataDirectory"/>).</exception>
+    /// <exception cref="GossipJoinException">The node may vote, and another running process has its identity.</exception>
     public static async Task<GossipNode> StartAsync(
         GossipOptions? options = null,
         ILoggerFactory? loggerFactory = null,
@@ -193,6 +194,7 @@ public sealed partial class GossipNode
     /// None of the seeds' host names can be resolved (see <see cref="GossipOptions.SeedsMustResolve"/>).
     /// </exception>
     /// <exception cref="TableStoreException">The data directory of the table cannot be used (see <see cref="TableOptions.DataDirectory"/>).</exception>
+    /// <exception cref="GossipJoinException">The node may vote, and another running process has its identity.</exception>
     /// <exception cref="GossipOptionsException">A file named in <see cref="GossipOptions.Tls"/> has become invalid since the node was created.</exception>
     /// <exception cref="GossipStateException">The node was already started.</exception>
     [OverloadResolutionPriority(-1)] // keeps GossipNode.StartAsync() a static call, as in version 0.1, even if the caller has a property named GossipNode
@@ -276,6 +278,7 @@ public sealed partial class GossipNode
         runtime.Add(Messages.Service, Topics, Streams.Service, new LifelineService(_context, Messages.Service.Silos, Messages.HostLink.OnDeathNotice));
         _context.Attach(runtime);
         TablePresence? presence = null;
+        Claimant? claimant = null;
         if (_options.Table is { } table)
         {
             var list = runtime.AllNodes is { } seeds ? new NodeListReader(_context, seeds, _options.Machine?.PortCheck ?? Vacancies.ConnectAsync) : null;
@@ -294,13 +297,19 @@ public sealed partial class GossipNode
                 runtime.Add(presence = new TablePresence(runtime, TableOrNull, settings, Time));
             }
 
+            var place = new NodePlace(_options.Machine?.Name ?? Environment.MachineName, plan.Advertised.ToString());
             if (directory is not null)
             {
-                runtime.Add(directory.FinishOpening(_context, TableOrNull));
+                runtime.Add(directory.FinishOpening(_context, TableOrNull, place));
+            }
+
+            if (settings.OffersVote || directory is not null)
+            {
+                claimant = new CopyGuard(directory?.Own, place, TableOrNull.Agreement).CreateClaimant(hasFixedSeeds: !NodeSetup.AddressMayChange(_options));
             }
         }
 
-        await runtime.StartAsync(NodeSetup.GetInitialFacts(_options, runtime.Identity.Name, directory), cancellationToken).ConfigureAwait(false);
+        await runtime.StartAsync(NodeSetup.GetInitialFacts(_options, runtime.Identity.Name, directory), claimant, cancellationToken).ConfigureAwait(false);
         await (presence?.PublishAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         var bound = _options.WebOnly ? "the web only" : runtime.Transport.LocalEndpoint.ToString();
         GossipLog.Started(Logger, Instance, bound, plan.Advertised.ToString(), _options.ClusterName);
@@ -318,7 +327,7 @@ public sealed partial class GossipNode
         using var lockTimeout = new CancellationTokenSource(_options.StopTimeout * LockShare, Time);
         using var lockWork = CancellationTokenSource.CreateLinkedTokenSource(lockTimeout.Token, cancellationToken);
         using var stopTimeout = new CancellationTokenSource(_options.StopTimeout, Time);
-        var shouldLeave = !hasLeft && runtime.PumpFailure is null;
+        var shouldLeave = !hasLeft && runtime.Failure is null;
         try
         {
             if (shouldLeave)

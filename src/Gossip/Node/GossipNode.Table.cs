@@ -99,7 +99,7 @@ public sealed partial class GossipNode
     internal NodeTable? TableOrNull { get; private set; }
 
     /// <summary>The error that stopped the node, or its voting on the table or lock store. Only a process restart fixes it. Null if there is none.</summary>
-    internal Exception? FatalError => RuntimeOrNull?.PumpFailure ?? TableOrNull?.Agreement.Failure ?? CoordinationOrNull?.Host?.Agreement.Failure;
+    internal Exception? FatalError => RuntimeOrNull?.Failure ?? TableOrNull?.Agreement.Failure ?? CoordinationOrNull?.Host?.Agreement.Failure;
 
     /// <summary>The error that keeps the node from writing to its data directory at present, or null.</summary>
     internal Exception? StoreError => TableOrNull?.Agreement.StoreError ?? CoordinationOrNull?.Host?.Agreement.StoreError;

@@ -136,7 +136,7 @@ internal static class NodeSetup
     private static NodeId NewRandomId(SeededRandom random) => new(new UInt128(random.NextUInt64(), random.NextUInt64()));
 
     /// <summary>Whether the seeds come from DNS names or providers. This suggests that node addresses change, as they do in containers.</summary>
-    private static bool AddressMayChange(GossipOptions options) =>
+    public static bool AddressMayChange(GossipOptions options) =>
         options.HasSeedProviders || options.Seeds.Any(static seed => GossipAddress.Parse(seed) is { IsService: true } or { Ip: null, Web: null });
 
     private static EngineOptions CreateEngineOptions(GossipOptions options, NodeIdentity identity, bool isSealed, ulong randomSeed, ILogger logger) => new()

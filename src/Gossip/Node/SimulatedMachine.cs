@@ -4,4 +4,7 @@ using Gossip.Registers;
 namespace Gossip.Node;
 
 /// <summary>What a simulation gives a node in place of the machine's clock, randomness, speed of disk, loopback interface and sockets.</summary>
-internal sealed record SimulatedMachine(TimeProvider Time, ulong RandomSeed, DiskDelay DiskDelay, ILoopback? Loopback = null, PortCheck? PortCheck = null);
+internal sealed record SimulatedMachine(TimeProvider Time, ulong RandomSeed, DiskDelay DiskDelay, ILoopback? Loopback = null, PortCheck? PortCheck = null)
+{
+    public string Name { get; init; } = "simulated";
+}

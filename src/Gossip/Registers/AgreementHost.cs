@@ -197,6 +197,9 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         }
     }
 
+    /// <inheritdoc cref="StoreWriter.MarkOutdated"/>
+    public void MarkOutdated() => _writer.MarkOutdated();
+
     public void Rejoin() => Pump.Post(static (engine, now) => engine.CancelShutdown(now));
 
     public async ValueTask DisposeAsync()

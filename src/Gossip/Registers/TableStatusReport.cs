@@ -29,7 +29,8 @@ internal static class TableStatusReport
     public static string DescribeUnavailability(AgreementEngine engine, AgreementSetup setup, long now)
     {
         const string addresses = "A client must reach the addresses that the members advertise. "
-            + "Behind published ports or NAT, set AdvertiseAddress on each member to its published address and port.";
+            + "Behind published ports or NAT, set AdvertiseAddress on each member to its published address and port. "
+            + "On machines with several networks, set AdvertiseNetwork.";
         if (!setup.IsClient)
         {
             return engine.DescribeUnavailability(now);

@@ -1,3 +1,4 @@
+using System.Net;
 using Gossip.Primitives;
 using Gossip.Transport;
 using Gossip.Wire;
@@ -88,4 +89,7 @@ internal interface IClientLinks
     /// Sends on the connection that a client used last. Returns false when the client has no connection, or when the connection's queue is full.
     /// </summary>
     bool TrySend(NodeInstance to, ReadOnlySpan<byte> packet);
+
+    /// <summary>Gets the remote addresses of a node's connections that have a socket, oldest first.</summary>
+    IReadOnlyList<IPAddress> AddressesOf(NodeInstance node) => [];
 }

@@ -60,6 +60,9 @@ internal sealed class NodeRuntime : IAsyncDisposable
 
     public SeedRetry Seeds { get; }
 
+    /// <summary>Null for a node that cannot vote. Such a node waits alone while another process has its id.</summary>
+    public IdentityGuard? Guard { get; private set; }
+
     public Feed<ClusterView> Views { get; }
 
     /// <summary>The features. They get events in this order. Those that are disposable end in the opposite order, while the network is still open.</summary>
@@ -77,8 +80,8 @@ internal sealed class NodeRuntime : IAsyncDisposable
     /// <summary>Fires when the node stops.</summary>
     public CancellationToken Stopped { get; }
 
-    /// <summary>The exception that ended the pump, or null.</summary>
-    public Exception? PumpFailure { get; private set; }
+    /// <summary>The exception that ended the pump, or that made the node give up its id. Otherwise null.</summary>
+    public Exception? Failure { get; private set; }
 
     /// <summary>Whether the pump or a service has work to do.</summary>
     public bool IsBusy => Pump.IsBusy || Services.Any(static service => service.IsBusy);
@@ -95,8 +98,14 @@ internal sealed class NodeRuntime : IAsyncDisposable
     public void Add(params ReadOnlySpan<INodeService> services) => Services = Services.AddRange(services);
 
     /// <summary>Starts the engine with the node's first tags and metadata, and begins to read the network.</summary>
-    public async Task StartAsync(IReadOnlyList<FactChange> facts, CancellationToken cancellationToken)
+    public async Task StartAsync(IReadOnlyList<FactChange> facts, Claimant? claimant, CancellationToken cancellationToken)
     {
+        if (claimant is not null)
+        {
+            _setup.Engine.Claim.Open(claimant.Store, claimant.Rank, SeededRandom.Mix(_setup.Engine.RandomSeed));
+            Guard = new IdentityGuard(_setup.Engine.Claim, claimant, Pump, _setup.Engine.Timing, _time);
+        }
+
         await Seeds.PollProvidersAsync(cancellationToken).ConfigureAwait(false);
         Pump.Start();
         _transport.Start(new PacketSwitch(Pump, _transport, Identity, Views, _report, Services));
@@ -109,10 +118,11 @@ internal sealed class NodeRuntime : IAsyncDisposable
             cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Tries the seeds once, starts the services, and keeps trying the seeds in the background.</summary>
+    /// <summary>Tries the seeds, starts the services, and keeps trying the seeds in the background.</summary>
     public async Task JoinSeedsAsync(bool seedsMustResolve, CancellationToken cancellationToken)
     {
-        var results = await Joiner.JoinAsync(Seeds.All, cancellationToken).ConfigureAwait(false);
+        var joining = Guard?.JoinAsync(Joiner, Seeds.All, cancellationToken) ?? Joiner.JoinAsync(Seeds.All, cancellationToken);
+        var results = await joining.ConfigureAwait(false);
         if (seedsMustResolve && results.Count > 0 && results.All(static result => result.Failure == JoinFailure.Unresolvable))
         {
             throw results[0].Error!;
@@ -240,6 +250,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
             GossipLog.VersionChanged(_logger, engine.Version, Identity.Versions);
         }
 
+        Guard?.OnViewChanged(engine);
         var view = ViewBuilder.Build(engine.Table, Views.Current.Version + 1);
         Views.Publish(view);
         _report.Members.OnViewChanged(view);
@@ -287,6 +298,11 @@ internal sealed class NodeRuntime : IAsyncDisposable
             case EngineEventKind.LeaveSettled:
                 _leaveSettled.TrySetResult();
                 break;
+            case EngineEventKind.IdentityLost when Guard?.OnLost() is { } error:
+                Failure = error;
+                GossipLog.GaveWay(_logger, error.Message);
+                _setup.OnFailed();
+                break;
             case EngineEventKind.GenerationOutdated:
                 RaiseGeneration(engineEvent.Generation);
                 break;
@@ -295,7 +311,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
 
     private void OnPumpFailed(Exception error)
     {
-        PumpFailure = error;
+        Failure = error;
         GossipLog.PumpFailed(_logger, error);
         ReleaseWaiters();
         _setup.OnFailed();

@@ -29,6 +29,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     private volatile OwnTable? _own;
     private volatile bool _areSeedsAway;
     private bool _hasHadSeeds;
+    private bool _hasHadMajority;
     private Task _lookups = Task.CompletedTask;
     private Task _providerPolls = Task.CompletedTask;
     private (ClusterView? View, Lineage Lineage, Configuration? Voters, IReadOnlyList<NodeEndpoint>? Seeds) _input;
@@ -57,6 +58,12 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
 
     private void Update(AgreementEngine engine, ClusterView view)
     {
+        if (!_hasHadMajority && engine.IsQuorate)
+        {
+            _hasHadMajority = true;
+            _runtime.Guard?.OnMajority();
+        }
+
         var seeds = _runtime.Seeds.Endpoints;
         if (engine.Lineage.IsNone || _input == (view, engine.Lineage, engine.Configuration, seeds) || _runtime.Stopped.IsCancellationRequested)
         {

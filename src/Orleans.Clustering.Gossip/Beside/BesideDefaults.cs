@@ -42,7 +42,11 @@ internal static class BesideDefaults
             return;
         }
 
-        if (options.BindAddress is null)
+        if (options.AdvertiseNetwork is not null)
+        {
+            options.BindAddress ??= GossipPorts.AddressOf(new IPEndPoint(IPAddress.Any, silo.SiloPort)); // the others still find it at Orleans' address
+        }
+        else if (options.BindAddress is null)
         {
             var advertised = new IPEndPoint(ip, silo.SiloPort);
             options.BindAddress = GossipPorts.AddressOf(silo.SiloListeningEndpoint ?? advertised);

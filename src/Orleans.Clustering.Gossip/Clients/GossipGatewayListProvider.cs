@@ -13,13 +13,18 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 /// <remarks>The methods with a cancellation token are virtual for the same reason as those of <see cref="GossipMembershipTable"/>.</remarks>
 internal partial class GossipGatewayListProvider(
-    GossipNode node, ClientNode client, IOptions<GossipClusteringOptions> options, IOptions<GatewayOptions> gateways, ILogger<GossipGatewayListProvider> logger)
-    : IGatewayListProvider
+    GossipNode node,
+    ClientNode client,
+    AddressWatch addresses,
+    IOptions<GossipClusteringOptions> options,
+    IOptions<GatewayOptions> gateways,
+    ILogger<GossipGatewayListProvider> logger) : IGatewayListProvider
 {
     /// <summary>The usual time in which gossip shows a client a new version of the table.</summary>
     private static readonly TimeSpan GossipDelay = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
+    private readonly GatewayCheck _check = new(node, addresses);
     private volatile TableReading? _reading;
     private volatile bool _isStale;
 
@@ -50,12 +55,20 @@ internal partial class GossipGatewayListProvider(
     public virtual async Task<IList<Uri>> GetGatewaysAsync(CancellationToken cancellationToken)
     {
         await client.StartAsync(cancellationToken).ConfigureAwait(false);
+        addresses.Start();
+        await RefreshAsync(cancellationToken).ConfigureAwait(false);
+        await _check.DemandReachableAsync([.. _reading?.Silos.Where(IsGateway) ?? []], cancellationToken).ConfigureAwait(false);
+        return LastGateways;
+    }
+
+    private async Task RefreshAsync(CancellationToken cancellationToken)
+    {
         try
         {
             var status = await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false);
             if (!_isStale && _reading?.IsCurrent(status.KnownVersion, node.View) == true)
             {
-                return LastGateways;
+                return;
             }
 
             var table = await node.Table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
@@ -78,8 +91,6 @@ internal partial class GossipGatewayListProvider(
                 LogKept(LastGateways.Count, e.Message);
             }
         }
-
-        return LastGateways;
     }
 
     private static bool IsGateway(MembershipEntry entry) => entry is { Status: SiloStatus.Active, ProxyPort: not 0 };

@@ -12,6 +12,8 @@ internal sealed class TableReading(int version, IReadOnlyList<MembershipEntry> s
 
     public IList<Uri> Gateways => gateways;
 
+    public IReadOnlyList<MembershipEntry> Silos => silos;
+
     public bool IsCurrent(int? announcedVersion, ClusterView view)
     {
         if (announcedVersion != version || gateways.Count == 0 || TimeProvider.System.GetElapsedTime(_readAt) >= LongestUse)

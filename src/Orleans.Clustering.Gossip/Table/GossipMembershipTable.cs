@@ -16,6 +16,7 @@ namespace Orleans.Clustering.Gossip;
 /// </remarks>
 internal partial class GossipMembershipTable(
     SiloNode silo,
+    AddressWatch addresses,
     IOptions<GossipClusteringOptions> options,
     IOptions<ClusterOptions> cluster,
     IOptions<ClusterMembershipOptions> membership,
@@ -233,7 +234,7 @@ internal partial class GossipMembershipTable(
         var headline = silo.IsStopping
             ? "The host stopped before the membership table could be used"
             : $"The membership table could not be used within {options.Value.InitializationTimeout}";
-        return $"{headline}. {seeds}; {found}. {lastError?.Message ?? "No node answered."}";
+        return $"{headline}. {seeds}; {found}. {lastError?.Message ?? "No node answered."}{addresses.Faults}";
     }
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "Waiting for the membership table. {Reason}")]

@@ -120,8 +120,10 @@ public class WireDocumentTests
 
     private static byte[] JoinBody(MessageKind kind)
     {
-        var reader = new WireReader(WireEncoding.Encode(kind, static (ref WireWriter writer, MessageKind kind) =>
-            Gossip.Engine.JoinMessage.Write(ref writer, kind, 1, default, 0, ProtocolVersions.First, "", null, new ClusterNames("a", "b"))));
+        var claim = new Gossip.Engine.IdentityClaim();
+        claim.Open(Guid.AllBitsSet, rank: 1, random: 1);
+        var reader = new WireReader(WireEncoding.Encode(kind, (ref WireWriter writer, MessageKind kind) =>
+            Gossip.Engine.JoinMessage.Write(ref writer, kind, 1, default, 0, ProtocolVersions.First, "", null, new ClusterNames("a", "b"), claim)));
         reader.Next();
         return reader.Bytes.ToArray();
     }
@@ -156,7 +158,7 @@ public class WireDocumentTests
             ("ProposalAnswer", ProposalFormat.Encode(new ProposalAnswer(change.Id, Verdict.Decided) { Findings = findings, Height = 1 })),
             ("CoordinationInquiry", new CoordinationInquiry(question, [new("a", IsLock: true)]).Encode()),
             ("ReadAnswer", answer.Encode()),
-            ("ReplicaNote", WireEncoding.Encode(new ReplicaNote("a", HasTable: true, 1, 1, IsVoter: true, "b", "c"), ReplicaNote.Write)),
+            ("ReplicaNote", WireEncoding.Encode(new ReplicaNote("a", HasTable: true, 1, 1, IsVoter: true, "b", "c", "d", "e"), ReplicaNote.Write)),
         ];
     }
 

@@ -43,6 +43,9 @@ internal sealed class Deployment
     /// <summary>The processes that outlive their deletion, and cannot find their replacements: they are cut off, or all have a bad list.</summary>
     public HashSet<NodeProcess> Stranded { get; } = [];
 
+    /// <summary>The machines that processes which start from now on have as seeds, beside those of the layout.</summary>
+    public List<int> FurtherSeeds { get; } = [];
+
     /// <summary>Whether the users rest, which makes a long time cheap.</summary>
     public bool IsIdle { get; set; }
 
@@ -94,6 +97,32 @@ internal sealed class Deployment
         Instances.Add(instance);
         return instance;
     }
+
+    /// <summary>Gets a new machine with a copy of an instance's disk. The platform does not know it.</summary>
+    public Instance Copy(Instance original)
+    {
+        var copy = new Instance(++_lastMachine, World.CreateDisk());
+        World.Note($"{original} is copied to {copy}");
+        original.Disk!.CopyTo(copy.Disk!);
+        return copy;
+    }
+
+    /// <summary>Starts a process that may have to give way to another one with its identity.</summary>
+    public NodeProcess StartTwin(Instance instance, string? nodeId = null)
+    {
+        instance.Process = Launch(instance.Machine, instance.Disk, isClient: false, nodeId);
+        instance.Process.MayBeRefused = true;
+        return instance.Process;
+    }
+
+    /// <summary>Gives an instance that is down a new address. It keeps its disk.</summary>
+    public void Move(Instance instance)
+    {
+        World.Network.Retire(instance.Machine);
+        instance.Machine = ++_lastMachine;
+    }
+
+    public Instance CreateMachine(bool hasDisk) => new(++_lastMachine, hasDisk ? World.CreateDisk() : null);
 
     /// <summary>Starts an instance again, unless it runs or is not wanted.</summary>
     public async Task StartAsync(Instance instance)
@@ -150,8 +179,7 @@ internal sealed class Deployment
         instance.Disk = instance.Disk is null ? null : World.CreateDisk();
         if (!IsSeed(instance))
         {
-            World.Network.Retire(instance.Machine);
-            instance.Machine = ++_lastMachine;
+            Move(instance);
         }
     }
 
@@ -202,10 +230,10 @@ internal sealed class Deployment
         }
     }
 
-    private NodeProcess Launch(int machine, SimulatedDisk? disk, bool isClient)
+    private NodeProcess Launch(int machine, SimulatedDisk? disk, bool isClient, string? nodeId = null)
     {
         World.Note($"n{machine} starts{(isClient ? " as a client" : disk is null ? "" : " with a disk")}");
-        var process = new NodeProcess(World, machine, disk, options => Configure(options, machine, isClient), isClient ? null : _addServices);
+        var process = new NodeProcess(World, machine, disk, ConfigureNode, isClient ? null : _addServices);
         Registers.Add(process);
         Messages.AddHandlers(process);
         foreach (var work in new[] { Store.CountAsync, Store.LockAsync, Messages.SendAsync, Messages.PublishOrSubscribeAsync })
@@ -214,6 +242,12 @@ internal sealed class Deployment
         }
 
         return process;
+
+        void ConfigureNode(GossipOptions options)
+        {
+            Configure(options, machine, isClient);
+            options.NodeId = nodeId ?? options.NodeId;
+        }
     }
 
     private void Configure(GossipOptions options, int machine, bool isClient)
@@ -228,7 +262,7 @@ internal sealed class Deployment
             options.Metadata["orleans.silo"] = $"{World.Network.AddressOf(machine).ToIPAddress()}:11111@1";
         }
 
-        foreach (var seed in Enumerable.Range(1, Layout.Seeds))
+        foreach (var seed in Enumerable.Range(1, Layout.Seeds).Concat(FurtherSeeds))
         {
             options.Seeds.Add($"{World.Network.AddressOf(seed)}");
         }

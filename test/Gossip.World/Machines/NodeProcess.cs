@@ -31,7 +31,10 @@ internal sealed class NodeProcess : IHostLifetime
                 world.Random.NextUInt64(),
                 (store, isOpening) => disk!.WaitAsync(store, isOpening, Time, _crashed.Token),
                 _transport,
-                (port, token) => world.Network.CheckPortAsync(_transport, port, token));
+                (port, token) => world.Network.CheckPortAsync(_transport, port, token))
+            {
+                Name = $"n{machine}",
+            };
             configure(options);
             options.Table?.DataDirectory = disk?.Folder;
             (_transport.StreamOnly, _transport.Listens) = (options.TcpOnly || options.Client, !options.Client);
@@ -61,6 +64,12 @@ internal sealed class NodeProcess : IHostLifetime
 
     /// <summary>When the host's start returned, or null.</summary>
     public TimeSpan? RunningSince { get; private set; }
+
+    /// <summary>Whether the start may fail, as that of a copy does. Otherwise a failure ends the run.</summary>
+    public bool MayBeRefused { get; set; }
+
+    /// <summary>Why the start has failed, or null.</summary>
+    public GossipException? Refusal { get; private set; }
 
     /// <summary>Whether the process has crashed or has been asked to stop.</summary>
     public bool IsEnding => _mustEnd.Task.IsCompleted;
@@ -113,6 +122,12 @@ internal sealed class NodeProcess : IHostLifetime
         catch (Exception) when (HasCrashed)
         {
             // A real process would not have got so far.
+        }
+        catch (GossipException e) when (MayBeRefused && RunningSince is null)
+        {
+            Refusal = e;
+            _world.Log($"{this}", $"does not start: {e.Message}");
+            _mustEnd.TrySetResult();
         }
 
         await Node.StopAsync(_crashed.Token);

@@ -69,6 +69,17 @@ internal sealed class SimulatedDisk(SeededRandom random)
         return Path.GetDirectoryName(path);
     }
 
+    /// <summary>Copies the files as they are now, as a snapshot of the machine does.</summary>
+    public void CopyTo(SimulatedDisk copy)
+    {
+        foreach (var file in Directory.GetFiles(Folder, "*", SearchOption.AllDirectories))
+        {
+            var target = Path.Combine(copy.Folder, Path.GetRelativePath(Folder, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+            File.WriteAllBytes(target, new FileInfo(file).Length == 0 ? [] : File.ReadAllBytes(file)); // the locked files are empty
+        }
+    }
+
     public void Delete()
     {
         if (Directory.Exists(Folder))

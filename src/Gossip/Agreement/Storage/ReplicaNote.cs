@@ -13,6 +13,8 @@ namespace Gossip.Agreement;
 /// <param name="IsVoter">Whether the directory votes in that epoch.</param>
 /// <param name="FormerClusterName">The first cluster name under which the directory voted, if the cluster has another name now.</param>
 /// <param name="VoterNames">The names of the table's voters, as a <see cref="Primitives.NameList"/>.</param>
+/// <param name="Machine">The name of the machine that used the directory last, or empty.</param>
+/// <param name="Advertised">The address that its node advertised, or empty.</param>
 [WireMessage]
 internal sealed partial record ReplicaNote(
     [Field(1, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string Address,
@@ -21,7 +23,9 @@ internal sealed partial record ReplicaNote(
     [Field(4)] long Epoch,
     [Field(5)] bool IsVoter,
     [Field(6, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string FormerClusterName,
-    [Field(7, MaxBytes = Configuration.MaxAcceptors * StoreLabel.MaxTextBytes, IsOptional = true)] string VoterNames = "")
+    [Field(7, MaxBytes = Configuration.MaxAcceptors * StoreLabel.MaxTextBytes, IsOptional = true)] string VoterNames = "",
+    [Field(8, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string Machine = "",
+    [Field(9, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string Advertised = "")
 {
     private const string FileName = "replica";
 

@@ -67,6 +67,7 @@ internal static partial class GossipConfiguration
         section.Text(nameof(options.NodeId), value => options.NodeId = value);
         section.Text(nameof(options.BindAddress), value => options.BindAddress = value);
         section.Text(nameof(options.AdvertiseAddress), value => options.AdvertiseAddress = value);
+        section.Text(nameof(options.AdvertiseNetwork), value => options.AdvertiseNetwork = value);
         section.Flag(nameof(options.Client), value => options.Client = value);
         section.List(nameof(options.Seeds), options.Seeds);
         section.Text(nameof(options.SeedsFile), value => options.SeedsFile = value);

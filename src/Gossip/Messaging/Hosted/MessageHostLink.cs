@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Net;
 using Gossip.Codecs;
 using Gossip.Messaging;
 using Gossip.Runtime;
@@ -67,6 +68,13 @@ public sealed class MessageHostLink
     {
         ArgumentNullException.ThrowIfNull(member);
         return SiloNames.Read(member);
+    }
+
+    /// <summary>Gets the addresses at the other end of this node's open connections with a member.</summary>
+    public IReadOnlyList<IPAddress> ConnectedAddressesOf(ClusterMember member)
+    {
+        ArgumentNullException.ThrowIfNull(member);
+        return _node.State == GossipNodeState.Running ? _node.Clients.AddressesOf(member.Instance) : [];
     }
 
     /// <summary>Gossips the name that Orleans has for this node's silo, unless it is blank or longer than 128 bytes.</summary>

@@ -56,8 +56,7 @@ internal sealed class AddressPlan(
             }
 
             var addresses = options.Client || options.WebOnly ? OwnAddress.None
-                : await OwnAddress.ResolveAsync(options, new SeedResolver(), seedResolver, OwnAddress.GetMachineAddresses, cancellationToken)
-                    .ConfigureAwait(false);
+                : await OwnAddress.ResolveAsync(options, new SeedResolver(), seedResolver, FindCandidates, cancellationToken).ConfigureAwait(false);
             transport = options.BindAddress is null && !options.Client && !options.WebOnly ? BindLoopback(options, dialer, gate, tls, time)
                 : SocketTransport.Bind(CreateTransportOptions(options, dialer, gate, tls, time, addresses.Bind));
             var advertised = addresses.GetAdvertised(transport.LocalEndpoint.Port);
@@ -78,6 +77,8 @@ internal sealed class AddressPlan(
 
             throw;
         }
+
+        IEnumerable<IPAddress> FindCandidates() => OwnAddress.FindCandidates(options, MachineAddresses.Read());
     }
 
     /// <summary>Disposes the resources that outgoing web connections share. Call it after the transport is disposed.</summary>

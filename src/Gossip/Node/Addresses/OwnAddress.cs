@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Gossip.Discovery;
 using Gossip.Primitives;
@@ -57,17 +56,20 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
     /// <summary>Gets the advertised address for a bound port.</summary>
     public NodeEndpoint GetAdvertised(ushort port) => Advertised.Port == 0 ? Advertised with { Port = port } : Advertised;
 
-    /// <summary>
-    /// Gets the addresses of this machine. Interfaces with a gateway come first, because the virtual interfaces of container engines and hypervisors have
-    /// no gateway.
-    /// </summary>
-    public static IEnumerable<IPAddress> GetMachineAddresses() => NetworkInterface.GetAllNetworkInterfaces()
-        .Where(nic => nic.OperationalStatus == OperationalStatus.Up && nic.NetworkInterfaceType != NetworkInterfaceType.Loopback)
-        .Select(nic => nic.GetIPProperties())
-        .OrderByDescending(ip => ip.GatewayAddresses.Any(gateway => NodeEndpoint.From(gateway.Address, 0) is { IsUnspecified: false }))
-        .SelectMany(ip => ip.UnicastAddresses)
-        .Select(unicast => unicast.Address)
-        .Where(IsReachable);
+    /// <summary>Gets the addresses of a machine that its node may advertise, most likely first.</summary>
+    /// <exception cref="GossipAddressException">The machine has no address in <see cref="GossipOptions.AdvertiseNetwork"/>.</exception>
+    public static IEnumerable<IPAddress> FindCandidates(GossipOptions options, MachineAddresses machine)
+    {
+        if (new AddressRule(options, machine, AddressRule.NumericSeedsOf(options)).Choose() is { } chosen)
+        {
+            return [chosen];
+        }
+
+        List<IPAddress> all = [.. machine.Cards.Select(static card => card.Address)];
+        return options.AdvertiseNetwork is null ? all : throw new GossipAddressException(
+            $"This machine has no address in AdvertiseNetwork '{options.AdvertiseNetwork}'. Its addresses are: {string.Join(", ", all)}. "
+            + "Correct the option, or start the node after that network is up.");
+    }
 
     private static async Task<NodeEndpoint> ResolveBindAsync(
         GossipOptions options, SeedResolver resolver, SeedResolver seedResolver, CancellationToken cancellationToken)
@@ -156,11 +158,6 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
         : getMachineAddresses().OrderBy(ip => bind.IsIpv4 && ip.AddressFamily == AddressFamily.InterNetworkV6)
             .Select(static ip => (NodeEndpoint?)NodeEndpoint.From(ip, 0))
             .FirstOrDefault();
-
-    private static bool IsReachable(IPAddress ip) =>
-        !IPAddress.IsLoopback(ip)
-        && !ip.IsIPv6LinkLocal
-        && !(ip.AddressFamily == AddressFamily.InterNetwork && ip.GetAddressBytes() is [169, 254, ..]); // link-local (RFC 3927)
 
     private static string Family(in NodeEndpoint endpoint) => endpoint.IsIpv4 ? "IPv4" : "IPv6";
 }

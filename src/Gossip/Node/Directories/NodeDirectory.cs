@@ -74,12 +74,14 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
 
     /// <summary>Writes the note for this run, and lets other nodes choose. Call it when the table's store is open.</summary>
     /// <exception cref="TableStoreException">The directory cannot be written.</exception>
-    public ReplicaKeeper FinishOpening(INodeContext node, NodeTable table)
+    public ReplicaKeeper FinishOpening(INodeContext node, NodeTable table, NodePlace place)
     {
         var note = own.Note ?? ReplicaNote.Assumed with { HasTable = table.IsRestored, IsVoter = table.IsRestored };
         note = note with
         {
             Address = StoreOwner.GetFixedAddress(options),
+            Machine = place.Machine,
+            Advertised = place.Advertised,
 
             // A node that creates a table alone waits for no other node. So it counts as having one before the next replica looks.
             HasTable = (note.HasTable && table.IsRestored) || CreatesTableAlone(table.Agreement.Setup),

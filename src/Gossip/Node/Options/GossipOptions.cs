@@ -60,10 +60,17 @@ public class GossipOptions
 
     /// <summary>
     /// The address that other nodes dial, if it differs from the bind address, as in containers and behind NAT. If the port is missing or 0, the bound port
-    /// is used. Default: null, which advertises the bind address. If the node binds all addresses, it instead advertises the machine's first non-loopback
-    /// address.
+    /// is used. Default: null, which advertises the bind address. If the node binds all addresses, it instead advertises one of the machine's (see
+    /// <see cref="AdvertiseNetwork"/>).
     /// </summary>
     public string? AdvertiseAddress { get; set; }
+
+    /// <summary>
+    /// The network in which the node advertises the machine's address, such as <c>10.9.0.0/24</c>. Machines with several network cards can so share one
+    /// configuration. It applies if the node binds all addresses and has no <see cref="AdvertiseAddress"/>. A silo without a database gives Orleans the same
+    /// address. Default: null, which takes the card that leads to the seeds where that is safe, and otherwise the first card with a gateway.
+    /// </summary>
+    public string? AdvertiseNetwork { get; set; }
 
     /// <summary>Whether the node is a client, which uses the cluster without being a member. Default: false.</summary>
     /// <remarks>

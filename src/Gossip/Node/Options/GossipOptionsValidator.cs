@@ -129,6 +129,15 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
     {
         var bind = CheckAddress(nameof(options.BindAddress), options.BindAddress, GossipAddress.ParseBind, failures);
         CheckAddress(nameof(options.AdvertiseAddress), options.AdvertiseAddress, GossipAddress.ParseAdvertised, failures);
+        if (options.AdvertiseNetwork is { } network)
+        {
+            Require(IPNetwork.TryParse(network.Trim(), out _), failures,
+                $"{nameof(options.AdvertiseNetwork)} is '{network}', which is not a network: write it as 10.9.0.0/24 or fd00::/64.");
+            Require(options.BindAddress is not null || options.Client || options.WebOnly, failures,
+                $"{nameof(options.AdvertiseNetwork)} is set, but the node listens only on loopback: "
+                + $"set {nameof(options.BindAddress)} to 0.0.0.0:{GossipAddress.DefaultPort}.");
+        }
+
         foreach (var seed in options.Seeds)
         {
             if (seed is null)

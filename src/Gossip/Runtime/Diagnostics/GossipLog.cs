@@ -57,6 +57,9 @@ internal static partial class GossipLog
     [LoggerMessage(13, LogLevel.Critical, "The node stopped because of an internal error. Restart it, and please report the error.")]
     public static partial void PumpFailed(ILogger logger, Exception error);
 
+    [LoggerMessage(602, LogLevel.Error, "The node stops. {Reason}")]
+    public static partial void GaveWay(ILogger logger, string reason);
+
     [LoggerMessage(
         14, LogLevel.Error, "GossipOptions.AcceptApplicationVersion threw for version '{Version}', so the new node was refused. Correct that function.")]
     public static partial void VersionCheckFailed(ILogger logger, string version, Exception error);

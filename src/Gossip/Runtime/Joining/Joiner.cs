@@ -134,6 +134,7 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
             JoinStatus.StaleGeneration => (JoinFailure.StaleGeneration,
                 "the cluster knows a later generation of this node, because this node's clock went back. The node raises its generation and retries."),
             JoinStatus.Full => (JoinFailure.Full, "the member table of the node there is full. Raise MaxMembers on every node."),
+            JoinStatus.NotReady when reason is not null => (JoinFailure.NotReady, $"{reason}. This node retries."),
             JoinStatus.NotReady => (JoinFailure.NotReady,
                 "the node there has not joined its own cluster yet, so it cannot tell whether all members support this node's protocol. This node retries."),
             JoinStatus.KeyMismatch => (JoinFailure.KeyMismatch, reason ?? ClusterInquiry.Unexplained),

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Transport;
@@ -58,6 +59,12 @@ internal sealed class PumpLinks(ITransport transport) : IClientLinks
 
     /// <summary>Gets the other side's socket of a node's connection, or the default value.</summary>
     public NodeEndpoint FindAddress(NodeId id) => _latestByNode.TryGetValue(id, out var latest) ? latest.Connection.RemoteEndpoint : default;
+
+    public IReadOnlyList<IPAddress> AddressesOf(NodeInstance node) =>
+    [
+        .. _connections.Where(pair => pair.Value.Peer == node).OrderBy(static pair => pair.Key).Select(static pair => pair.Value.Connection.RemoteEndpoint)
+            .Where(static remote => remote.HasSocket).Select(static remote => remote.ToIPAddress()).Distinct(),
+    ];
 
     public NodeInstance? Find(NodeId id) => _latestByNode.TryGetValue(id, out var latest) ? latest.Peer : null;
 

@@ -126,7 +126,8 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
         {
             throw new GossipClusteringException(
                 $"Another silo runs at this silo's address, {Silo!.Endpoint}. Its gossip node is at {FindOtherSiloAtSameAddress()?.Address}. "
-                + "Give each silo its own address, with ConfigureEndpoints(advertisedIP, siloPort, gatewayPort) or in section Orleans:Endpoints.");
+                + "Give each silo its own address, with ConfigureEndpoints(advertisedIP, siloPort, gatewayPort) or in section Orleans:Endpoints. "
+                + $"If all machines have that address, as on Docker's bridge, set {nameof(GossipOptions.AdvertiseNetwork)} to the network that they share.");
         }
     }
 
@@ -164,6 +165,14 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
         {
             _options.Metadata[SiloMetadata.AddressKey] = SiloRow.KeyOf(Silo);
             _options.Metadata[SiloMetadata.PausedKey] = SiloMetadata.Starting; // until HandlerLifecycle deletes it
+            _services.GetRequiredService<SharedAddress>().Complete(_options, Silo.Endpoint.Address);
+        }
+
+        if (Silo is not null && !_table.IsBeside)
+        {
+            var addresses = _services.GetRequiredService<AddressWatch>();
+            addresses.ChecksSiloPorts = true; // until JoinFailureNotice has seen the join end
+            addresses.Start();
         }
 
         if (Silo is not null && _table.ReplacesAnother)

@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 [Real]
-public sealed class PumpFailureTests
+public sealed class FailureTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 

@@ -113,6 +113,20 @@ internal sealed class FailureDetector
         _context.Packets.AllowBypass(member);
     }
 
+    /// <summary>Probes a member whose id another process claims. That process waits for the result, so a long <c>SilenceTimeout</c> does not apply.</summary>
+    public void OnContested(Member member)
+    {
+        StartProbe(member);
+        var latest = _context.Now.Ticks + _context.Awareness.Scale(_context.Timing.ProbeInterval);
+        foreach (var probe in _probes)
+        {
+            if (probe.Target == member)
+            {
+                probe.Deadline = Math.Min(probe.Deadline, latest);
+            }
+        }
+    }
+
     /// <summary>
     /// Sends a ping that is not tracked as a probe, and so cannot time out. The ping tells a member that it was declared dead. If the member is still running,
     /// it can then refute that.

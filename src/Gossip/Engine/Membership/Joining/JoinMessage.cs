@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Engine;
@@ -15,7 +16,7 @@ internal readonly ref partial struct JoinMessage
     /// The maximum size of a packet with a join message, in bytes. It allows for the names, the longest application version and the longest web address.
     /// The configured datagram size is not used as the limit, because it may be too small for such a packet.
     /// </summary>
-    public const int MaxPacketSize = 1024;
+    public const int MaxPacketSize = 1056;
 
     [Field(1, IsSigned = true)]
     public long Token { get; private init; }
@@ -29,6 +30,14 @@ internal readonly ref partial struct JoinMessage
     /// <summary>If the status is <see cref="JoinStatus.StaleGeneration"/>, the later generation of the joining node that the cluster knows.</summary>
     [Field(7)]
     public ulong Generation { get; private init; }
+
+    /// <inheritdoc cref="IdentityClaim.Store"/>
+    [Field(9)]
+    public Guid Store { get; private init; }
+
+    /// <inheritdoc cref="IdentityClaim.Precedence"/>
+    [Field(10)]
+    public ulong Precedence { get; private init; }
 
     /// <summary>
     /// The protocol versions that the sender and all its known members can read. The numbers need no validation: at worst they form an empty range, and the
@@ -60,7 +69,8 @@ internal readonly ref partial struct JoinMessage
         ProtocolVersions versions,
         string applicationVersion,
         in MemberStatement? self,
-        ClusterNames? names = null)
+        ClusterNames? names = null,
+        IdentityClaim? claim = null)
     {
         var message = new JoinMessage
         {
@@ -72,6 +82,8 @@ internal readonly ref partial struct JoinMessage
             ApplicationVersion = applicationVersion,
             EncodedStatement = self is { } statement ? WireEncoding.Encode(statement, MemberStatement.Write) : null,
             EncodedNames = names?.Encode(),
+            Store = claim?.Store ?? default,
+            Precedence = claim?.Precedence ?? 0,
         };
         Write(ref writer, (int)kind, message);
     }
@@ -79,4 +91,8 @@ internal readonly ref partial struct JoinMessage
     /// <summary>Reads the sender's statement about its own state. Returns false if the statement is missing, malformed or about another node.</summary>
     public bool TryReadStatement(NodeInstance sender, out MemberStatement statement) =>
         MemberStatement.TryRead(EncodedStatement, out statement) && statement.Subject == sender;
+
+    /// <summary>If the status is <see cref="JoinStatus.DuplicateId"/>, gets the address of the process that has the id. Older hosts do not name it.</summary>
+    public NodeEndpoint? FindHolderOf(NodeId id) =>
+        MemberStatement.TryRead(EncodedStatement, out var statement) && statement.Subject.Id == id ? statement.Endpoint : null;
 }

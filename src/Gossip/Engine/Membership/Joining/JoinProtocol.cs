@@ -11,9 +11,12 @@ namespace Gossip.Engine;
 /// No member adds the newcomer to its table until the newcomer presents itself. A node that abandons its join, or floods a host with requests, therefore
 /// leaves nothing behind.
 /// </remarks>
-internal sealed class JoinProtocol(EngineContext context, MembershipRules rules, Action<NodeInstance, NodeEndpoint> onAdmitted)
+internal sealed class JoinProtocol(EngineContext context, MembershipRules rules, FailureDetector detector, Action<NodeInstance, NodeEndpoint> onAdmitted)
 {
     private const int MaxPending = 4096;
+
+    /// <summary>The token of the join through which a refused node asks the holder of its id. No caller waits for it.</summary>
+    private const long HolderToken = long.MinValue + 1;
 
     private readonly Dictionary<long, Pending> _pending = [];
 
@@ -37,6 +40,8 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         }
     }
 
+    private IdentityClaim Claim => context.Options.Claim;
+
     /// <summary>Gets the reason why this node refuses a newcomer of another cluster.</summary>
     /// <param name="difference">How the names differ, or null if the newcomer has not sent its names.</param>
     public static string DescribeOtherCluster(string? difference) => $"it belongs to another cluster{(difference is null ? "" : $": {difference}")}. "
@@ -45,6 +50,12 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
     /// <summary>Asks the node at an endpoint to accept this node. An event with the same token reports the result.</summary>
     public void Join(in NodeEndpoint endpoint, long token)
     {
+        if (Claim.LostTo is not null)
+        {
+            Complete(token, endpoint, JoinStatus.DuplicateId, default);
+            return;
+        }
+
         if (_pending.Count >= MaxPending)
         {
             Complete(token, endpoint, JoinStatus.Full, default);
@@ -63,7 +74,8 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             context.Versions,
             context.Options.ApplicationVersion,
             CreateOwnStatement(),
-            context.Options.Names);
+            context.Options.Names,
+            Claim);
         if (!mayMerge)
         {
             context.Guard.WriteMark(ref writer);
@@ -116,9 +128,10 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
 
         var (knownGeneration, reason) = (0UL, default(string));
         var status = hasOtherTable ? JoinStatus.OtherTable : Decide(request, statement, header, out knownGeneration, out reason);
+        MemberStatement? described = status == JoinStatus.Accepted ? CreateOwnStatement() : null;
         if (status == JoinStatus.DuplicateId)
         {
-            ReportIdentityConflict(statement);
+            described = OnDuplicate(request, statement);
         }
         else if (reason is not null && !(statement.IsClient && header.ClusterHash != context.Options.ClusterHash))
         {
@@ -139,8 +152,9 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             knownGeneration,
             context.Versions,
             context.Options.ApplicationVersion,
-            status == JoinStatus.Accepted ? CreateOwnStatement() : null,
-            status == JoinStatus.ClusterMismatch && request.Names is not null ? context.Options.Names : null); // no more bytes than the request had
+            described,
+            status == JoinStatus.ClusterMismatch && request.Names is not null ? context.Options.Names : null, // no more bytes than the request had
+            status == JoinStatus.DuplicateId ? Claim : null);
         context.Packets.Reply(ref writer, source, null);
     }
 
@@ -172,17 +186,24 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
                 return false;
             }
 
-            context.NarrowVersions(reply.Versions);
-            rules.Apply(statement, header.Sender.Id);
-            if (!context.Options.IsClient)
+            if (!context.Options.IsClient && FindLivingTwinOf(statement) is { } twin)
             {
-                SendOwnState(pending.Endpoint);
+                detector.OnContested(twin);
+                status = JoinStatus.NotReady;
+                reason = $"the node there has the identity of the member at {twin.Endpoint}. It is accepted if that member has ended";
             }
-
-            onAdmitted(header.Sender, pending.Endpoint);
+            else
+            {
+                Enter(reply, statement, pending.Endpoint);
+            }
         }
 
         _pending.Remove(reply.Token);
+        if (status == JoinStatus.DuplicateId)
+        {
+            OnRefusedAsDuplicate(reply, header, pending.Endpoint);
+        }
+
         if (status == JoinStatus.StaleGeneration && reply.Generation < MemberStatement.MaxGeneration)
         {
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.GenerationOutdated) { Generation = reply.Generation, Endpoint = pending.Endpoint });
@@ -191,6 +212,49 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         Complete(reply.Token, pending.Endpoint, status, header.Sender, reason);
         return status == JoinStatus.Accepted;
     }
+
+    private void Enter(in JoinMessage reply, in MemberStatement host, in NodeEndpoint endpoint)
+    {
+        context.NarrowVersions(reply.Versions);
+        rules.Apply(host, host.Subject.Id);
+        if (!context.Options.IsClient)
+        {
+            SendOwnState(endpoint);
+        }
+
+        onAdmitted(host.Subject, endpoint);
+    }
+
+    /// <summary>Only the holder's own answer shows that it runs. Another member may not have noticed its crash yet.</summary>
+    private void OnRefusedAsDuplicate(in JoinMessage reply, in PacketHeader header, in NodeEndpoint host)
+    {
+        if (header.Sender.Id == context.Self.Id)
+        {
+            OnTwin(reply, host);
+        }
+        else if (Claim.IsOpen && reply.Token != HolderToken && !_pending.ContainsKey(HolderToken) && reply.FindHolderOf(context.Self.Id) is { } holder)
+        {
+            Join(holder, HolderToken);
+        }
+    }
+
+    private void OnTwin(in JoinMessage message, in NodeEndpoint endpoint)
+    {
+        if (Claim.OnTwin(new Twin(endpoint, message.Store, message.Precedence)))
+        {
+            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityLost));
+            Stop(); // no other seed may accept this node now
+        }
+    }
+
+    /// <summary>Finds a member that is alive at another address under the same id. The subject is then a second process, and no restart.</summary>
+    private Member? FindLivingTwinOf(in MemberStatement statement) =>
+        context.Table.TryFind(statement.Subject.Id, out var known)
+        && known.State == MemberState.Alive
+        && known.Endpoint != statement.Endpoint
+        && known.Instance.Generation < statement.Subject.Generation
+            ? known
+            : null;
 
     private JoinStatus Decide(in JoinMessage request, in MemberStatement statement, in PacketHeader header, out ulong knownGeneration, out string? reason)
     {
@@ -216,7 +280,13 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
 
         if (header.Sender.Id == context.Self.Id)
         {
-            return header.Sender == context.Self.Instance ? JoinStatus.Self : JoinStatus.DuplicateId;
+            var isSelf = header.Sender == context.Self.Instance && statement.Endpoint == context.Self.Endpoint; // copies can start in one millisecond
+            return isSelf ? JoinStatus.Self : JoinStatus.DuplicateId;
+        }
+
+        if (Claim.LostTo is not null)
+        {
+            return JoinStatus.NotReady;
         }
 
         if (!context.Table.TryFind(header.Sender.Id, out var known))
@@ -236,10 +306,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             return JoinStatus.StaleGeneration;
         }
 
-        // If the known process is still alive at another address, this is a second process with the same identity, not a restart.
-        return known.State == MemberState.Alive && known.Endpoint != statement.Endpoint && known.Instance != header.Sender
-            ? JoinStatus.DuplicateId
-            : JoinStatus.Accepted;
+        return FindLivingTwinOf(statement) is null ? JoinStatus.Accepted : JoinStatus.DuplicateId;
     }
 
     /// <summary>Reserves a slot in the member table until the newcomer presents itself or the join times out. Returns false if no slot is free.</summary>
@@ -269,20 +336,23 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
 
     /// <summary>
     /// Notifies the process that already uses an identity that a second process claims it. Both processes then log the conflict, because an operator may
-    /// look in either log.
+    /// look in either log. Returns the statement of that holder, unless it is this node.
     /// </summary>
-    private void ReportIdentityConflict(in MemberStatement duplicate)
+    private MemberStatement? OnDuplicate(in JoinMessage request, in MemberStatement duplicate)
     {
         if (duplicate.Subject.Id == context.Self.Id)
         {
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityConflict) { Subject = duplicate.Subject, Endpoint = duplicate.Endpoint });
+            OnTwin(request, duplicate.Endpoint);
+            return null;
         }
-        else if (context.Table.TryFind(duplicate.Subject.Id, out var holder))
-        {
-            var writer = context.Packets.BeginDatagram();
-            duplicate.Write(ref writer);
-            context.Packets.SendTo(ref writer, holder);
-        }
+
+        var holder = FindLivingTwinOf(duplicate)!;
+        var writer = context.Packets.BeginDatagram();
+        duplicate.Write(ref writer);
+        context.Packets.SendTo(ref writer, holder);
+        detector.OnContested(holder);
+        return holder.ToStatement(context.Now.Ticks, history: false);
     }
 
     /// <summary>Gets the reason why this node refuses the other one, or null if the two are compatible.</summary>

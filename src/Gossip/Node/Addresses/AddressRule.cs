@@ -1,0 +1,76 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Gossip.Node;
+
+/// <summary>The address that Orleans has for a silo.</summary>
+/// <param name="Address">The address.</param>
+/// <param name="IsGiven">Whether the application has chosen it.</param>
+internal sealed record OrleansAddress(IPAddress Address, bool IsGiven);
+
+/// <summary>
+/// Chooses the address of a node that listens on all addresses, and has no <see cref="GossipOptions.AdvertiseAddress"/>. Pure. The provider compiles this file
+/// too, so it uses only the public API.
+/// </summary>
+/// <remarks>
+/// Up to version 0.6, a node took its first card, and Orleans the lowest address. Clients may reach only those. So the card that leads to the seeds is taken
+/// only if all clients of a working cluster reach it anyway.
+/// </remarks>
+internal sealed class AddressRule(GossipOptions options, MachineAddresses machine, IEnumerable<IPAddress> seeds)
+{
+    private readonly List<IPAddress> _seeds = [.. seeds.Where(static seed => !IPAddress.IsLoopback(seed))];
+
+    /// <summary>The card that leads to the seeds, or null. A seed that is an address of this machine names its card best.</summary>
+    public Card? TowardsSeeds =>
+        _seeds.Select(machine.Find).FirstOrDefault(static card => card is not null)
+        ?? _seeds.Select(seed => machine.Find(machine.SourceFor(seed))).FirstOrDefault(static card => card is not null);
+
+    private Card? FirstCard
+    {
+        get
+        {
+            var prefersIpv4 = BindOf(options)?.AddressFamily == AddressFamily.InterNetwork;
+            return machine.Cards.OrderBy(card => prefersIpv4 && card.Address.AddressFamily != AddressFamily.InterNetwork).FirstOrDefault();
+        }
+    }
+
+    /// <summary>Such seeds create the table only if they advertise their listed addresses, which each client must then reach.</summary>
+    private bool SeedsCreateTable => options is { SeedsListAllNodes: false, Table: { Votes: true, Founding: TableFounding.Seeds, InitialNodes: 0 } };
+
+    public static bool AppliesTo(GossipOptions options) =>
+        options.AdvertiseAddress is null && BindOf(options) is { } bind && MachineAddresses.IsUnspecified(bind);
+
+    /// <summary>Gets the seeds that are IP addresses.</summary>
+    public static IEnumerable<IPAddress> NumericSeedsOf(GossipOptions options) =>
+        options.Seeds.Select(HostOf).Select(static host => IPAddress.TryParse(host, out var address) ? address : null).OfType<IPAddress>();
+
+    /// <summary>Gets the host of a valid address with any port, or null. <see cref="GossipAddress"/> alone rejects port 0.</summary>
+    public static string? HostOf(string? text)
+    {
+        var dialled = text is [.. var host, ':', '0'] && !host.EndsWith(':') ? $"{host}:1" : text;
+        return GossipAddress.TryParse(dialled, out var address) && !address.IsService ? address.Host : null;
+    }
+
+    /// <summary>Gets the address. Null leaves the node its first card, and Orleans its own choice. Null also if no card is in the chosen network.</summary>
+    /// <param name="orleans">The address of the node's silo, if it has one yet.</param>
+    public IPAddress? Choose(OrleansAddress? orleans = null)
+    {
+        if (options.AdvertiseNetwork is { } text)
+        {
+            var isValid = IPNetwork.TryParse(text.Trim(), out var network);
+            return machine.Cards.FirstOrDefault(card => isValid && network.Contains(card.Address))?.Address;
+        }
+
+        if (TowardsSeeds is { } card && IsReachedByAll(card, orleans))
+        {
+            return card.Address;
+        }
+
+        return orleans is { IsGiven: true } ? machine.Find(orleans.Address)?.Address : null;
+    }
+
+    private static IPAddress? BindOf(GossipOptions options) => IPEndPoint.TryParse(options.BindAddress ?? "", out var bind) ? bind.Address : null;
+
+    private bool IsReachedByAll(Card card, OrleansAddress? orleans) =>
+        card == FirstCard || card.Address.Equals(orleans?.Address) || (SeedsCreateTable && _seeds.Exists(card.IsNeighbourOf));
+}

@@ -1,0 +1,82 @@
+using Gossip.Engine;
+using Gossip.Primitives;
+
+namespace Gossip.Runtime;
+
+/// <summary>
+/// Runs a node's <see cref="IdentityClaim"/>. The claim stays open until the node has tried its seeds, and has met a member or is a majority by itself. Before
+/// that, the node has served nobody, and can give way.
+/// </summary>
+internal sealed class IdentityGuard(IdentityClaim claim, Claimant claimant, Pump pump, ProtocolTiming timing, TimeProvider time)
+{
+    /// <summary>Older members do not probe the holder of a contested id, so their schedule must have time to find a crash.</summary>
+    private const int JoinTimeoutsOfRefusal = 4;
+
+    private bool _hasTriedSeeds; // only the pump uses it
+
+    /// <summary>
+    /// Tries the seeds until none refuses the id. Members also refuse it just after a crash, while they take the earlier process for alive. They then probe
+    /// that process, and accept the next attempt.
+    /// </summary>
+    public async Task<IReadOnlyList<JoinResult>> JoinAsync(Joiner joiner, IReadOnlyList<string> seeds, CancellationToken cancellationToken)
+    {
+        var startedAt = time.GetTicks();
+        var results = await joiner.JoinAsync(seeds, cancellationToken).ConfigureAwait(false);
+        while (true)
+        {
+            var waited = time.Since(startedAt);
+            var refusing = SeedsWith(JoinFailure.DuplicateId, results);
+            var awaitsOriginal = claimant.AwaitsOriginal && waited < timing.JoinTimeout && !results.Any(static result => result.Succeeded);
+            List<string> open = awaitsOriginal ? [.. refusing, .. SeedsWith(JoinFailure.Unreachable, results)] : refusing;
+            if (await FindWinnerAsync(isLastLook: open.Count == 0, cancellationToken).ConfigureAwait(false) is { } winner)
+            {
+                throw claimant.GiveWay(winner);
+            }
+
+            if (open.Count == 0)
+            {
+                return results;
+            }
+
+            if (waited > (timing.JoinTimeout * JoinTimeoutsOfRefusal) + timing.IndirectTimeout)
+            {
+                throw claimant.GiveWay(null);
+            }
+
+            await Task.Delay(timing.CallInterval, time, cancellationToken).ConfigureAwait(false);
+            var again = await joiner.JoinAsync(open, cancellationToken).ConfigureAwait(false);
+            results = [.. results.ExceptBy(open, static result => result.Address), .. again];
+        }
+    }
+
+    /// <summary>Called on the pump.</summary>
+    public void OnViewChanged(GossipEngine engine)
+    {
+        if (_hasTriedSeeds && engine.Table.PresentCount > 1)
+        {
+            claim.Close();
+        }
+    }
+
+    public void OnMajority() => pump.Tell((_, _) => claim.Close());
+
+    /// <summary>Called on the pump. Gets the error that stops a running node, or null if <see cref="JoinAsync"/> throws it.</summary>
+    public Exception? OnLost() => _hasTriedSeeds ? claimant.GiveWay(claim.LostTo) : null;
+
+    private static List<string> SeedsWith(JoinFailure failure, IReadOnlyList<JoinResult> results) =>
+        [.. results.Where(result => result.Failure == failure).Select(static result => result.Address)];
+
+    private async Task<Twin?> FindWinnerAsync(bool isLastLook, CancellationToken cancellationToken)
+    {
+        Twin? winner = null;
+        await pump.CallAsync(Look, cancellationToken).ConfigureAwait(false);
+        return winner;
+
+        void Look(GossipEngine engine, Moment now)
+        {
+            winner = claim.LostTo;
+            _hasTriedSeeds = isLastLook && winner is null;
+            OnViewChanged(engine);
+        }
+    }
+}
