@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Gossip.Containers.Tests.Clusters;
 using Gossip.Containers.Tests.Images;
 using Gossip.Tests;
@@ -35,7 +36,9 @@ public sealed class SiloTests(NodeImage image) : ContainerTest(image)
         // fails the call if the silo with that part of the directory dies.
         await AssertTagsRouteAsync(cluster);
         await cluster.Nodes[0].KillAsync(Token);
+        var detection = MeasureDetectionAsync(cluster);
         await cluster.AssertReachesAsync(cluster.Nodes[1], Even, cluster.Nodes[2]); // without waiting for the detection
+        await detection;
         await AwaitActiveAsync(cluster);
         await AssertTagsRouteAsync(cluster);
         await cluster.Nodes[0].StartAsync(Token);
@@ -52,6 +55,18 @@ public sealed class SiloTests(NodeImage image) : ContainerTest(image)
 
         await AssertTagsRouteAsync(cluster);
         await PartitionAsync(cluster);
+    }
+
+    /// <summary>The killed container has taken its address with it. The proof of its end must still come before Orleans' own probes.</summary>
+    private static async Task MeasureDetectionAsync(ContainerCluster cluster)
+    {
+        var sinceKill = Stopwatch.StartNew();
+        var survivors = cluster.Running.ToArray();
+        await ContainerCluster.AwaitAsync(survivors, static (node, token) => node.TrySilosAsync(token), static silos => silos.Count(static silo => silo.Status == "Active") == 2);
+        TestContext.Current.TestOutputHelper!.WriteLine($"The other silos saw the killed one as dead after {sinceKill.Elapsed.TotalSeconds:0.0} s.");
+
+        var logs = await Task.WhenAll(survivors.Select(static silo => silo.ReadLogAsync(Token)));
+        Assert.Contains(logs, static log => log.Contains("Its process has ended.", StringComparison.Ordinal));
     }
 
     /// <summary>Cuts off one of the two silos with the tag. Each side reaches its own, and the cut-off silo ends when it learns of its death.</summary>

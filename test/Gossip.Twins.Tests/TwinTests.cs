@@ -20,7 +20,7 @@ public sealed class TwinTests
         "Beside,3,Plain,Freeze-25,Reset-2-1,ResetAll-2",
         "Beside,2,SidecarsNoUdp,SidecarRestart-2,SidecarRestart-2-1,ClientsBlocked-20",
         "Alone,3,Plain,Starve-5-1,Cut-5-2,BlockThreads-12,Pause-12-1",
-        "Beside,2,Plain,Burst,SlowHandler-2",
+        "Beside,2,Plain,Burst,SlowHandler-2,CrashContainer",
     ];
 
     [Fact]

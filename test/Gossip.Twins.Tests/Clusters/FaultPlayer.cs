@@ -56,7 +56,8 @@ internal sealed class FaultPlayer(TwinCluster cluster, Fault fault)
         FaultKind.Forget => HoldMessagesAsync(fault.Length + IdleMargin),
         FaultKind.Crash => CrashAsync(Task.CompletedTask),
         FaultKind.Restart => RestartAsync(Victim),
-        FaultKind.Lose => LoseAsync(),
+        FaultKind.CrashContainer => ReplaceMachineAsync(CrashContainerAsync),
+        FaultKind.Lose => ReplaceMachineAsync(LoseAsync),
         FaultKind.DatabaseDown => CrashAsync(PauseAsync(cluster.Redis!.Process, fault.Length)),
         FaultKind.DatabaseSlow => CrashAsync(ThrottleAsync(cluster.Redis!.Process, SlowDatabaseWait)),
         FaultKind.Join => OnNewMachineAsync(machine => VisitAsync(machine)),
@@ -144,11 +145,25 @@ internal sealed class FaultPlayer(TwinCluster cluster, Fault fault)
         await cluster.StartAsync(process.Role, process.Machine);
     }
 
+    private async Task CrashContainerAsync()
+    {
+        await Victim.EndAsync("KILL");
+        await DelayAsync(ShortRun);
+        await RemoveAddressAsync();
+    }
+
     private async Task LoseAsync()
     {
-        var losesMajority = cluster.MajorityNeeds(Victim);
-        await Victim.Machine.RunAsync("ip", "address", "flush", "dev", "eth0");
+        await RemoveAddressAsync();
         await Victim.EndAsync("KILL");
+    }
+
+    private Task<string> RemoveAddressAsync() => Victim.Machine.RunAsync("ip", "address", "flush", "dev", "eth0");
+
+    private async Task ReplaceMachineAsync(Func<Task> end)
+    {
+        var losesMajority = cluster.MajorityNeeds(Victim);
+        await end();
         if (losesMajority)
         {
             throw new LostMajorityException($"the table was on {Victim}");

@@ -89,6 +89,14 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
     /// <summary>Runs the tool in the application's folder, with its environment. The tool must succeed.</summary>
     public Task<string> RunToolAsync(params string[] arguments) => machine.RunAsync(CommandOf(BuiltProgram.Find("src", "Gossip.Tool"), arguments));
 
+    /// <summary>Like <see cref="RunToolAsync"/>, but the tool must fail.</summary>
+    public async Task<string> RunFailingToolAsync(params string[] arguments)
+    {
+        var tool = await machine.StartAsync("tool", CommandOf(BuiltProgram.Find("src", "Gossip.Tool"), arguments));
+        Assert.NotEqual(0, await tool.WaitForExitAsync());
+        return tool.Output;
+    }
+
     private string[] CommandOf(string program, string[] arguments) => ["env", $"--chdir={folder}", .. environment, "dotnet", program, .. arguments];
 
     private void OnLine(string line)

@@ -8,7 +8,8 @@ internal sealed record Fault(FaultKind Kind, int Seconds = 0, int Victim = 0)
     public TimeSpan Length => TimeSpan.FromSeconds(Seconds);
 
     /// <summary>Whether the fault itself starts or ends silos.</summary>
-    public bool ChangesSilos => Kind is FaultKind.Crash or FaultKind.Restart or FaultKind.Lose or FaultKind.DatabaseDown or FaultKind.DatabaseSlow
+    public bool ChangesSilos => Kind is FaultKind.Crash or FaultKind.CrashContainer or FaultKind.Restart or FaultKind.Lose
+        or FaultKind.DatabaseDown or FaultKind.DatabaseSlow
         or FaultKind.Join or FaultKind.JoinBlocked or FaultKind.WrongKey or FaultKind.PortInUse or FaultKind.StopBlocked or FaultKind.StopAll;
 
     public static Fault Parse(string text)

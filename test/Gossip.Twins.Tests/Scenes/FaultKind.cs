@@ -69,6 +69,9 @@ internal enum FaultKind
     /// <summary>The process is killed, and starts again at once.</summary>
     Restart,
 
+    /// <summary>The process is killed, and its address goes a moment later. A new machine replaces it when the silo has been declared dead.</summary>
+    CrashContainer,
+
     /// <summary>The machine vanishes. A new one replaces it when the silo has been declared dead.</summary>
     Lose,
 

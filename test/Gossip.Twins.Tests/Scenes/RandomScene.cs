@@ -64,7 +64,7 @@ internal static class RandomScene
         FaultKind.Reject or FaultKind.RejectIn or FaultKind.RejectAll or FaultKind.SidecarRestart => DrawUpTo(random, LongestRefusal),
         FaultKind.Reset or FaultKind.ResetAll or FaultKind.ResetOut or FaultKind.ResetInTurn or FaultKind.ResetTcp => DrawUpTo(random, LongestRefusal),
         FaultKind.Forget => RouterMemory,
-        FaultKind.Burst => 0,
+        FaultKind.CrashContainer or FaultKind.Burst => 0,
         FaultKind.SlowHandler => DrawUpTo(random, LongestHang),
         _ => DrawUpTo(random, LongestSilence),
     };

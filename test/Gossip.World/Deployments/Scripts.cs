@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.World;
 
@@ -74,6 +75,7 @@ internal static class Scripts
         ["pods-policy-forgets-gossip"] = On(Pods.Of(3), Pods.RestartBehindPolicyAsync),
         ["pods-policy-without-silos"] = On(Pods.Of(3) with { HasSiloPorts = false }, Pods.RestartBehindPolicyAsync),
         ["pods-policy-rejects-voters"] = On(Pods.Of(3), Pods.RejectVotersAsync),
+        ["pods-one-replica"] = On(Pods.Of(1), DemandHealthyAsync),
         ["pods-scale-through-zero"] = On(Pods.Of(3), Pods.ScaleThroughZeroAsync),
         ["pods-shrink-while-starved"] = On(Pods.Of(30), static cluster => Shrinking.ShrinkAsync(cluster, spread: 3, work: 9, stall: 0.3)),
         ["pods-shrink-with-slow-rounds"] = On(
@@ -108,6 +110,14 @@ internal static class Scripts
         await story(cluster);
         await Recovery.DemandWorkingAsync(cluster);
     };
+
+    private static async Task DemandHealthyAsync(Deployment cluster)
+    {
+        if (await cluster[0].Process.CheckHealthAsync() is { Status: not HealthStatus.Healthy } health)
+        {
+            throw new ViolationException("health", $"{cluster[0]} is {health.Status}: {health.Description}");
+        }
+    }
 
     private static async Task RestartSeedAsync(Deployment cluster, double seconds)
     {

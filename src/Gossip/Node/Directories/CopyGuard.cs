@@ -42,8 +42,8 @@ internal sealed class CopyGuard(ReplicaDirectory? directory, NodePlace place, Ag
             return new GossipJoinException(
                 JoinFailure.DuplicateId,
                 $"{other} has the identity that is stored in this node's data directory '{directory.Path}', so this node does not run. "
-                + $"If the directory is a copy, or if both processes have the same {nameof(GossipOptions.NodeId)}, one of them needs an empty directory, "
-                + $"and another {nameof(GossipOptions.NodeId)} or none. {DataLoss.OfDirectory}.");
+                + "The directory may be a copy. An identity can also come from the address at which a directory was first used. "
+                + $"Give one of the two processes an empty directory, and a {nameof(GossipOptions.NodeId)} of its own. {DataLoss.OfDirectory}.");
         }
 
         // The mark keeps a copy that is restarted again and again from slipping in while its original restarts. An original may have the only recent data.

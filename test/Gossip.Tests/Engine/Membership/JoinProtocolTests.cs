@@ -171,6 +171,43 @@ public class JoinProtocolTests
         Assert.Equal([(Token + 1, JoinStatus.Unreachable), (Token, JoinStatus.TimedOut)], settled);
     }
 
+    [Theory]
+    [InlineData(2, 1, "newcomer")]
+    [InlineData(1, 2, "host")]
+    [InlineData(null, 2, "newcomer")] // the host already runs
+    [InlineData(2, null, "host")]
+    [InlineData(null, null, "")]
+    public void At_most_one_of_two_twins_gives_way(int? hostRank, int? newcomerRank, string loser)
+    {
+        var host = Joining(TestNodes.Options('a') with { Claim = ClaimOf(hostRank) });
+        var newcomer = Joining(TestNodes.Options('a') with { Endpoint = TestNodes.Endpoint('z'), Claim = ClaimOf(newcomerRank) }); // even the generation is the same
+
+        Assert.Equal(JoinStatus.DuplicateId, Join(newcomer, host));
+        Assert.Equal(loser == "host", host.Options.Claim.LostTo is not null);
+        Assert.Equal(loser == "newcomer", newcomer.Options.Claim.LostTo is not null);
+    }
+
+    [Fact]
+    public void Member_does_not_join_through_the_twin_of_a_living_member()
+    {
+        var a = EngineHarness.Started('a', 'b');
+        var twin = Joining(TestNodes.Options('b') with { Self = TestNodes.Instance('b', 9), Endpoint = TestNodes.Endpoint('z') });
+
+        Assert.Equal(JoinStatus.NotReady, Join(a, twin));
+        Assert.Equal(TestNodes.Instance('b'), a.Member('b').Instance);
+    }
+
+    private static IdentityClaim ClaimOf(int? rank)
+    {
+        var claim = new IdentityClaim();
+        if (rank is { } open)
+        {
+            claim.Open(Guid.AllBitsSet, (byte)open, random: ulong.MaxValue / (ulong)open);
+        }
+
+        return claim;
+    }
+
     private static EngineHarness Joining(char name) => Joining(TestNodes.Options(name));
 
     private static EngineHarness Joining(EngineOptions options)

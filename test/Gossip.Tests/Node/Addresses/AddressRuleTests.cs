@@ -1,0 +1,78 @@
+using System.Net;
+using Gossip.Node;
+using Xunit;
+
+namespace Gossip.Tests.Node.Addresses;
+
+/// <summary>The machine has a front card with the default route, a back card, and Docker's bridge.</summary>
+public sealed class AddressRuleTests
+{
+    private const string Front = "10.20.0.5";
+    private const string Back = "10.9.0.5";
+    private const string Bridge = "172.17.0.1";
+
+    /// <summary>A network that a router behind the back card leads to.</summary>
+    private const string BehindBack = "10.10.0.";
+
+    private static readonly Card[] Cards = [CardOf(Front), CardOf(Back), CardOf(Bridge)];
+    private static readonly MachineAddresses Machine = new(Cards, SourceFor);
+
+    [Theory]
+    [InlineData("10.9.0.4", 0, Back)] // these seeds create the table, so all clients reach their network
+    [InlineData(Back, 0, Back)]
+    [InlineData("10.9.0.4", 3, null)] // clients may reach only the front
+    [InlineData(BehindBack + "4", 0, null)]
+    [InlineData("10.20.0.4", 3, Front)]
+    [InlineData("192.0.2.4", 3, Front)]
+    [InlineData("127.0.0.1", 0, null)]
+    [InlineData("silos.example", 3, null)]
+    public void Card_of_the_seeds_is_taken_where_all_reach_it(string seed, int initialNodes, string? expected) =>
+        Assert.Equal(expected, Choose(Options(seed, initialNodes)));
+
+    [Theory]
+    [InlineData("10.9.0.4", Back, false, Back)] // clients already reach the card on which Orleans listens
+    [InlineData("10.9.0.4", Bridge, false, null)]
+    [InlineData("silos.example", Back, true, Back)]
+    [InlineData("silos.example", Back, false, null)]
+    [InlineData("silos.example", "203.0.113.9", true, null)] // behind NAT
+    [InlineData("10.20.0.4", Back, true, Front)]
+    public void Node_follows_its_silo(string seed, string silo, bool isGiven, string? expected) =>
+        Assert.Equal(expected, Choose(Options(seed, initialNodes: 3), new OrleansAddress(IPAddress.Parse(silo), isGiven)));
+
+    [Fact]
+    public void Network_wins_over_the_seeds()
+    {
+        var options = Options("10.20.0.4", initialNodes: 0);
+        options.AdvertiseNetwork = "10.9.0.0/16";
+
+        Assert.Equal([IPAddress.Parse(Back)], OwnAddress.FindCandidates(options, Machine));
+    }
+
+    [Fact]
+    public void Machine_outside_the_network_does_not_start()
+    {
+        var options = Options("10.20.0.4", initialNodes: 0);
+        options.AdvertiseNetwork = "10.8.0.0/24";
+
+        var error = Assert.Throws<GossipAddressException>(() => OwnAddress.FindCandidates(options, Machine));
+        Assert.Contains($"'10.8.0.0/24'. Its addresses are: {Front}, {Back}, {Bridge}.", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("10.9.0.5:0", "10.9.0.5")]
+    [InlineData("node-1:11511", "node-1")]
+    [InlineData("srv+_gossip._tcp.example", null)]
+    public void Host_is_read_from_any_port(string address, string? host) => Assert.Equal(host, AddressRule.HostOf(address));
+
+    private static Card CardOf(string address) => new(IPAddress.Parse(address), PrefixLength: 24);
+
+    private static IPAddress SourceFor(IPAddress target) => $"{target}".StartsWith(BehindBack, StringComparison.Ordinal)
+        ? IPAddress.Parse(Back)
+        : (Array.Find(Cards, card => card.IsNeighbourOf(target)) ?? Cards[0]).Address;
+
+    private static GossipOptions Options(string seed, int initialNodes) =>
+        new() { BindAddress = "0.0.0.0:11511", Seeds = { seed }, Table = new TableOptions { InitialNodes = initialNodes } };
+
+    private static string? Choose(GossipOptions options, OrleansAddress? silo = null) =>
+        new AddressRule(options, Machine, AddressRule.NumericSeedsOf(options)).Choose(silo)?.ToString();
+}
