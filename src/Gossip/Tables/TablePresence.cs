@@ -117,7 +117,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
         while (_areSeedsAway);
     }
 
-    /// <summary>It runs beside the lookups, which a slow provider must not delay. A failing provider is asked as often, because new seeds do not wait.</summary>
+    /// <summary>It runs beside the lookups, which a slow provider must not delay. A failing one is asked as often, because new seeds do not wait.</summary>
     private async Task PollProvidersAsync()
     {
         while (_areSeedsAway)

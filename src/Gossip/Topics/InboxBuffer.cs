@@ -20,7 +20,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
     public int Count => _channel.Reader.Count;
 
     /// <summary>Without the lock, the result is only a hint.</summary>
-    /// <remarks>An empty inbox does not ask for the memory of all. Unread inboxes then cannot stop it, and a publication only waits for its own reader.</remarks>
+    /// <remarks>An empty inbox does not ask for the memory of all. So unread inboxes cannot stop it, and only its own reader is awaited.</remarks>
     public bool HasRoom(int size, int ahead) =>
         _count + ahead < options.InboxCapacity && _bytes + size <= maxBytes && (_count == 0 || memory.HasRoom(size, _bytes));
 

@@ -3,8 +3,8 @@ using System.Net.Sockets;
 namespace Gossip.Transport;
 
 /// <summary>
-/// An unusual maximum segment size, which a dialler offers in its first packet (RFC 9293 §3.7.1). Routers and NAT pass it on. A proxy opens a connection of its
-/// own with the usual size, also if it keeps addresses and ports. Only Linux sets and reads the mark.
+/// An unusual maximum segment size, which a dialler offers in its first packet (RFC 9293 §3.7.1). Routers and NAT pass it on. A proxy opens a connection of
+/// its own with the usual size, also if it keeps addresses and ports. Only Linux sets and reads the mark.
 /// </summary>
 internal static class SegmentMark
 {

@@ -101,7 +101,8 @@ internal struct Backlog
 
     private readonly bool IsOverloadedFor(in Arrival arrival) => arrival.Timeout.Ticks <= _refusedTimeout;
 
-    /// <summary>A handler that began each message just before its timeout would finish none in time. A call takes as long as all running ones need to pass.</summary>
+    /// <summary>A handler that began each message just before its timeout would finish none in time.</summary>
+    /// <remarks>A call takes as long as the line needs to pass as many messages as run (Little's law).</remarks>
     private readonly bool WouldEndTooLate(in Arrival arrival, int running, long now) =>
         now + TimeFor(Math.Max(running, 1), now) + (arrival.Timeout.Ticks * ShareForTravel) > arrival.Deadline;
 

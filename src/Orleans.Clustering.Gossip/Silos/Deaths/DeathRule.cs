@@ -25,7 +25,7 @@ internal sealed class DeathRule(Patience patience, int turn)
     /// <summary>So many failed checks for a majority mean a partition, after which gossip can take a minute to find all living members again.</summary>
     private const int MaxStepsWithoutMajority = 3;
 
-    /// <summary>The timeout after a direct proof. The check then only looks for a silo that has outlived its node, whose ports answer within a round trip.</summary>
+    /// <summary>The timeout after a direct proof. The check then only looks for a silo that has outlived its node. That takes a round trip.</summary>
     private static readonly TimeSpan TimeoutAfterProof = TimeSpan.FromMilliseconds(400);
 
     private readonly SilenceClock _silence = new(patience.IgnoresPorts);
