@@ -67,7 +67,7 @@ internal sealed partial class AddressWatch(GossipNode node, ILogger<AddressWatch
         _reached.UnionWith(open.Where((_, index) => results[index].IsReached).Select(static pair => (pair.Silo.Instance, pair.Endpoint)));
 
         string[] faults = [.. results.Select(static result => result.Fault).OfType<string>()];
-        foreach (var fault in faults.Except(_faults))
+        foreach (var fault in faults.Except(_faults, StringComparer.Ordinal))
         {
             LogFault(fault);
         }

@@ -1,4 +1,3 @@
-using Gossip.Agreement;
 using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Registers;

@@ -45,7 +45,7 @@ internal sealed class IdentityGuard(IdentityClaim claim, Claimant claimant, Pump
 
             await Task.Delay(timing.CallInterval, time, cancellationToken).ConfigureAwait(false);
             var again = await joiner.JoinAsync(open, cancellationToken).ConfigureAwait(false);
-            results = [.. results.ExceptBy(open, static result => result.Address), .. again];
+            results = [.. results.ExceptBy(open, static result => result.Address, StringComparer.Ordinal), .. again];
         }
     }
 
