@@ -95,6 +95,6 @@ internal sealed partial class AddressWatch(GossipNode node, ILogger<AddressWatch
         return (accepts, accepts ? null : AddressCheck.Describe(node, silo, endpoint));
     }
 
-    [LoggerMessage(EventId = 81, Level = LogLevel.Warning, Message = "{Fault}")]
+    [LoggerMessage(EventId = 97, Level = LogLevel.Warning, Message = "{Fault}")]
     private partial void LogFault(string fault);
 }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
@@ -7,10 +8,12 @@ namespace Orleans.Clustering.Gossip;
 /// Runs beside Orleans' join, which gives up after <see cref="ClusterMembershipOptions.MaxJoinAttemptTime"/> if it cannot reach an active silo. If the
 /// <see cref="AddressWatch"/> knows why, the start fails with that cause.
 /// </summary>
-internal sealed class JoinFailureNotice(AddressWatch watch, TableChoice table, ISiloStatusOracle oracle, IOptions<ClusterMembershipOptions> membership)
+internal sealed class JoinFailureNotice(AddressWatch watch, TableChoice table, IServiceProvider services, IOptions<ClusterMembershipOptions> membership)
     : ILifecycleParticipant<ISiloLifecycle>, ISiloStatusListener
 {
     private readonly TaskCompletionSource _joinEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private ISiloStatusOracle Oracle => field ??= services.GetRequiredService<ISiloStatusOracle>();
 
     public void Participate(ISiloLifecycle lifecycle)
     {
@@ -22,7 +25,7 @@ internal sealed class JoinFailureNotice(AddressWatch watch, TableChoice table, I
 
     public void SiloStatusChangeNotification(SiloAddress updatedSilo, SiloStatus status)
     {
-        if (updatedSilo.Equals(oracle.SiloAddress) && status > SiloStatus.Joining)
+        if (updatedSilo.Equals(Oracle.SiloAddress) && status > SiloStatus.Joining)
         {
             _joinEnded.TrySetResult();
         }
@@ -30,14 +33,14 @@ internal sealed class JoinFailureNotice(AddressWatch watch, TableChoice table, I
 
     private async Task WatchAsync(CancellationToken cancellationToken)
     {
-        oracle.SubscribeToSiloStatusEvents(this);
+        Oracle.SubscribeToSiloStatusEvents(this);
         try
         {
             await WaitForJoinAsync(cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            oracle.UnSubscribeFromSiloStatusEvents(this);
+            Oracle.UnSubscribeFromSiloStatusEvents(this);
             watch.ChecksSiloPorts = false;
         }
     }
@@ -45,7 +48,7 @@ internal sealed class JoinFailureNotice(AddressWatch watch, TableChoice table, I
     private async Task WaitForJoinAsync(CancellationToken cancellationToken)
     {
         var startedAt = TimeProvider.System.GetTimestamp();
-        while (oracle.CurrentStatus <= SiloStatus.Joining && watch.HasDoubts)
+        while (Oracle.CurrentStatus <= SiloStatus.Joining && watch.HasDoubts)
         {
             // The watch needs one period to begin a check, and less than another to end it.
             await _joinEnded.Task.WaitAsync(2 * AddressWatch.Period, TimeProvider.System, cancellationToken)

@@ -104,7 +104,7 @@ internal sealed partial class SharedAddress(KubernetesPod pod, TableChoice table
         return _rule ??= new AddressRule(node, Machine, looksNamesUp ? Resolve(node.Seeds.Select(AddressRule.HostOf)) : AddressRule.NumericSeedsOf(node));
     }
 
-    [LoggerMessage(EventId = 80, Level = LogLevel.Information,
+    [LoggerMessage(EventId = 96, Level = LogLevel.Information,
         Message = "The seeds are reached from {Address}, but this silo advertises another address, because clients may reach only that one. "
             + "To use the seeds' network, set Gossip:AdvertiseNetwork to {Network}.")]
     private partial void LogOtherCard(IPAddress address, IPNetwork network);

@@ -57,9 +57,6 @@ internal static partial class GossipLog
     [LoggerMessage(13, LogLevel.Critical, "The node stopped because of an internal error. Restart it, and please report the error.")]
     public static partial void PumpFailed(ILogger logger, Exception error);
 
-    [LoggerMessage(602, LogLevel.Error, "The node stops. {Reason}")]
-    public static partial void GaveWay(ILogger logger, string reason);
-
     [LoggerMessage(
         14, LogLevel.Error, "GossipOptions.AcceptApplicationVersion threw for version '{Version}', so the new node was refused. Correct that function.")]
     public static partial void VersionCheckFailed(ILogger logger, string version, Exception error);
@@ -154,6 +151,9 @@ internal static partial class GossipLog
             + "Make the same change to EncryptionKeys in this node's configuration, or a restart restores the old keys. "
             + "If no operator of yours did this, an attacker has a key: see docs/operations/security.md.")]
     public static partial void KeysChanged(ILogger logger, NodeInstance member, KeyAction action, string keyId, GossipKeys keys);
+
+    [LoggerMessage(49, LogLevel.Error, "The node stops. {Reason}")]
+    public static partial void GaveWay(ILogger logger, string reason);
 
     [LoggerMessage(51, LogLevel.Warning, "Member {Member} asked this node to change its keys ({Action} {KeyId}), which was refused: {Reason}")]
     public static partial void KeyChangeRefused(ILogger logger, NodeInstance member, KeyAction action, string keyId, string reason);

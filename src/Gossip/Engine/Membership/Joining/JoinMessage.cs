@@ -32,11 +32,11 @@ internal readonly ref partial struct JoinMessage
     public ulong Generation { get; private init; }
 
     /// <inheritdoc cref="IdentityClaim.Store"/>
-    [Field(9)]
+    [Field(40, IsOptional = true)]
     public Guid Store { get; private init; }
 
     /// <inheritdoc cref="IdentityClaim.Precedence"/>
-    [Field(10)]
+    [Field(41)]
     public ulong Precedence { get; private init; }
 
     /// <summary>
