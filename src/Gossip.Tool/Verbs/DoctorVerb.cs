@@ -83,6 +83,11 @@ internal static class DoctorVerb
             yield return finding;
         }
 
+        foreach (var finding in await ReachCheck.RunAsync(node, call.Token))
+        {
+            yield return finding;
+        }
+
         if (!MemberHelpers.SeesOthers(node))
         {
             yield break;

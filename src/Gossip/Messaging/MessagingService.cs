@@ -226,6 +226,7 @@ internal sealed class MessagingService : INodeService
     /// <summary>Handles a changed view. If a member has left or died, the messages that await its answer fail.</summary>
     public void OnViewChanged(ClusterView view)
     {
+        Silos.OnViewChanged(view);
         _lanes.OnViewChanged(Silos.Audience.View);
         _legacySender.OnViewChanged(view);
         _numbers.OnViewChanged(Silos.Audience.View);

@@ -103,7 +103,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
         if (claimant is not null)
         {
             _setup.Engine.Claim.Open(claimant.Store, claimant.Rank, SeededRandom.Mix(_setup.Engine.RandomSeed));
-            Guard = new IdentityGuard(_setup.Engine.Claim, claimant, Pump, _setup.Engine.Timing, _time);
+            Guard = new IdentityGuard(_setup.Engine.Claim, claimant, Pump, Views, _setup.Engine.Timing, _time, _logger);
         }
 
         await Seeds.PollProvidersAsync(cancellationToken).ConfigureAwait(false);

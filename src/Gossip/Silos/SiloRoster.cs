@@ -12,6 +12,7 @@ internal sealed class SiloRoster(INodeContext node)
     private IReadOnlyDictionary<string, MessageHostState> _membership = ImmutableDictionary<string, MessageHostState>.Empty;
     private volatile Audience _audience = new(ClusterView.Empty);
     private volatile Audience _byGossip = new(ClusterView.Empty);
+    private volatile ClusterView _latestWithOthers = ClusterView.Empty;
     private volatile string? _membershipFailure;
 
     /// <summary>Occurs when <see cref="Audience"/> has changed although gossip's view has not.</summary>
@@ -50,6 +51,17 @@ internal sealed class SiloRoster(INodeContext node)
             }
 
             return audience;
+        }
+    }
+
+    /// <inheritdoc cref="MessageHostLink.LatestMembers"/>
+    public IEnumerable<ClusterMember> LatestMembers => _latestWithOthers.Members.Where(static member => !member.IsLocal);
+
+    public void OnViewChanged(ClusterView view)
+    {
+        if (view.Members.Length > 1)
+        {
+            _latestWithOthers = view;
         }
     }
 

@@ -27,7 +27,9 @@ internal sealed partial class AddressWatch(GossipNode node, ILogger<AddressWatch
     /// <summary>Whether the silo ports count too. Orleans warns of a connection without data, so only a silo that has yet to join tries them.</summary>
     public bool ChecksSiloPorts { get; set; }
 
-    private IEnumerable<Member> Silos => node.View.Members.Where(static member => !member.IsLocal && SiloAddressMetadata.SiloOf(member) is not null);
+    /// <summary>A member may be a silo while its metadata is missing. That is fetched from its advertised address.</summary>
+    private IEnumerable<Member> Silos => node.Messages.HostLink.LatestMembers
+        .Where(static member => SiloAddressMetadata.SiloOf(member) is not null || MessageHostLink.LacksMetadata(member));
 
     /// <summary>Begins to watch, until the node stops.</summary>
     public void Start()

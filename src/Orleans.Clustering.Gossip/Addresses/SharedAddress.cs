@@ -60,13 +60,17 @@ internal sealed partial class SharedAddress(KubernetesPod pod, TableChoice table
         }
 
         var rule = RuleFor(node);
-        if (rule.Choose(new OrleansAddress(silo, _isGivenToOrleans)) is { } address)
+        var chosen = rule.Choose(_isGivenToOrleans ? silo : null);
+        if (chosen is not null)
         {
-            node.AdvertiseAddress = new IPEndPoint(address, 0).ToString(); // with the bound port
+            node.AdvertiseAddress = new IPEndPoint(chosen, 0).ToString(); // with the bound port
         }
-        else if (node.AdvertiseNetwork is null && rule.TowardsSeeds is { } card)
+
+        var own = chosen ?? rule.FirstCard?.Address;
+        var mayAdvise = node.AdvertiseNetwork is null && !_isGivenToOrleans;
+        if (mayAdvise && rule.TowardsSeeds is { } card && !(card.Address.Equals(silo) && card.Address.Equals(own)))
         {
-            LogOtherCard(card.Address, new IPNetwork(card.Address, card.PrefixLength));
+            LogOtherCard(silo, own, card.Address, new IPNetwork(card.Address, card.PrefixLength));
         }
     }
 
@@ -105,7 +109,7 @@ internal sealed partial class SharedAddress(KubernetesPod pod, TableChoice table
     }
 
     [LoggerMessage(EventId = 96, Level = LogLevel.Information,
-        Message = "The seeds are reached from {Address}, but this silo advertises another address, because clients may reach only that one. "
-            + "To use the seeds' network, set Gossip:AdvertiseNetwork to {Network}.")]
-    private partial void LogOtherCard(IPAddress address, IPNetwork network);
+        Message = "This silo advertises {Silo}, and its gossip node {Node}. The seeds are reached from {Address}. "
+            + "To use that address for both, set Gossip:AdvertiseNetwork to {Network}.")]
+    private partial void LogOtherCard(IPAddress silo, IPAddress? node, IPAddress address, IPNetwork network);
 }

@@ -3,7 +3,7 @@ using Gossip;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Ties the gossip node to the lifetime of an Orleans client. Orleans begins that lifecycle when the client has connected to a gateway.</summary>
-internal sealed class ClientNode(GossipNode node, NodeStop stop, TableChoice table, ClientMembership membership)
+internal sealed class ClientNode(GossipNode node, NodeStop stop, TableChoice table, ClientMembership membership, AddressWatch addresses)
     : ILifecycleParticipant<IClusterClientLifecycle>, ILifecycleObserver, IDisposable
 {
     private readonly NodeStart _start = new(node, () => node.StartAsync());
@@ -11,7 +11,11 @@ internal sealed class ClientNode(GossipNode node, NodeStop stop, TableChoice tab
     private Task _following = Task.CompletedTask;
 
     /// <inheritdoc cref="NodeStart.WaitAsync"/>
-    public Task StartAsync(CancellationToken cancellationToken) => _start.WaitAsync(cancellationToken);
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        addresses.Start();
+        return _start.WaitAsync(cancellationToken);
+    }
 
     public void Participate(IClusterClientLifecycle lifecycle) => lifecycle.Subscribe(nameof(ClientNode), ServiceLifecycleStage.RuntimeInitialize - 1, this);
 

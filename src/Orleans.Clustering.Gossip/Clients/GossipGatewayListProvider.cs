@@ -55,7 +55,6 @@ internal partial class GossipGatewayListProvider(
     public virtual async Task<IList<Uri>> GetGatewaysAsync(CancellationToken cancellationToken)
     {
         await client.StartAsync(cancellationToken).ConfigureAwait(false);
-        addresses.Start();
         await RefreshAsync(cancellationToken).ConfigureAwait(false);
         await _check.DemandReachableAsync([.. _reading?.Silos.Where(IsGateway) ?? []], cancellationToken).ConfigureAwait(false);
         return LastGateways;

@@ -25,10 +25,12 @@ internal sealed class CardSite : IAsyncDisposable
 
     private CardSite(string folder) => _launcher = new Launcher(folder);
 
-    public static async Task<CardSite> CreateAsync()
+    /// <summary>Creates the site. The test's arguments name the folder of its logs and disks.</summary>
+    public static async Task<CardSite> CreateAsync(params object[] arguments)
     {
-        await NetworkTrial.SkipUnlessPossibleAsync(ProcessLog.Folder);
-        var site = new CardSite(ProcessLog.Folder);
+        var folder = Path.Combine(ProcessLog.Folder, string.Join('-', arguments));
+        await NetworkTrial.SkipUnlessPossibleAsync(folder);
+        var site = new CardSite(folder);
         site._rack = await Machine.CreateAsync(site._launcher, RoutedNetwork.RouterAddress);
         return site;
     }

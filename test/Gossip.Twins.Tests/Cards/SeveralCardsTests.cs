@@ -45,8 +45,9 @@ public sealed class SeveralCardsTests
 
         await client.LaunchAsync(Client);
         await client.Process.WhenAsync(Fault);
+        Assert.InRange(client.Process.Output.Split("[101313]").Length - 1, 0, 2); // Orleans' third attempt to find a gateway fails after 20 s
         Assert.Contains("set AdvertiseNetwork", client.Process.Output, StringComparison.Ordinal);
-        Assert.Contains(Fault, await client.RunFailingToolAsync("doctor"), StringComparison.Ordinal);
+        Assert.Contains(Fault, await client.RunFailingToolAsync("doctor", "--seed", silos[0].Address), StringComparison.Ordinal);
         await client.CrashAsync();
 
         await silos.StopAsync();
@@ -91,7 +92,7 @@ public sealed class SeveralCardsTests
     [InlineData("10.99.0", true)] // Orleans has chosen the seeds' network, and the node the front
     public async Task Cluster_of_0_6_keeps_its_client_through_a_rolling_update(string frontNetwork, bool clientReachesSeeds)
     {
-        await using var site = await CardSite.CreateAsync();
+        await using var site = await CardSite.CreateAsync(frontNetwork);
         var program = await ReleasedSource.BuildAsync("5d15f8a9", "Gossip.SiloProgram");
         var front = Front with { Network = frontNetwork };
         var silos = await site.AddServersAsync(3, front, Card.Seeds);

@@ -81,9 +81,38 @@ internal static class Copies
         foreach (var hasDisk in new[] { false, true })
         {
             var second = cluster.StartTwin(cluster.CreateMachine(hasDisk), original.Node.Options.NodeId);
+            await cluster.World.PassAsync(60);
             await DemandRefusedAsync(cluster, second, nameof(GossipOptions.NodeId));
             await DemandVoteAsync(cluster, original);
         }
+    }
+
+    /// <summary>A platform starts the new process of a node before it stops the old one.</summary>
+    public static async Task SurgeAsync(Deployment cluster)
+    {
+        var old = cluster[2];
+        var successor = cluster.CreateMachine(hasDisk: false);
+        cluster.StartTwin(successor, old.Node.Options.NodeId);
+        await cluster.World.PassAsync(cluster.World.Between(1, 40));
+        Demand(!successor.Process.IsRunning, $"{successor} runs beside {old}");
+
+        await cluster.StopAsync(old);
+        cluster.Instances[2] = successor;
+        await DemandVoteAsync(cluster, successor);
+    }
+
+    /// <summary>Two new nodes with one NodeId start at the same moment, and list each other. One must run.</summary>
+    public static async Task StartIdTwiceAtOnceAsync(Deployment cluster)
+    {
+        List<Instance> twins = [cluster.CreateMachine(hasDisk: false), cluster.CreateMachine(hasDisk: false)];
+        cluster.FurtherSeeds.AddRange(twins.Select(static twin => twin.Machine));
+        cluster.StartTwin(twins[0], "twin");
+        await cluster.World.PassAsync(cluster.World.Pick(0, 0.001, 0.003));
+        cluster.StartTwin(twins[1], "twin");
+        await cluster.World.PassAsync(70);
+
+        Demand(twins.Count(static twin => twin.Process.IsRunning) == 1, "not exactly one of the twins runs");
+        cluster.Instances.Add(twins.Single(static twin => twin.Process.IsRunning));
     }
 
     /// <summary>The new process starts before any member has noticed the crash. The old address gives no answer.</summary>

@@ -51,6 +51,8 @@ internal static class Scripts
         ["copy-while-original-is-off"] = On(Copies.Three, Copies.StartWhileOriginalIsOffAsync),
         ["copies-of-template"] = On(new(1, Seeds: 1, Directories.All), Copies.StartTemplatesAsync),
         ["node-id-twice"] = On(Copies.Three with { IsNumbered = true }, Copies.ConfigureIdTwiceAsync),
+        ["node-id-twice-at-once"] = On(Copies.Three, Copies.StartIdTwiceAtOnceAsync),
+        ["node-id-in-surge"] = On(new(3, Seeds: 1) { IsNumbered = true }, Copies.SurgeAsync),
         ["volume-at-new-address"] = On(Copies.Three with { Seeds = 0 }, Copies.MoveVolumeAsync),
         ["volume-at-new-address-in-patient-cluster"] = On(
             Copies.Three with { Seeds = 0 },

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Net;
-using Orleans.Clustering.Gossip;
 
 namespace Gossip.Tool;
 
@@ -28,12 +26,10 @@ internal static class MemberCheck
             FindDatagramProblem(await node.ExplainAsync(member.Id, cancellationToken), TimeProvider.System.GetUtcNow()) is { } problem
                 ? new Finding(Subject(member), Verdict.Note, problem)
                 : null));
-        var addressFindings = await Task.WhenAll(members.Select(member => CheckAddressesAsync(node, member, cancellationToken)));
         var dead = members.Where(static member => member.State == MemberState.Dead);
         var deaths = await Task.WhenAll(dead.Select(member => node.ExplainAsync(member.Id, cancellationToken)));
         var successors = Replacements.Find(members, [.. deaths.OfType<Explanation>()]);
         return members.SelectMany(member => Examine(member, successors.GetValueOrDefault(member.Id), options))
-            .Concat(addressFindings.SelectMany(static findings => findings))
             .Concat(answers.Select(CompareClocks))
             .Concat(CompareProfiles(answers, options.Profile))
             .Concat(datagramFindings.OfType<Finding>());
@@ -47,13 +43,6 @@ internal static class MemberCheck
             && !recent.Exists(static kind => kind is EvidenceKind.StreamProbeTimedOut or EvidenceKind.StreamProbeRefused)
             ? "It often answers other members over TCP only. Open its port for UDP too, in all firewalls between the nodes."
             : null;
-    }
-
-    private static async Task<IEnumerable<Finding>> CheckAddressesAsync(GossipNode node, ClusterMember member, CancellationToken cancellationToken)
-    {
-        IPEndPoint?[] advertised = [member.Address, AddressCheck.SiloEndpointOf(member)];
-        var faults = await Task.WhenAll(advertised.OfType<IPEndPoint>().Select(endpoint => AddressCheck.FindAsync(node, member, endpoint, cancellationToken)));
-        return faults.OfType<string>().Select(fault => new Finding(Subject(member), Verdict.Problem, fault));
     }
 
     /// <summary>Asks a member for its activity. The library's request has a short timeout of its own, so it is repeated until the tool's is over.</summary>

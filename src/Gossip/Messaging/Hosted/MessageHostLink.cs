@@ -32,6 +32,9 @@ public sealed class MessageHostLink
     /// <summary>The members whose silos have neither left nor been declared dead by Orleans. It is the same object until they change.</summary>
     public IReadOnlyList<ClusterMember> Silos => _roster.Audience.LivingSilos;
 
+    /// <summary>The other members of the latest view that had any. A client that reaches none of them forgets them at once.</summary>
+    public IEnumerable<ClusterMember> LatestMembers => _roster.LatestMembers;
+
     /// <inheritdoc cref="Audience.ListUnreached"/>
     internal IReadOnlyList<string> Unreached => _roster.Audience.ListUnreached();
 

@@ -3,18 +3,13 @@ using System.Net.Sockets;
 
 namespace Gossip.Node;
 
-/// <summary>The address that Orleans has for a silo.</summary>
-/// <param name="Address">The address.</param>
-/// <param name="IsGiven">Whether the application has chosen it.</param>
-internal sealed record OrleansAddress(IPAddress Address, bool IsGiven);
-
 /// <summary>
 /// Chooses the address of a node that listens on all addresses, and has no <see cref="GossipOptions.AdvertiseAddress"/>. Pure. The provider compiles this file
 /// too, so it uses only the public API.
 /// </summary>
 /// <remarks>
-/// Up to version 0.6, a node took its first card, and Orleans the lowest address. Clients may reach only those. So the card that leads to the seeds is taken
-/// only if all clients of a working cluster reach it anyway.
+/// Up to version 0.6, a node took its first card, and Orleans the lowest address. Clients and firewalls may depend on both. So these stay, unless the
+/// application names an address, or no cluster can have worked with them.
 /// </remarks>
 internal sealed class AddressRule(GossipOptions options, MachineAddresses machine, IEnumerable<IPAddress> seeds)
 {
@@ -25,7 +20,7 @@ internal sealed class AddressRule(GossipOptions options, MachineAddresses machin
         _seeds.Select(machine.Find).FirstOrDefault(static card => card is not null)
         ?? _seeds.Select(seed => machine.Find(machine.SourceFor(seed))).FirstOrDefault(static card => card is not null);
 
-    private Card? FirstCard
+    public Card? FirstCard
     {
         get
         {
@@ -34,7 +29,11 @@ internal sealed class AddressRule(GossipOptions options, MachineAddresses machin
         }
     }
 
-    /// <summary>Such seeds create the table only if they advertise their listed addresses, which each client must then reach.</summary>
+    /// <summary>The card that Orleans takes by itself.</summary>
+    private Card? LowestCard => machine.Cards.Where(static card => card.Address.AddressFamily == AddressFamily.InterNetwork)
+        .MinBy(static card => Convert.ToHexString(card.Address.GetAddressBytes()), StringComparer.Ordinal);
+
+    /// <summary>Such seeds create the table only if they advertise their listed addresses.</summary>
     private bool SeedsCreateTable => options is { SeedsListAllNodes: false, Table: { Votes: true, Founding: TableFounding.Seeds, InitialNodes: 0 } };
 
     public static bool AppliesTo(GossipOptions options) =>
@@ -52,8 +51,8 @@ internal sealed class AddressRule(GossipOptions options, MachineAddresses machin
     }
 
     /// <summary>Gets the address. Null leaves the node its first card, and Orleans its own choice. Null also if no card is in the chosen network.</summary>
-    /// <param name="orleans">The address of the node's silo, if it has one yet.</param>
-    public IPAddress? Choose(OrleansAddress? orleans = null)
+    /// <param name="givenToOrleans">The address that the application has given the node's silo, or null.</param>
+    public IPAddress? Choose(IPAddress? givenToOrleans = null)
     {
         if (options.AdvertiseNetwork is { } text)
         {
@@ -61,16 +60,22 @@ internal sealed class AddressRule(GossipOptions options, MachineAddresses machin
             return machine.Cards.FirstOrDefault(card => isValid && network.Contains(card.Address))?.Address;
         }
 
-        if (TowardsSeeds is { } card && IsReachedByAll(card, orleans))
+        var towardsSeeds = TowardsSeeds;
+        if (towardsSeeds != FirstCard)
         {
-            return card.Address;
+            if (towardsSeeds is not null && SeedsCreateTable && _seeds.Exists(towardsSeeds.IsNeighbourOf))
+            {
+                return towardsSeeds.Address;
+            }
+
+            if (machine.Find(givenToOrleans) is { } given)
+            {
+                return given.Address;
+            }
         }
 
-        return orleans is { IsGiven: true } ? machine.Find(orleans.Address)?.Address : null;
+        return LowestCard is { IsHostBridge: true } ? FirstCard!.Address : null;
     }
 
     private static IPAddress? BindOf(GossipOptions options) => IPEndPoint.TryParse(options.BindAddress ?? "", out var bind) ? bind.Address : null;
-
-    private bool IsReachedByAll(Card card, OrleansAddress? orleans) =>
-        card == FirstCard || card.Address.Equals(orleans?.Address) || (SeedsCreateTable && _seeds.Exists(card.IsNeighbourOf));
 }

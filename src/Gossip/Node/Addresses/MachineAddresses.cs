@@ -7,8 +7,20 @@ namespace Gossip.Node;
 /// <summary>An address of a network card.</summary>
 /// <param name="Address">The address.</param>
 /// <param name="PrefixLength">The length of the prefix that its direct neighbours share with it.</param>
-internal sealed record Card(IPAddress Address, int PrefixLength)
+/// <param name="Name">The system's name for the card.</param>
+internal sealed record Card(IPAddress Address, int PrefixLength, string Name)
 {
+    /// <summary>The length of the name that Docker gives the bridge of a user's network: <c>br-</c> and twelve digits.</summary>
+    private const int DockerBridgeNameLength = 15;
+
+    private static readonly string[] BridgePrefixes =
+        ["docker", "podman", "cni", "virbr", "lxcbr", "lxdbr", "vEthernet (WSL", "vEthernet (Default Switch)", "vEthernet (nat)"];
+
+    /// <summary>Whether the card only leads to the machine's own containers or guests.</summary>
+    public bool IsHostBridge =>
+        Array.Exists(BridgePrefixes, prefix => Name.StartsWith(prefix, StringComparison.Ordinal))
+        || (Name.StartsWith("br-", StringComparison.Ordinal) && Name.Length == DockerBridgeNameLength);
+
     public bool IsNeighbourOf(IPAddress other) => new IPNetwork(Address, PrefixLength).Contains(other);
 }
 
@@ -21,11 +33,10 @@ internal sealed record MachineAddresses(IReadOnlyList<Card> Cards, Func<IPAddres
     {
         var cards = NetworkInterface.GetAllNetworkInterfaces()
             .Where(static nic => nic.OperationalStatus == OperationalStatus.Up && nic.NetworkInterfaceType != NetworkInterfaceType.Loopback)
-            .Select(static nic => nic.GetIPProperties())
-            .OrderByDescending(static ip => ip.GatewayAddresses.Any(static gateway => !IsUnspecified(gateway.Address)))
-            .SelectMany(static ip => ip.UnicastAddresses)
-            .Where(static unicast => IsReachable(unicast.Address))
-            .Select(static unicast => new Card(unicast.Address, unicast.PrefixLength));
+            .Select(static nic => (nic.Name, Ip: nic.GetIPProperties()))
+            .OrderByDescending(static nic => nic.Ip.GatewayAddresses.Any(static gateway => !IsUnspecified(gateway.Address)))
+            .SelectMany(static nic => nic.Ip.UnicastAddresses, static (nic, unicast) => new Card(unicast.Address, unicast.PrefixLength, nic.Name))
+            .Where(static card => IsReachable(card.Address));
         return new MachineAddresses([.. cards], FindSource);
     }
 

@@ -22,7 +22,8 @@ internal sealed class CopyGuard(ReplicaDirectory? directory, NodePlace place, Ag
         var isOnSameMachine = Earlier?.Machine == place.Machine;
         var isAtSameAddress = Earlier?.Advertised == place.Advertised;
         var rank = (isOnSameMachine ? 1 : 0) + (isAtSameAddress ? 1 : 0);
-        return new Claimant(Store, (byte)rank, AwaitsOriginal: hasFixedSeeds && Earlier is not null && !isOnSameMachine, GiveWay);
+        var awaitsOriginal = hasFixedSeeds && Earlier is not null && !isOnSameMachine;
+        return new Claimant(Store, (byte)rank, awaitsOriginal, IsNew: directory?.HasTable != true, GiveWay);
     }
 
     private GossipException GiveWay(Twin? twin)

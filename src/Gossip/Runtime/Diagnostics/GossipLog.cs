@@ -201,6 +201,13 @@ internal static partial class GossipLog
         + "If this recurs, check for packet loss, and that NAT and firewalls remember idle connections for more than {Seconds} s.")]
     public static partial void ConnectionReplaced(ILogger logger, string address, int seconds);
 
+    [LoggerMessage(
+        97,
+        LogLevel.Warning,
+        "The process at {Address} has this node's identity. This node waits up to {Patience} for it to stop, and otherwise fails its start. "
+        + "Give each process its own NodeId, or leave it out.")]
+    public static partial void AwaitsTwin(ILogger logger, string address, TimeSpan patience);
+
     [LoggerMessage(601, LogLevel.Warning, "A request from {Address} to the gossip endpoint was refused with status {Status}: {Reason}")]
     public static partial void RequestRefused(ILogger logger, string address, int status, string reason);
 }

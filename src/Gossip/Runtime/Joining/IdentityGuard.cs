@@ -1,5 +1,6 @@
 using Gossip.Engine;
 using Gossip.Primitives;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Runtime;
 
@@ -7,10 +8,11 @@ namespace Gossip.Runtime;
 /// Runs a node's <see cref="IdentityClaim"/>. The claim stays open until the node has tried its seeds, and has met a member or is a majority by itself. Before
 /// that, the node has served nobody, and can give way.
 /// </summary>
-internal sealed class IdentityGuard(IdentityClaim claim, Claimant claimant, Pump pump, ProtocolTiming timing, TimeProvider time)
+internal sealed class IdentityGuard(
+    IdentityClaim claim, Claimant claimant, Pump pump, Feed<ClusterView> views, ProtocolTiming timing, TimeProvider time, ILogger logger)
 {
-    /// <summary>Older members do not probe the holder of a contested id, so their schedule must have time to find a crash.</summary>
-    private const int JoinTimeoutsOfRefusal = 4;
+    /// <summary>Outlasts the stop of a predecessor, and the time that older members need to find a crash, because they do not probe on a refusal.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private bool _hasTriedSeeds; // only the pump uses it
 
@@ -22,28 +24,36 @@ internal sealed class IdentityGuard(IdentityClaim claim, Claimant claimant, Pump
     {
         var startedAt = time.GetTicks();
         var results = await joiner.JoinAsync(seeds, cancellationToken).ConfigureAwait(false);
+        var hasWarned = false;
         while (true)
         {
             var waited = time.Since(startedAt);
-            var refusing = SeedsWith(JoinFailure.DuplicateId, results);
-            var awaitsOriginal = claimant.AwaitsOriginal && waited < timing.JoinTimeout && !results.Any(static result => result.Succeeded);
-            List<string> open = awaitsOriginal ? [.. refusing, .. SeedsWith(JoinFailure.Unreachable, results)] : refusing;
-            if (await FindWinnerAsync(isLastLook: open.Count == 0, cancellationToken).ConfigureAwait(false) is { } winner)
-            {
-                throw claimant.GiveWay(winner);
-            }
-
-            if (open.Count == 0)
+            var open = ChooseRetries(results, waited);
+            var winner = await FindWinnerAsync(isLastLook: open.Count == 0, cancellationToken).ConfigureAwait(false);
+            if (winner is null && open.Count == 0)
             {
                 return results;
             }
 
-            if (waited > (timing.JoinTimeout * JoinTimeoutsOfRefusal) + timing.IndirectTimeout)
+            // A node that members have already accepted would stay in their views while it waits.
+            var mayWait = claimant.IsNew && views.Current.Members.Length == 1;
+            if ((winner is not null && !mayWait) || waited > Patience)
             {
-                throw claimant.GiveWay(null);
+                throw claimant.GiveWay(winner);
             }
 
-            await Task.Delay(timing.CallInterval, time, cancellationToken).ConfigureAwait(false);
+            if (winner is { } twin)
+            {
+                open = [.. open.Union([twin.Endpoint.ToString()], StringComparer.Ordinal)];
+                if (!hasWarned)
+                {
+                    hasWarned = true;
+                    GossipLog.AwaitsTwin(logger, twin.Endpoint.ToString(), Patience);
+                }
+            }
+
+            await Task.Delay(winner is null ? timing.CallInterval : timing.ReconnectMin, time, cancellationToken).ConfigureAwait(false);
+            await (winner is null ? Task.CompletedTask : pump.CallAsync((_, _) => claim.Reopen(), cancellationToken)).ConfigureAwait(false);
             var again = await joiner.JoinAsync(open, cancellationToken).ConfigureAwait(false);
             results = [.. results.ExceptBy(open, static result => result.Address, StringComparer.Ordinal), .. again];
         }
@@ -65,6 +75,13 @@ internal sealed class IdentityGuard(IdentityClaim claim, Claimant claimant, Pump
 
     private static List<string> SeedsWith(JoinFailure failure, IReadOnlyList<JoinResult> results) =>
         [.. results.Where(result => result.Failure == failure).Select(static result => result.Address)];
+
+    private List<string> ChooseRetries(IReadOnlyList<JoinResult> results, TimeSpan waited)
+    {
+        var refusing = SeedsWith(JoinFailure.DuplicateId, results);
+        var awaitsOriginal = claimant.AwaitsOriginal && waited < timing.JoinTimeout && !results.Any(static result => result.Succeeded);
+        return awaitsOriginal ? [.. refusing, .. SeedsWith(JoinFailure.Unreachable, results)] : refusing;
+    }
 
     private async Task<Twin?> FindWinnerAsync(bool isLastLook, CancellationToken cancellationToken)
     {

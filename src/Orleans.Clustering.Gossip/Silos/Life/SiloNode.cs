@@ -166,12 +166,8 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
             _options.Metadata[SiloMetadata.AddressKey] = SiloRow.KeyOf(Silo);
             _options.Metadata[SiloMetadata.PausedKey] = SiloMetadata.Starting; // until HandlerLifecycle deletes it
             _services.GetRequiredService<SharedAddress>().Complete(_options, Silo.Endpoint.Address);
-        }
-
-        if (Silo is not null && !_table.IsBeside)
-        {
             var addresses = _services.GetRequiredService<AddressWatch>();
-            addresses.ChecksSiloPorts = true; // until JoinFailureNotice has seen the join end
+            addresses.ChecksSiloPorts = !_table.IsBeside; // until JoinFailureNotice has seen the join end
             addresses.Start();
         }
 

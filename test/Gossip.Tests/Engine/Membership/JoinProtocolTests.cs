@@ -182,7 +182,7 @@ public class JoinProtocolTests
         var host = Joining(TestNodes.Options('a') with { Claim = ClaimOf(hostRank) });
         var newcomer = Joining(TestNodes.Options('a') with { Endpoint = TestNodes.Endpoint('z'), Claim = ClaimOf(newcomerRank) }); // even the generation is the same
 
-        Assert.Equal(JoinStatus.DuplicateId, Join(newcomer, host));
+        Assert.Equal(newcomerRank > hostRank ? JoinStatus.NotReady : JoinStatus.DuplicateId, Join(newcomer, host));
         Assert.Equal(loser == "host", host.Options.Claim.LostTo is not null);
         Assert.Equal(loser == "newcomer", newcomer.Options.Claim.LostTo is not null);
     }

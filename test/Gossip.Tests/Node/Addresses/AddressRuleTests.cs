@@ -4,40 +4,48 @@ using Xunit;
 
 namespace Gossip.Tests.Node.Addresses;
 
-/// <summary>The machine has a front card with the default route, a back card, and Docker's bridge.</summary>
+/// <summary>The machine has a front card with the default route, and a back card with a lower address.</summary>
 public sealed class AddressRuleTests
 {
     private const string Front = "10.20.0.5";
     private const string Back = "10.9.0.5";
-    private const string Bridge = "172.17.0.1";
 
     /// <summary>A network that a router behind the back card leads to.</summary>
     private const string BehindBack = "10.10.0.";
 
-    private static readonly Card[] Cards = [CardOf(Front), CardOf(Back), CardOf(Bridge)];
+    private static readonly Card[] Cards = [CardOf(Front), CardOf(Back)];
     private static readonly MachineAddresses Machine = new(Cards, SourceFor);
 
     [Theory]
-    [InlineData("10.9.0.4", 0, Back)] // these seeds create the table, so all clients reach their network
+    [InlineData("10.9.0.4", 0, Back)] // these seeds create the table, which they could not do from the front
     [InlineData(Back, 0, Back)]
     [InlineData("10.9.0.4", 3, null)] // clients may reach only the front
     [InlineData(BehindBack + "4", 0, null)]
-    [InlineData("10.20.0.4", 3, Front)]
-    [InlineData("192.0.2.4", 3, Front)]
+    [InlineData("10.20.0.4", 0, null)] // Orleans' ports may be open only at the back
     [InlineData("127.0.0.1", 0, null)]
     [InlineData("silos.example", 3, null)]
-    public void Card_of_the_seeds_is_taken_where_all_reach_it(string seed, int initialNodes, string? expected) =>
+    public void Card_of_the_seeds_is_taken_only_where_the_first_card_cannot_work(string seed, int initialNodes, string? expected) =>
         Assert.Equal(expected, Choose(Options(seed, initialNodes)));
 
     [Theory]
-    [InlineData("10.9.0.4", Back, false, Back)] // clients already reach the card on which Orleans listens
-    [InlineData("10.9.0.4", Bridge, false, null)]
-    [InlineData("silos.example", Back, true, Back)]
-    [InlineData("silos.example", Back, false, null)]
-    [InlineData("silos.example", "203.0.113.9", true, null)] // behind NAT
-    [InlineData("10.20.0.4", Back, true, Front)]
-    public void Node_follows_its_silo(string seed, string silo, bool isGiven, string? expected) =>
-        Assert.Equal(expected, Choose(Options(seed, initialNodes: 3), new OrleansAddress(IPAddress.Parse(silo), isGiven)));
+    [InlineData("10.9.0.4", Back, Back)]
+    [InlineData("silos.example", Back, Back)]
+    [InlineData("silos.example", "203.0.113.9", null)] // behind NAT
+    [InlineData("10.20.0.4", Back, null)] // the node's own card leads to the seeds
+    public void Node_follows_the_address_that_is_given_to_Orleans(string seed, string silo, string? expected) =>
+        Assert.Equal(expected, Choose(Options(seed, initialNodes: 3), IPAddress.Parse(silo)));
+
+    [Theory]
+    [InlineData("docker0", Front)]
+    [InlineData("br-3f2a9c41d07e", Front)]
+    [InlineData("br-mgmt", null)]
+    [InlineData("eth1", null)]
+    public void Orleans_does_not_take_the_bridge_of_a_machine(string name, string? expected)
+    {
+        var machine = Machine with { Cards = [CardOf(Front), CardOf("10.0.0.1") with { Name = name }] };
+
+        Assert.Equal(expected, new AddressRule(Options("silos.example", initialNodes: 3), machine, []).Choose()?.ToString());
+    }
 
     [Fact]
     public void Network_wins_over_the_seeds()
@@ -55,7 +63,7 @@ public sealed class AddressRuleTests
         options.AdvertiseNetwork = "10.8.0.0/24";
 
         var error = Assert.Throws<GossipAddressException>(() => OwnAddress.FindCandidates(options, Machine));
-        Assert.Contains($"'10.8.0.0/24'. Its addresses are: {Front}, {Back}, {Bridge}.", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"'10.8.0.0/24'. Its addresses are: {Front}, {Back}.", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -64,7 +72,7 @@ public sealed class AddressRuleTests
     [InlineData("srv+_gossip._tcp.example", null)]
     public void Host_is_read_from_any_port(string address, string? host) => Assert.Equal(host, AddressRule.HostOf(address));
 
-    private static Card CardOf(string address) => new(IPAddress.Parse(address), PrefixLength: 24);
+    private static Card CardOf(string address) => new(IPAddress.Parse(address), PrefixLength: 24, Name: "eth");
 
     private static IPAddress SourceFor(IPAddress target) => $"{target}".StartsWith(BehindBack, StringComparison.Ordinal)
         ? IPAddress.Parse(Back)
@@ -73,6 +81,6 @@ public sealed class AddressRuleTests
     private static GossipOptions Options(string seed, int initialNodes) =>
         new() { BindAddress = "0.0.0.0:11511", Seeds = { seed }, Table = new TableOptions { InitialNodes = initialNodes } };
 
-    private static string? Choose(GossipOptions options, OrleansAddress? silo = null) =>
+    private static string? Choose(GossipOptions options, IPAddress? silo = null) =>
         new AddressRule(options, Machine, AddressRule.NumericSeedsOf(options)).Choose(silo)?.ToString();
 }

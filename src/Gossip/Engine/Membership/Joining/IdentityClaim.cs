@@ -48,6 +48,9 @@ internal sealed class IdentityClaim
         return loses;
     }
 
+    /// <summary>Forgets a loss, because the twin may have stopped since.</summary>
+    public void Reopen() => LostTo = null;
+
     /// <summary>Keeps the id for good, unless it is lost.</summary>
     public void Close()
     {

@@ -202,6 +202,11 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         if (status == JoinStatus.DuplicateId)
         {
             OnRefusedAsDuplicate(reply, header, pending.Endpoint);
+            if (header.Sender.Id == context.Self.Id && Claim is { IsOpen: true, LostTo: null })
+            {
+                status = JoinStatus.NotReady;
+                reason = "the process there has this node's identity, and gives way";
+            }
         }
 
         if (status == JoinStatus.StaleGeneration && reply.Generation < MemberStatement.MaxGeneration)
@@ -230,7 +235,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
     {
         if (header.Sender.Id == context.Self.Id)
         {
-            OnTwin(reply, host);
+            OnTwin(reply, header.Sender, host);
         }
         else if (Claim.IsOpen && reply.Token != HolderToken && !_pending.ContainsKey(HolderToken) && reply.FindHolderOf(context.Self.Id) is { } holder)
         {
@@ -238,12 +243,17 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         }
     }
 
-    private void OnTwin(in JoinMessage message, in NodeEndpoint endpoint)
+    private void OnTwin(in JoinMessage message, NodeInstance twin, in NodeEndpoint endpoint)
     {
         if (Claim.OnTwin(new Twin(endpoint, message.Store, message.Precedence)))
         {
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityLost));
             Stop(); // no other seed may accept this node now
+        }
+        else if (Claim is { IsOpen: true, LostTo: null } && twin == context.Self.Instance)
+        {
+            // Both have started in one millisecond. Members that have accepted the twin could not tell this node from it.
+            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.GenerationOutdated) { Generation = twin.Generation, Endpoint = endpoint });
         }
     }
 
@@ -343,7 +353,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         if (duplicate.Subject.Id == context.Self.Id)
         {
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityConflict) { Subject = duplicate.Subject, Endpoint = duplicate.Endpoint });
-            OnTwin(request, duplicate.Endpoint);
+            OnTwin(request, duplicate.Subject, duplicate.Endpoint);
             return null;
         }
 
