@@ -76,11 +76,11 @@ public sealed class SeveralCardsTests
     {
         await using var site = await CardSite.CreateAsync();
         var first = await site.AddServerAsync(Front, Card.Seeds);
-        var second = await site.AddServerAsync(Card.Seeds);
+        var second = await site.AddServerAsync(new Card("10.30.0"), Card.Seeds); // Orleans would use a connection from the first silo
         await first.StartAsync(Silo.Set("Orleans:Endpoints:AdvertisedIPAddress", "10.20.0.1").Set("Gossip:Table:Founding", "Single")
             .Set("Gossip:AdvertiseAddress", first.Address));
 
-        await second.LaunchAsync(Silo);
+        await second.LaunchAsync(Silo.Set("Orleans:Endpoints:AdvertisedIPAddress", "10.30.0.2"));
 
         await second.Process.WhenAsync($"{Fault}11111");
         await second.Process.WaitForExitAsync(TimeSpan.FromMinutes(8));
