@@ -2,6 +2,8 @@ using Gossip.Engine;
 using Gossip.Tests.Engine;
 using Gossip.Tests.Node;
 using Gossip.Tests.Security;
+using Gossip.Tests.Wire;
+using Gossip.Wire;
 using Xunit;
 
 namespace Gossip.Tests.Hostile;
@@ -52,7 +54,10 @@ public sealed class DuplicateIdentityTests
         second.Do((engine, now) => engine.Join(now, TestNodes.Endpoint('a'), 1));
 
         host.Receive(new PacketSource(default, 1), second.Take().Single().Bytes);
-        var warning = Assert.Single(host.Take(), packet => packet.To == TestNodes.Endpoint('b'));
+        var sent = host.Take().Where(packet => packet.To == TestNodes.Endpoint('b'))
+            .ToLookup(static packet => TestPacket.Messages(packet.Bytes).Any(static message => message.Kind == MessageKind.Ping));
+        Assert.Single(sent[true]); // the holder may have crashed, so it is probed at once
+        var warning = Assert.Single(sent[false]);
         holder.Receive(new PacketSource(TestNodes.Endpoint('a'), 0), warning.Bytes);
 
         var conflict = Assert.Single(holder.Events, item => item.Kind == EngineEventKind.IdentityConflict);

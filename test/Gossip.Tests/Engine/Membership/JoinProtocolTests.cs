@@ -188,6 +188,16 @@ public class JoinProtocolTests
     }
 
     [Fact]
+    public void Starting_node_does_not_give_way_to_a_client_with_its_id()
+    {
+        var host = Joining(TestNodes.Options('a') with { Claim = ClaimOf(rank: 1) });
+        var client = Joining(TestNodes.Options('a') with { Self = TestNodes.Instance('a', 9), Traits = MemberTraits.Client | MemberTraits.StreamOnly });
+
+        Assert.Equal(JoinStatus.DuplicateId, Join(client, host));
+        Assert.Null(host.Options.Claim.LostTo);
+    }
+
+    [Fact]
     public void Member_does_not_join_through_the_twin_of_a_living_member()
     {
         var a = EngineHarness.Started('a', 'b');

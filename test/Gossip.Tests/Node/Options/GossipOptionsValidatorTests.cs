@@ -81,7 +81,7 @@ public sealed class GossipOptionsValidatorTests
         { "AdvertiseAddress", options => options.AdvertiseAddress = "host:port" },
         { "AdvertiseAddress", options => options.AdvertiseAddress = "0.0.0.0" },
         { "AdvertiseNetwork", options => options.AdvertiseNetwork = "10.9.0.0/24" }, // without a BindAddress
-        { "AdvertiseNetwork", options => (options.BindAddress, options.AdvertiseNetwork) = ("0.0.0.0", "eth1") },
+        { "AdvertiseNetwork", options => (options.BindAddress, options.AdvertiseNetwork) = ("127.0.0.1", "eth1") },
         { "Seeds", options => options.Seeds.Add("ftp://10.0.0.4/gossip") },
         { "BindAddress", options => options.BindAddress = "ws://127.0.0.1/gossip" },
         { "Web.Address 'http://0.0.0.0:8080/gossip' is an address to listen at", options => (options.Web.Address, options.AllowPlaintext) = ("http://0.0.0.0:8080/gossip", true) },

@@ -353,7 +353,11 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         if (duplicate.Subject.Id == context.Self.Id)
         {
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityConflict) { Subject = duplicate.Subject, Endpoint = duplicate.Endpoint });
-            OnTwin(request, duplicate.Subject, duplicate.Endpoint);
+            if (!duplicate.IsClient) // a client holds no id, because members do not list it
+            {
+                OnTwin(request, duplicate.Subject, duplicate.Endpoint);
+            }
+
             return null;
         }
 
