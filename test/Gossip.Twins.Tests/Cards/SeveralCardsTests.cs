@@ -78,12 +78,14 @@ public sealed class SeveralCardsTests
         var first = await site.AddServerAsync(Front, Card.Seeds);
         var second = await site.AddServerAsync(new Card("10.30.0"), Card.Seeds); // Orleans would use a connection from the first silo
         await first.StartAsync(Silo.Set("Orleans:Endpoints:AdvertisedIPAddress", "10.20.0.1").Set("Gossip:Table:Founding", "Single")
-            .Set("Gossip:AdvertiseAddress", first.Address));
+            .Set("Gossip:AdvertiseAddress", first.Address)
+            .Set("Orleans:ClusterMembership:NumMissedProbesLimit", "100")); // otherwise Orleans ends the second silo before it gives up
 
-        await second.LaunchAsync(Silo.Set("Orleans:Endpoints:AdvertisedIPAddress", "10.30.0.2"));
+        await second.LaunchAsync(Silo.Set("Orleans:Endpoints:AdvertisedIPAddress", "10.30.0.2")
+            .Set("Orleans:ClusterMembership:MaxJoinAttemptTime", "00:00:30"));
 
         await second.Process.WhenAsync($"{Fault}11111");
-        await second.Process.WaitForExitAsync(TimeSpan.FromMinutes(8));
+        await second.Process.WaitForExitAsync(Polling.Patience);
         Assert.Matches($"Unhandled exception.*{Fault}11111", second.Process.Output);
     }
 
