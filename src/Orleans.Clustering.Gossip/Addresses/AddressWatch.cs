@@ -1,5 +1,6 @@
 using System.Net;
 using Gossip;
+using Gossip.Silos;
 using Microsoft.Extensions.Logging;
 using Member = Gossip.ClusterMember;
 
@@ -8,7 +9,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Runs the <see cref="AddressCheck"/> for each silo that this silo or client finds, and logs the faults. Errors of the start repeat them.</summary>
 internal sealed partial class AddressWatch(GossipNode node, ILogger<AddressWatch> logger) : IDisposable
 {
-    public static readonly TimeSpan Period = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(4);
 
     /// <summary>One cause mostly hits all silos, so a few examples are enough.</summary>
     private const int MaxQuoted = 3;
@@ -21,10 +22,7 @@ internal sealed partial class AddressWatch(GossipNode node, ILogger<AddressWatch
     /// <summary>The present faults, each after a space. Empty if there are none.</summary>
     public string Faults => string.Concat(_faults.Take(MaxQuoted).Select(static fault => $" {fault}"));
 
-    /// <summary>Whether a check could find a fault. In a cluster with one network, it cannot.</summary>
-    public bool HasDoubts => Silos.SelectMany(EndpointsOf).Any(pair => AddressCheck.IsDoubtful(node, pair.Silo, pair.Endpoint));
-
-    /// <summary>Whether the silo ports count too. Orleans warns of a connection without data, so only a silo that has yet to join tries them.</summary>
+    /// <summary>Whether the silo ports count too. Orleans warns of a connection without data, so they are tried only while this silo starts.</summary>
     public bool ChecksSiloPorts { get; set; }
 
     /// <summary>A member may be a silo while its metadata is missing. That is fetched from its advertised address.</summary>
@@ -80,7 +78,7 @@ internal sealed partial class AddressWatch(GossipNode node, ILogger<AddressWatch
     private IEnumerable<(Member Silo, IPEndPoint Endpoint)> EndpointsOf(Member silo)
     {
         yield return (silo, silo.Address);
-        if (ChecksSiloPorts && AddressCheck.SiloEndpointOf(silo) is { } endpoint)
+        if (ChecksSiloPorts && SiloMetadata.IsStarting(node.View.Local) && AddressCheck.SiloEndpointOf(silo) is { } endpoint)
         {
             yield return (silo, endpoint);
         }

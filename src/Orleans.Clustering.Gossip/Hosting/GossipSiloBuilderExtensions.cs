@@ -68,9 +68,6 @@ public static class GossipSiloBuilderExtensions
             0, ServiceDescriptor.Singleton<IConfigureOptions<ClusterMembershipOptions>>(
                 new ConfigureOptions<ClusterMembershipOptions>(options => ShortenHeartbeatInterval(options, services)))); // first: the user's value wins
 
-        // First, because a stage of Orleans' lifecycle fails with the error of its first participant.
-        services.Insert(0, ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, JoinFailureNotice>());
-
         // These are inserted first, so that they run before Orleans picks one of the machine's addresses, and before the user's own PostConfigure.
         services.AddSingleton<SharedAddress>();
         services.Insert(

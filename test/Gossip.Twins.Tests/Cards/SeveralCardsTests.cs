@@ -72,21 +72,18 @@ public sealed class SeveralCardsTests
     }
 
     [Fact(Explicit = true)]
-    public async Task Silo_that_gives_up_names_the_cause()
+    public async Task Joining_silo_names_the_silo_port_that_it_cannot_reach()
     {
         await using var site = await CardSite.CreateAsync();
         var first = await site.AddServerAsync(Front, Card.Seeds);
         var second = await site.AddServerAsync(new Card("10.30.0"), Card.Seeds); // Orleans would use a connection from the first silo
         await first.StartAsync(Silo.Set("Orleans:Endpoints:AdvertisedIPAddress", "10.20.0.1").Set("Gossip:Table:Founding", "Single")
-            .Set("Gossip:AdvertiseAddress", first.Address)
-            .Set("Orleans:ClusterMembership:NumMissedProbesLimit", "100")); // otherwise Orleans ends the second silo before it gives up
+            .Set("Gossip:AdvertiseAddress", first.Address));
 
-        await second.LaunchAsync(Silo.Set("Orleans:Endpoints:AdvertisedIPAddress", "10.30.0.2")
-            .Set("Orleans:ClusterMembership:MaxJoinAttemptTime", "00:00:30"));
+        await second.LaunchAsync(Silo.Set("Orleans:Endpoints:AdvertisedIPAddress", "10.30.0.2"));
 
-        await second.Process.WhenAsync($"{Fault}11111");
         await second.Process.WaitForExitAsync(Polling.Patience);
-        Assert.Matches($"Unhandled exception.*{Fault}11111", second.Process.Output);
+        Assert.Contains($"{Fault}11111", second.Process.Output, StringComparison.Ordinal);
     }
 
     [Theory(Explicit = true)]

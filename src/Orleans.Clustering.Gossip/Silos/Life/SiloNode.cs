@@ -167,7 +167,7 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
             _options.Metadata[SiloMetadata.PausedKey] = SiloMetadata.Starting; // until HandlerLifecycle deletes it
             _services.GetRequiredService<SharedAddress>().Complete(_options, Silo.Endpoint.Address);
             var addresses = _services.GetRequiredService<AddressWatch>();
-            addresses.ChecksSiloPorts = !_table.IsBeside; // until JoinFailureNotice has seen the join end
+            addresses.ChecksSiloPorts = !_table.IsBeside;
             addresses.Start();
         }
 
