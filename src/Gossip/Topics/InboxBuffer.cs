@@ -21,8 +21,12 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
 
     /// <summary>Without the lock, the result is only a hint.</summary>
     /// <remarks>An empty inbox does not ask for the memory of all. So unread inboxes cannot stop it, and only its own reader is awaited.</remarks>
-    public bool HasRoom(int size, int ahead) =>
-        _count + ahead < options.InboxCapacity && _bytes + size <= maxBytes && (_count == 0 || memory.HasRoom(size, _bytes));
+    public bool HasRoom(int size, int ahead)
+    {
+        var fitsOwnLimits = _count + ahead < options.InboxCapacity && _bytes + size <= maxBytes;
+        var fitsSharedMemory = _count == 0 || memory.HasRoom(size, _bytes);
+        return fitsOwnLimits && fitsSharedMemory;
+    }
 
     public bool LetsWait(MessageContext context) => _letsWait && context.Wait.IsAllowed && !stopping.IsCancellationRequested;
 

@@ -66,9 +66,15 @@ internal sealed partial class SharedAddress(KubernetesPod pod, TableChoice table
             node.AdvertiseAddress = new IPEndPoint(chosen, 0).ToString(); // with the bound port
         }
 
+        var hasUserChosen = node.AdvertiseNetwork is not null || _isGivenToOrleans;
+        if (hasUserChosen || rule.TowardsSeeds is not { } card)
+        {
+            return;
+        }
+
         var own = chosen ?? rule.FirstCard?.Address;
-        var mayAdvise = node.AdvertiseNetwork is null && !_isGivenToOrleans;
-        if (mayAdvise && rule.TowardsSeeds is { } card && !(card.Address.Equals(silo) && card.Address.Equals(own)))
+        var bothUseCard = card.Address.Equals(silo) && card.Address.Equals(own);
+        if (!bothUseCard)
         {
             LogOtherCard(silo, own, card.Address, new IPNetwork(card.Address, card.PrefixLength));
         }

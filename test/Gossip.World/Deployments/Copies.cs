@@ -22,7 +22,7 @@ internal static class Copies
         await DemandVoteAsync(cluster, original);
     }
 
-    /// <summary>A copy that finds nobody cannot know what it is. When it reaches the others, they must keep its original.</summary>
+    /// <summary>A copy starts behind a cut. When the cut ends, the copy must stop, and its original must stay a member.</summary>
     public static async Task StartBehindCutAsync(Deployment cluster)
     {
         var original = cluster[2];

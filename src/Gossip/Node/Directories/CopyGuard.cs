@@ -21,7 +21,12 @@ internal sealed class CopyGuard(ReplicaDirectory? directory, NodePlace place, Ag
     {
         var isOnSameMachine = Earlier?.Machine == place.Machine;
         var isAtSameAddress = Earlier?.Advertised == place.Advertised;
-        var rank = (isOnSameMachine ? 1 : 0) + (isAtSameAddress ? 1 : 0);
+        var rank = (isOnSameMachine, isAtSameAddress) switch
+        {
+            (true, true) => 2,
+            (false, false) => 0,
+            _ => 1,
+        };
         var awaitsOriginal = hasFixedSeeds && Earlier is not null && !isOnSameMachine;
         return new Claimant(Store, (byte)rank, awaitsOriginal, IsNew: directory?.HasTable != true, GiveWay);
     }

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Runtime;
 
 /// <summary>
-/// Runs a node's <see cref="IdentityClaim"/>. The claim stays open until the node has tried its seeds, and has met a member or is a majority by itself. Before
-/// that, the node has served nobody, and can give way.
+/// Runs a node's <see cref="IdentityClaim"/>. The claim stays open until the node has tried its seeds, and has met a member or is a majority by itself. Until
+/// then it has done no work, so it can still stop without harm.
 /// </summary>
 internal sealed class IdentityGuard(
     IdentityClaim claim, Claimant claimant, Pump pump, Feed<ClusterView> views, ProtocolTiming timing, TimeProvider time, ILogger logger)

@@ -39,13 +39,18 @@ internal sealed class IdentityClaim
     /// <summary>Returns whether this meeting has lost the claim.</summary>
     public bool OnTwin(Twin twin)
     {
-        var loses = IsOpen && LostTo is null && (twin.Precedence == 0 || twin.Precedence > Precedence);
-        if (loses)
+        if (!IsOpen || LostTo is not null)
+        {
+            return false;
+        }
+
+        var isOutranked = twin.Precedence == 0 || twin.Precedence > Precedence;
+        if (isOutranked)
         {
             LostTo = twin;
         }
 
-        return loses;
+        return isOutranked;
     }
 
     /// <summary>Forgets a loss, because the twin may have stopped since.</summary>

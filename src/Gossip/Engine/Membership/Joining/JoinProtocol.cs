@@ -236,8 +236,11 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         if (header.Sender.Id == context.Self.Id)
         {
             OnTwin(reply, header.Sender, host);
+            return;
         }
-        else if (Claim.IsOpen && reply.Token != HolderToken && !_pending.ContainsKey(HolderToken) && reply.FindHolderOf(context.Self.Id) is { } holder)
+
+        var isAskingHolder = reply.Token == HolderToken || _pending.ContainsKey(HolderToken);
+        if (Claim.IsOpen && !isAskingHolder && reply.FindHolderOf(context.Self.Id) is { } holder)
         {
             Join(holder, HolderToken);
         }
