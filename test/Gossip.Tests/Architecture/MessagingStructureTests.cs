@@ -14,7 +14,7 @@ public sealed class MessagingStructureTests
     [Fact]
     public void Only_the_composition_names_the_adapter_for_the_old_protocol()
     {
-        var adapter = Files("Messaging", "Legacy");
+        var adapter = Files("Legacy", "Messaging", "WithoutLanes");
         var types = adapter.SelectMany(static file => Parse(file).DescendantNodes().OfType<BaseTypeDeclarationSyntax>()).Select(static type => type.Identifier.Text).ToArray();
         var others = Files().Except(adapter).Select(static file => (Name: Path.GetFileName(file), Text: File.ReadAllText(file))).ToArray();
 
@@ -39,7 +39,7 @@ public sealed class MessagingStructureTests
     public void Only_public_facades_and_generated_code_are_partial()
     {
         Assert.Empty(
-            from file in Files("Messaging")
+            from file in Files("Messaging").Concat(Files("Legacy"))
             from type in Parse(file).DescendantNodes().OfType<TypeDeclarationSyntax>()
             where type.Modifiers.Any(SyntaxKind.PartialKeyword) && !type.Modifiers.Any(SyntaxKind.PublicKeyword)
             where !type.Members.Any(static member => member.Modifiers.Any(SyntaxKind.PartialKeyword))

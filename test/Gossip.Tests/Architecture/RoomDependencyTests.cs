@@ -9,7 +9,7 @@ namespace Gossip.Tests.Architecture;
 
 /// <summary>
 /// A room is a folder of <c>src/Gossip</c>. The table in <c>docs/internals/architecture.md</c> lists the rooms that each room may use, and these tests compare
-/// it with the source. A type belongs to the room of its file.
+/// it with the source. A type belongs to the room of its file, and <c>Legacy/Topics</c> is a part of the room <c>Topics</c>.
 /// </summary>
 public sealed partial class RoomDependencyTests
 {
@@ -121,7 +121,11 @@ public sealed partial class RoomDependencyTests
 
     private static string FileOf(SyntaxTree tree) => Path.GetRelativePath(Source, tree.FilePath).Replace('\\', '/');
 
-    private static string RoomOf(SyntaxTree tree) => FileOf(tree).Split('/')[0];
+    private static string RoomOf(SyntaxTree tree) => FileOf(tree).Split('/') switch
+    {
+        ["Legacy", var room, ..] => room,
+        var path => path[0],
+    };
 
     [GeneratedRegex("(?<=`)\\w+(?=`)")]
     private static partial Regex Quoted();
