@@ -1,4 +1,3 @@
-using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Runtime;
 using Gossip.Security;
@@ -43,7 +42,7 @@ internal sealed class KeyDistributor(INodeContext node, MessagingService message
     public async Task<(KeyReport? Report, GossipException? Error)> SendRequestAsync(
         NodeInstance member, KeyRequest request, CancellationToken cancellationToken)
     {
-        if (node.View.Find(member.Id) is { } known && known.Instance == member && !known.Features.Contains(FeatureNames.KeyChanges, StringComparer.Ordinal))
+        if (node.View.Find(member.Id) is { } known && known.Instance == member && !known.Abilities.TakesKeyChanges)
         {
             return (null, CreateUnsupportedException(member));
         }

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using Gossip.Agreement;
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Transport;
@@ -107,7 +106,7 @@ internal sealed class AgreementLinks(INodeContext node, NodeInstance self, IRegi
     private bool SendTogether<T>(NodeInstance to, MessageKind kind, ReadOnlySpan<T> messages, Func<T, byte[]> encode)
     {
         var member = messages.Length > 1 ? node.View.Find(to.Id) : null;
-        var limit = member?.Features.Contains(FeatureNames.LargeStore, StringComparer.Ordinal) == true ? MaxSharedBytes : 0;
+        var limit = member?.Abilities.ReadsAgreementBatches == true ? MaxSharedBytes : 0;
         var (bodies, bytes, isSent) = (new List<byte[]>(messages.Length), 0, true);
         foreach (var message in messages)
         {

@@ -1,5 +1,4 @@
 using Gossip.Agreement;
-using Gossip.Engine;
 
 namespace Gossip.Registers;
 
@@ -30,7 +29,7 @@ internal sealed class PeerDirectory(RegisterFacts keys)
                     _known[member.Id] = known;
                 }
 
-                peers.Add(isLarge && known.Peer.Notice is { } notice && !member.Features.Contains(FeatureNames.LargeStore, StringComparer.Ordinal)
+                peers.Add(isLarge && known.Peer.Notice is { } notice && !member.Abilities.UsesLargeStore
                     ? known.Peer with { Notice = notice with { OffersVote = false, IsObserver = true } }
                     : known.Peer);
             }
@@ -62,6 +61,6 @@ internal sealed class PeerDirectory(RegisterFacts keys)
 
     private (AgreementNotice? Notice, AgreementNotice? TableNotice) Decode(ClusterMember member) =>
         ReadNotice(member, keys.Notice) is { } notice ? (notice, null)
-            : keys.TableNotice is { } table && member.Features.Contains(FeatureNames.Coordination, StringComparer.Ordinal) ? (null, ReadNotice(member, table))
+            : keys.TableNotice is { } table && member.Abilities.UsesStore ? (null, ReadNotice(member, table))
             : default;
 }

@@ -25,13 +25,13 @@ internal sealed class SilenceQuestions(PumpLinks links, NodeIdentity identity, F
         }
 
         // A client forgets all members while none answers.
-        var features = member?.FeatureFlags ?? NodeFeatures.All;
-        if (connection.IsLoaded && !features.HasFlag(NodeFeatures.Lifelines))
+        var abilities = member?.Abilities ?? PeerAbilities.Current;
+        if (connection.IsLoaded && !abilities.AnswersTrialsEverywhere)
         {
-            return null; // a node before 0.6 lacks OnBypassFrame, so a slow link would look forgotten, and get more and more copies
+            return null; // such a node lacks OnBypassFrame, so a slow link would look forgotten, and get more and more copies
         }
 
-        var trialKind = features.HasFlag(NodeFeatures.ProbeBypass) ? PacketKind.Bypass : PacketKind.Control;
+        var trialKind = abilities.AnswersOnBypass ? PacketKind.Bypass : PacketKind.Control;
         return new SilentPeer(node, endpoint, Write(node, PacketKind.Control), Write(node, trialKind));
     }
 

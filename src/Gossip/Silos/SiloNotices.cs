@@ -1,4 +1,3 @@
-using Gossip.Engine;
 using Gossip.Runtime;
 using Gossip.Wire;
 
@@ -21,7 +20,7 @@ internal sealed class SiloNotices(INodeContext node, SiloRoster roster, ISubscri
     {
         var notice = new SiloNotice(node.Self, isStopping, isStopping ? 0 : subscriptions.OwnVersion);
         var members = node.View.Present
-            .Where(static member => !member.IsLocal && member.FeatureFlags.HasFlag(NodeFeatures.SiloMessages))
+            .Where(static member => !member.IsLocal && member.Abilities.UsesSiloNotices)
             .Select(static member => member.Instance);
         roster.TakeNotice(notice);
         return Task.WhenAll(SendToClientsAsync(notice, cancellationToken), SendAsync(members, notice, cancellationToken));
@@ -40,7 +39,7 @@ internal sealed class SiloNotices(INodeContext node, SiloRoster roster, ISubscri
 
     private Task SendToClientsAsync(SiloNotice notice, CancellationToken cancellationToken)
     {
-        var clients = node.ClientDirectory.List(polling: true).Where(client => node.ClientDirectory.Supports(client, NodeFeatures.SiloMessages));
+        var clients = node.ClientDirectory.List(polling: true).Where(client => node.ClientDirectory.AbilitiesOf(client).UsesSiloNotices);
         return SendAsync(clients, notice, cancellationToken);
     }
 

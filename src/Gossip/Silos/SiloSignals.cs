@@ -1,4 +1,3 @@
-using Gossip.Engine;
 using Gossip.Runtime;
 
 namespace Gossip.Silos;
@@ -30,8 +29,8 @@ internal sealed class SiloSignals(INodeContext node, SiloNotices notices)
             return SiloState.Serving;
         }
 
-        // A silo before version 0.5 gives no notice, so it may serve at any moment.
-        var givesNotice = member.FeatureFlags.HasFlag(NodeFeatures.SiloMessages);
+        // A silo that gives no notice may serve at any moment.
+        var givesNotice = member.Abilities.UsesSiloNotices;
         return givesNotice && SiloMetadata.IsStarting(member) ? SiloState.Starting : SiloState.Serving;
     }
 

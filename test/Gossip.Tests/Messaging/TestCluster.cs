@@ -29,7 +29,7 @@ internal sealed class TestCluster
     public List<TestNode> Nodes { get; } = [];
 
     /// <summary>The features of the nodes that are added.</summary>
-    public string[] Features { get; init; } = [FeatureNames.ReceiptRows, FeatureNames.InterestChanges, FeatureNames.Lanes];
+    public NodeFeatures Features { get; init; } = NodeFeatures.ReceiptRows | NodeFeatures.InterestChanges | NodeFeatures.Lanes;
 
     /// <summary>Whether the nodes that are added have the defaults of a silo.</summary>
     public bool HasOrleans { get; set; }
@@ -37,7 +37,7 @@ internal sealed class TestCluster
     /// <summary>Creates some nodes. Without lanes they send as version 0.1 does.</summary>
     public static TestCluster Of(int count, int seed = 1, MessagingOptions? options = null, bool hasLanes = true)
     {
-        var cluster = hasLanes ? new TestCluster(seed) : new TestCluster(seed) { Features = [FeatureNames.ReceiptRows] };
+        var cluster = hasLanes ? new TestCluster(seed) : new TestCluster(seed) { Features = NodeFeatures.ReceiptRows };
         for (var i = 0; i < count; i++)
         {
             cluster.Add([], options);

@@ -62,9 +62,7 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
     public bool Gathers { get; set; }
 
     /// <summary>The features that other nodes see.</summary>
-    public string[] Features { get; set; }
-
-    public Gossip.Engine.NodeFeatures FeatureFlags { get; set; }
+    public NodeFeatures Features { get; set; }
 
     public MetadataMap Metadata { get; set; } = MetadataMap.Empty;
 
@@ -213,8 +211,8 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
         IsLocal = node == this,
         Tags = node.Tags,
         SystemFacts = node.Facts,
-        Features = node.Features,
-        FeatureFlags = node.FeatureFlags,
+        Features = FeatureNames.Of(node.Features),
+        Abilities = new(node.Features),
         Metadata = node.Metadata,
     };
 }

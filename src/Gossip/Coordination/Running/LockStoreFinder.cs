@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Gossip.Agreement;
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Runtime;
@@ -92,7 +91,6 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
 
         return VoterPolicy.ChooseFirst(candidates);
 
-        bool MaySupport(NodeId id) =>
-            view.Find(id) is not { IsLocal: false } member || member.Features.Contains(FeatureNames.Coordination, StringComparer.Ordinal);
+        bool MaySupport(NodeId id) => view.Find(id) is not { IsLocal: false } member || member.Abilities.UsesStore;
     }
 }

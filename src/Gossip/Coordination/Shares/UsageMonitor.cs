@@ -1,5 +1,4 @@
 using Gossip.Agreement;
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Runtime;
@@ -68,7 +67,7 @@ internal sealed class UsageMonitor(INodeContext node, Func<AgreementHost?> getRe
 
     /// <summary>Names a client of this node that has a small store and no large one, or returns an empty string.</summary>
     private string FindOutdatedClient() =>
-        node.ClientDirectory.Find(static has => has.HasFlag(NodeFeatures.Coordination) && !has.HasFlag(NodeFeatures.LargeStore)) is { } found
+        node.ClientDirectory.Find(static client => client.UsesStore && !client.UsesLargeStore) is { } found
             ? found.Address is { } address ? $"{found.Id} at {address.Address}" : $"{found.Id}"
             : "";
 

@@ -11,8 +11,6 @@ namespace Gossip;
 /// <summary>An immutable snapshot of one member, as this node sees it. Each change to the member creates a new snapshot.</summary>
 public sealed record ClusterMember
 {
-    private readonly ushort _featureFlags; // fits into the object's padding
-
     /// <summary>Creates a member whose required properties the caller sets.</summary>
     public ClusterMember()
     {
@@ -105,8 +103,10 @@ public sealed record ClusterMember
     /// </summary>
     public IReadOnlyList<string> Features { get; init; } = [];
 
-    /// <summary><see cref="Features"/>, as far as this version knows them, for checks on the way of each message.</summary>
-    internal NodeFeatures FeatureFlags { get => (NodeFeatures)_featureFlags; init => _featureFlags = (ushort)(value & NodeFeatures.All); }
+    /// <summary>What the member can do. The library asks this value, and <see cref="Features"/> is only for display.</summary>
+    internal PeerAbilities Abilities { get; init; }
+
+    internal NodeFeatures FeatureFlags { get; init; }
 
     internal bool Refuses { get; init; }
 

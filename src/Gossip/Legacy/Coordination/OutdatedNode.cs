@@ -1,5 +1,4 @@
 using Gossip.Agreement;
-using Gossip.Engine;
 using Gossip.Primitives;
 
 namespace Gossip.Coordination;
@@ -17,9 +16,9 @@ internal sealed record OutdatedNode(string Name, bool HasSmallStore, bool IsMiss
     public static List<OutdatedNode> Find(ClusterView view, Configuration? voters, IEnumerable<string> clients) =>
     [
         .. view.Members
-            .Where(member => !member.IsLocal && (member.IsPresent || voters?.HasVoterOn(member.Id) == true) && !Has(member, FeatureNames.LargeStore))
+            .Where(member => !member.IsLocal && (member.IsPresent || voters?.HasVoterOn(member.Id) == true) && !member.Abilities.UsesLargeStore)
             .Select(static member =>
-                new OutdatedNode(AgreementPeer.Describe(member.Id, member.Endpoint), member.IsPresent && Has(member, FeatureNames.Coordination))),
+                new OutdatedNode(AgreementPeer.Describe(member.Id, member.Endpoint), member.IsPresent && member.Abilities.UsesStore)),
         .. FindUnknownVoters(view, voters).Select(static voter => new OutdatedNode(voter.DisplayName, HasSmallStore: false, IsMissing: true)),
         .. clients.Where(static client => client.Length > 0).Distinct(StringComparer.Ordinal).Select(static client =>
             new OutdatedNode($"the client {UntrustedText.Clean(client)}", HasSmallStore: true)),
@@ -36,8 +35,6 @@ internal sealed record OutdatedNode(string Name, bool HasSmallStore, bool IsMiss
 
     public static string DescribeExclusion(IReadOnlyList<OutdatedNode> nodes) =>
         $"The store has outgrown the limits of older library versions, so their nodes cannot read it or vote on it. Update the library on {List(nodes)}.";
-
-    private static bool Has(ClusterMember member, string feature) => member.Features.Contains(feature, StringComparer.Ordinal);
 
     private static string List(IReadOnlyList<OutdatedNode> nodes) =>
         string.Join(", ", nodes.Take(MaxNamed).Select(static node => node.Name)) + (nodes.Count > MaxNamed ? $" and {nodes.Count - MaxNamed} more" : "");

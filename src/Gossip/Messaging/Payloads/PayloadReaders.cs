@@ -1,6 +1,4 @@
-using Gossip.Engine;
 using Gossip.Runtime;
-using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
@@ -13,15 +11,8 @@ internal sealed class PayloadReaders(INodeContext host, LaneTable lanes, Messagi
     private readonly long _maxSize = Math.Min(options.MessageSizeLimit.Bytes, options.MaxInflatedSize ?? int.MaxValue);
     private bool _hasWarned;
 
-    private enum Form
-    {
-        Common,
-        Single,
-        Bundle,
-    }
-
     /// <summary>Whether a member is a silo of version 0.4, which reads Orleans' form, but no bundle.</summary>
-    public static bool IsSiloWithoutBundles(ClusterMember member) => FormOf(member) == Form.Single;
+    public static bool IsSiloWithoutBundles(ClusterMember member) => ReadableForms.IsSiloWithSingleForm(member);
 
     /// <summary>Gets the payload that goes to a node on the wire.</summary>
     public MessagePayload For(NodeId node, in MessagePayload payload) =>
@@ -31,8 +22,8 @@ internal sealed class PayloadReaders(INodeContext host, LaneTable lanes, Messagi
     public MessagePayload For(in Target.Recipient recipient, in MessagePayload payload) => payload.Bundle is not { } bundle ? payload
         : payload.WithContent(FormOf(recipient) switch
         {
-            Form.Bundle => new(BundleFormat.Kind, BundleFormat.Encode(bundle)),
-            Form.Single => bundle.SingleForm,
+            ReadableForm.Bundle => new(BundleFormat.Kind, BundleFormat.Encode(bundle)),
+            ReadableForm.Single => bundle.SingleForm,
             _ => bundle.Common,
         });
 
@@ -74,27 +65,14 @@ internal sealed class PayloadReaders(INodeContext host, LaneTable lanes, Messagi
     private long LimitOf(bool isOneFrame) =>
         (Math.Min(_maxSize, isOneFrame ? MessageLimits.MaxPayloadSize : _maxSize) * (WrappingShare - 1) / WrappingShare) - BundleFormat.MaxFraming;
 
-    private static Form FormOf(ClusterMember member)
+    private ReadableForm FormOf(in Target.Recipient recipient)
     {
-        if (member.FeatureFlags.HasFlag(NodeFeatures.SiloMessages))
+        if (recipient.Member is { } member)
         {
-            return Form.Bundle;
+            return ReadableForms.OfMember(member);
         }
 
-        var isOf04 = member.FeatureFlags.HasFlag(NodeFeatures.ProbeBypass); // that version added the bypass
-        return isOf04 && SiloMetadata.AddressOf(member) is not null ? Form.Single : Form.Common;
-    }
-
-    private Form FormOf(in Target.Recipient recipient) => recipient.Member is { } member ? FormOf(member) : FormOfClient(recipient.Instance);
-
-    private Form FormOfClient(NodeInstance client)
-    {
-        if (lanes.ReadsBundles(client.Id) || host.ClientDirectory.Supports(client, NodeFeatures.SiloMessages))
-        {
-            return Form.Bundle;
-        }
-
-        // A client of 0.4 does not show whether it has Orleans, so it gets what its own version sends.
-        return host.ClientDirectory.Supports(client, NodeFeatures.ProbeBypass) ? Form.Single : Form.Common;
+        var client = recipient.Instance;
+        return lanes.ReadsBundles(client.Id) ? ReadableForm.Bundle : ReadableForms.OfClient(host.ClientDirectory.AbilitiesOf(client));
     }
 }

@@ -60,12 +60,21 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
         }
     }
 
-    /// <summary>Whether this generation of a client is listed, and has announced a feature.</summary>
-    public bool Supports(NodeInstance client, NodeFeatures feature)
+    /// <summary>Finds a client by the abilities that it has announced so far.</summary>
+    public ConnectedClient? Find(Func<PeerAbilities, bool> condition)
     {
         lock (_gate)
         {
-            return _entries.TryGetValue(client.Id, out var entry) && entry.Client.Instance == client && entry.Features.HasFlag(feature);
+            return _entries.Values.FirstOrDefault(entry => condition(entry.Abilities))?.Client;
+        }
+    }
+
+    /// <summary>Gets what this generation of a client can do. A client that is not listed has announced nothing.</summary>
+    public PeerAbilities AbilitiesOf(NodeInstance client)
+    {
+        lock (_gate)
+        {
+            return _entries.TryGetValue(client.Id, out var entry) && entry.Client.Instance == client ? entry.Abilities : default;
         }
     }
 
@@ -106,6 +115,7 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
                 entry = Add(new ConnectedClient(client, address.HasSocket ? address.ToIPEndPoint() : null, node.TimeProvider.GetUtcNow()));
             }
 
+            entry.Abilities = entry.Abilities.With(features);
             entry.Features |= features; // up to version 0.3, a poll names none
             if (polls || entry.SilentPeriods >= PeriodsUntilQuery)
             {
@@ -200,6 +210,8 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
         public ConnectedClient Client => client;
 
         public NodeFeatures Features { get; set; }
+
+        public PeerAbilities Abilities { get; set; }
 
         public bool Polls { get; set; }
 

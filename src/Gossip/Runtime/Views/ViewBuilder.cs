@@ -47,6 +47,7 @@ internal static class ViewBuilder
         IsLocal = member.Slot == MemberTable.LocalSlot,
         Protocol = member.Versions,
         Features = FeatureNames.Of(member.Features),
+        Abilities = member.Abilities,
         FeatureFlags = member.Features,
         Tags = member.Facts.Tags,
         Metadata = member.Facts.Metadata,

@@ -16,9 +16,9 @@ internal sealed class InterestRecipient(NodeInstance node, bool readsChanges)
     /// <summary>Whether the next page may hold changes instead of the list.</summary>
     public bool TakesChanges => readsChanges && !_needsList;
 
-    /// <summary>Creates the recipient for a member. Version 0.1 of the library reads no changes.</summary>
+    /// <summary>Creates the recipient for a member.</summary>
     public static InterestRecipient Of(ClusterView view, NodeInstance member) =>
-        new(member, view.Find(member.Id)?.Features.Contains(Engine.FeatureNames.InterestChanges, StringComparer.Ordinal) == true);
+        new(member, view.Find(member.Id)?.Abilities.ReadsInterestChanges == true);
 
     /// <summary>Creates the recipient for one request for subscriptions. A node that sends no position expects them all in the reply.</summary>
     public static InterestRecipient Asking(NodeInstance node, InterestPosition? position) =>

@@ -14,7 +14,7 @@ public sealed class RelatedHandlerTests
 
     public RelatedHandlerTests()
     {
-        _cluster.Nodes.ForEach(static node => node.FeatureFlags = NodeFeatures.All);
+        _cluster.Nodes.ForEach(static node => node.Features = NodeFeatures.All);
         _cluster.Publish();
     }
 

@@ -85,7 +85,7 @@ public class SharedFrameTests
     public async Task Sender_without_shared_receipts_gets_one_receipt_per_message()
     {
         var (cluster, a, b) = Pair(hasLanes: false);
-        a.Features = [];
+        a.Features = Gossip.Engine.NodeFeatures.None;
         cluster.Publish();
         var receipts = CountReceipts(cluster, b);
         var handled = RecordHandled(b);

@@ -16,7 +16,7 @@ public sealed class SiloSendingTests
     public SiloSendingTests()
     {
         _cluster.Nodes.ForEach(static node =>
-            (node.FeatureFlags, node.Metadata) = (NodeFeatures.All, new(new Dictionary<string, MetadataValue> { ["orleans.silo"] = $"{node.Id}" })));
+            (node.Features, node.Metadata) = (NodeFeatures.All, new(new Dictionary<string, MetadataValue> { ["orleans.silo"] = $"{node.Id}" })));
         _cluster.Publish();
         Sender.HostLink.Follow(_cluster.Nodes.ToDictionary(static node => $"{node.Id}", static _ => MessageHostState.Active));
     }
@@ -28,8 +28,8 @@ public sealed class SiloSendingTests
     [Fact]
     public async Task Each_version_gets_its_own_form_of_one_message()
     {
-        _cluster.Nodes[1].FeatureFlags = NodeFeatures.Lanes;
-        _cluster.Nodes[2].FeatureFlags = NodeFeatures.All & ~NodeFeatures.SiloMessages;
+        _cluster.Nodes[1].Features = NodeFeatures.Lanes;
+        _cluster.Nodes[2].Features = NodeFeatures.All & ~NodeFeatures.SiloMessages;
         _cluster.Publish();
         var got = new MessagePayload[4];
         _cluster.Nodes.ForEach(node => node.Messages.Handle(Type, (context, _) =>

@@ -56,7 +56,7 @@ public sealed class ClientSubscriptionTests
     [InlineData(true)]
     public async Task Subscriptions_of_a_client_follow_its_changes_at_members_of_each_version(bool isReleased)
     {
-        _member.Features = isReleased ? [] : _member.Features;
+        _member.Features = isReleased ? Gossip.Engine.NodeFeatures.None : _member.Features;
         _cluster.Publish();
         var first = await SubscribeAsync("a.*");
         var second = await SubscribeAsync("a.b");
