@@ -186,7 +186,7 @@ public static class GossipServiceCollectionExtensions
     private static GossipNode CreateNode(IServiceCollection services, IServiceProvider provider)
     {
         var options = provider.GetRequiredService<IOptions<GossipOptions>>().Value;
-        var earlySubscribers = options.UseVersion04Rules ? null : provider.GetService<SubscriberService>();
+        var earlySubscribers = options.Rules.StartsSubscribersEarly ? provider.GetService<SubscriberService>() : null;
         var node = new GossipNode(
             options,
             provider.GetService<ILoggerFactory>(),

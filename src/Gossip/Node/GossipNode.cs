@@ -61,9 +61,9 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         Gate = new NetworkGate(options.AllowedNetworks, Time, Logger);
         _context.Meter.Counter(
             "gossip.network.refused", "{item}", "Datagrams and connections refused because their source is outside AllowedNetworks.", () => Gate.Refused);
-        options.MessageTypes.UsesVersion04Rules = options.UseVersion04Rules;
+        options.MessageTypes.Rules = options.Rules;
         options.MessageTypes.Warnings.Logger = Logger;
-        var silos = new SiloRoster(_context) { IgnoresSilosWithoutNodes = options.UseVersion04Rules };
+        var silos = new SiloRoster(_context) { IgnoresSilosWithoutNodes = !options.Rules.CountsSilosWithoutNodes };
         var messaging = new MessagingService(_context, silos, options.MessageTypes, options.Messaging, options.StopTimeout);
         Topics = new GossipTopics(_context, messaging, options.Messaging);
         Messages = new GossipMessaging(_context, messaging, new MessageHostLink(_context, messaging, Topics.Exchange, beforeServing));

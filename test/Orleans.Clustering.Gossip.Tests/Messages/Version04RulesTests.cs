@@ -30,7 +30,7 @@ public sealed class Version04RulesTests
     [MemberData(nameof(BothRules))]
     public void Member_without_an_id_travels_only_by_the_old_rules(bool isOld)
     {
-        _silo.UsesVersion04Rules = isOld;
+        _silo.Rules = CompatibilityRules.Of(isOld);
         var point = new Point { X = 1, Y = 2 };
 
         Assert.Equal(isOld ? 2 : 0, Pass(point).Y);
@@ -42,7 +42,7 @@ public sealed class Version04RulesTests
     [MemberData(nameof(BothRules))]
     public void Untyped_number_is_a_long_only_by_the_old_rules(bool isOld)
     {
-        _silo.UsesVersion04Rules = isOld;
+        _silo.Rules = CompatibilityRules.Of(isOld);
 
         Assert.IsType(isOld ? typeof(long) : typeof(int), Pass(new Dictionary<string, object> { ["count"] = 3 })["count"]);
         Assert.Equal(3, Pass(new Carrying<object>(3)).Value);
@@ -53,7 +53,7 @@ public sealed class Version04RulesTests
     [MemberData(nameof(BothRules))]
     public void Ignored_parameter_stays_behind_only_by_the_old_rules(bool isOld)
     {
-        _silo.UsesVersion04Rules = isOld;
+        _silo.Rules = CompatibilityRules.Of(isOld);
         var payload = _silo.EncodeValue(new SignIn("ana", "open-sesame"), ValueUse.Stored).Payload;
 
         Assert.Equal(isOld, (MessageHostLink.Pack(payload) ?? payload.Encoded.ToArray()).AsSpan().IndexOf("open-sesame"u8) < 0);
@@ -66,7 +66,7 @@ public sealed class Version04RulesTests
     {
         var bundle = _silo.Encode(new CityFirst("Bern", "Main")).Payload.Bundle!;
         byte[] renamed = [.. BitConverter.GetBytes(_silo.NumberOf<StreetFirst>()), .. bundle.Orleans.Span[sizeof(int)..]];
-        _silo.UsesVersion04Rules = isOld;
+        _silo.Rules = CompatibilityRules.Of(isOld);
 
         Assert.Equal(isOld ? "Bern" : "Main", _silo.Decode<StreetFirst>(new(bundle with { Orleans = renamed })).City);
         AssertWarned(!isOld, "StreetFirst was written by a program that has its parameters in another order");

@@ -154,8 +154,9 @@ public sealed class MessageTypeRegistry
     /// <summary>Orleans' serializer, if the node has it.</summary>
     internal TypeCheckingCodec? Orleans => (TypeCheckingCodec?)FindCodec((int)PayloadKind.Orleans);
 
-    /// <inheritdoc cref="GossipOptions.UseVersion04Rules"/>
-    internal bool UsesVersion04Rules { get; set; }
+    internal CompatibilityRules Rules { get; set; } = CompatibilityRules.Current;
+
+    internal bool UsesVersion04Rules => Rules != CompatibilityRules.Current;
 
     internal RuleWarnings Warnings { get; } = new();
 

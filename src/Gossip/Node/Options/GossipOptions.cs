@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json.Serialization;
 using Gossip.Discovery;
+using Gossip.Messaging;
 using Gossip.Transport;
 
 namespace Gossip;
@@ -254,6 +255,8 @@ public class GossipOptions
     /// send ignores the silos that run without this library. Injected subscribers begin after all hosted services have started.
     /// </remarks>
     public bool UseVersion04Rules { get; set; }
+
+    internal CompatibilityRules Rules => CompatibilityRules.Of(UseVersion04Rules);
 
     /// <summary>
     /// Whether the node may listen on a non-loopback address without either <see cref="EncryptionKeys"/> or mutual TLS (see
