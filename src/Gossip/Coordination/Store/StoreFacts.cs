@@ -16,16 +16,10 @@ internal readonly record struct StoreFacts(bool IsHalfFull = false, bool HasSilo
         var members = audience.View.Present;
         return new(
             IsHalfFull: usage?.Shares.Any(static share => share is { Name: "application" or "entries", Percent: >= 50 }) == true,
-            HasSiloOf04: members.Any(PayloadReaders.IsSiloWithoutBundles),
-            HasOlderReader: members.Any(static member => IsBefore06(member.FeatureFlags)) || node.ClientDirectory.Find(IsOlderClient) is not null);
+            HasSiloOf04: members.Any(ReadableForms.IsSiloWithSingleForm),
+            HasOlderReader: members.Any(static member => member.Abilities.ReadsOnlyWholeLayout) || node.ClientDirectory.Find(IsOlderClient) is not null);
     }
-
-    private static bool IsBefore06(NodeFeatures features) => !features.HasFlag(NodeFeatures.Lifelines);
 
     /// <summary>A client of 0.4 does not show whether it has Orleans, so it gets what its own version wrote.</summary>
-    private static bool IsOlderClient(NodeFeatures features)
-    {
-        var isOf04 = features.HasFlag(NodeFeatures.ProbeBypass) && !features.HasFlag(NodeFeatures.SiloMessages);
-        return features.HasFlag(NodeFeatures.Coordination) && IsBefore06(features) && !isOf04;
-    }
+    private static bool IsOlderClient(PeerAbilities client) => client.UsesStore && client.ReadsOnlyWholeLayout && !client.ExpectsSingleForm;
 }

@@ -117,7 +117,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
             return orleans.DecodeUnchecked<T>(bundle.Common.Encoded);
         }
 
-        var takesOrleansForm = !bundle.Orleans.IsEmpty && (bundle.WasOrleansOnly || !types.UsesVersion04Rules);
+        var takesOrleansForm = !bundle.Orleans.IsEmpty && (bundle.WasOrleansOnly || types.Rules.PrefersOrleansForm);
         return takesOrleansForm && Reader is { } reader ? reader.Read(bundle, use) : DecodeCommon(bundle);
     }
 
@@ -152,7 +152,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
     {
         var (names, writtenBefore, obstacle) = (NamesOf(value), OrleansMembers.Written, plan.Obstacle);
         var hiddenBefore = JsonValueConverter.Hidden;
-        var writesBoth = plan.WritesBoth && !types.UsesVersion04Rules;
+        var writesBoth = plan.WritesBoth && types.Rules.WritesBothForms;
         MessagePayload? common = null, exact = null;
         int? firstObject = null;
         try
@@ -215,7 +215,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
 
     private byte[] NamesOf(T value)
     {
-        if (types.UsesVersion04Rules)
+        if (!types.Rules.ReachesRelatedHandlers)
         {
             return [];
         }
