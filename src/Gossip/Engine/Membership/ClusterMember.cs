@@ -106,8 +106,6 @@ public sealed record ClusterMember
     /// <summary>What the member can do. The library asks this value, and <see cref="Features"/> is only for display.</summary>
     internal PeerAbilities Abilities { get; init; }
 
-    internal NodeFeatures FeatureFlags { get; init; }
-
     internal bool Refuses { get; init; }
 
     internal bool IsUnlisted { get; init; }

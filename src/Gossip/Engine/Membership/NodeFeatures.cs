@@ -48,16 +48,16 @@ internal enum NodeFeatures : ulong
 /// <summary>The feature names that <see cref="ClusterMember.Features"/> reports.</summary>
 internal static class FeatureNames
 {
-    public const string KeyChanges = "key-changes";
-    public const string ReceiptRows = "receipt-rows";
-    public const string Coordination = "coordination";
-    public const string InterestChanges = "subscription-changes";
-    public const string Lanes = "lanes";
-    public const string LargeStore = "large-store";
-    public const string ProbeBypass = "probe-bypass";
-    public const string SiloMessages = "silo-messages";
-    public const string Lifelines = "lifelines";
-    public const string LargeContexts = "large-contexts";
+    private const string KeyChanges = "key-changes";
+    private const string ReceiptRows = "receipt-rows";
+    private const string Coordination = "coordination";
+    private const string InterestChanges = "subscription-changes";
+    private const string Lanes = "lanes";
+    private const string LargeStore = "large-store";
+    private const string ProbeBypass = "probe-bypass";
+    private const string SiloMessages = "silo-messages";
+    private const string Lifelines = "lifelines";
+    private const string LargeContexts = "large-contexts";
 
     private const int Bits = 64;
 

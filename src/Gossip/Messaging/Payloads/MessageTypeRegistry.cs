@@ -156,8 +156,6 @@ public sealed class MessageTypeRegistry
 
     internal CompatibilityRules Rules { get; set; } = CompatibilityRules.Current;
 
-    internal bool UsesVersion04Rules => Rules != CompatibilityRules.Current;
-
     internal RuleWarnings Warnings { get; } = new();
 
     /// <summary>Finds a type that this node has registered, sent or handled, by the number of its name.</summary>

@@ -11,9 +11,6 @@ internal sealed class PayloadReaders(INodeContext host, LaneTable lanes, Messagi
     private readonly long _maxSize = Math.Min(options.MessageSizeLimit.Bytes, options.MaxInflatedSize ?? int.MaxValue);
     private bool _hasWarned;
 
-    /// <summary>Whether a member is a silo of version 0.4, which reads Orleans' form, but no bundle.</summary>
-    public static bool IsSiloWithoutBundles(ClusterMember member) => ReadableForms.IsSiloWithSingleForm(member);
-
     /// <summary>Gets the payload that goes to a node on the wire.</summary>
     public MessagePayload For(NodeId node, in MessagePayload payload) =>
         payload.Bundle is null ? payload : For(Target.Recipient.InView(lanes.Audience.View, node).ResolveClient(host.Clients), payload);

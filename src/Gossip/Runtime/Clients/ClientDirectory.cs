@@ -51,15 +51,6 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
         }
     }
 
-    /// <summary>Finds a client by its features. A client up to version 0.3 that has only polled so far has none.</summary>
-    public ConnectedClient? Find(Func<NodeFeatures, bool> condition)
-    {
-        lock (_gate)
-        {
-            return _entries.Values.FirstOrDefault(entry => condition(entry.Features))?.Client;
-        }
-    }
-
     /// <summary>Finds a client by the abilities that it has announced so far.</summary>
     public ConnectedClient? Find(Func<PeerAbilities, bool> condition)
     {
@@ -116,7 +107,6 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
             }
 
             entry.Abilities = entry.Abilities.With(features);
-            entry.Features |= features; // up to version 0.3, a poll names none
             if (polls || entry.SilentPeriods >= PeriodsUntilQuery)
             {
                 (entry.Polls, entry.SilentPeriods) = (polls, polls ? 0 : null);
@@ -208,8 +198,6 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
     private sealed class Entry(ConnectedClient client)
     {
         public ConnectedClient Client => client;
-
-        public NodeFeatures Features { get; set; }
 
         public PeerAbilities Abilities { get; set; }
 

@@ -48,7 +48,6 @@ internal static class ViewBuilder
         Protocol = member.Versions,
         Features = FeatureNames.Of(member.Features),
         Abilities = member.Abilities,
-        FeatureFlags = member.Features,
         Tags = member.Facts.Tags,
         Metadata = member.Facts.Metadata,
         SystemFacts = member.Facts.System,
