@@ -55,12 +55,11 @@ internal sealed class MessagingService : INodeService
         var spaceWaiter = new QueueSpaceWaiter(host.TimeProvider, options.SendQueue, stopped.Token);
         var bestEffort = new BestEffortSender(host, _lanes, _numbers, transmitter, compression, Counters, spaceWaiter);
         Own = new OwnDelivery(host, this);
-        var readers = new PayloadReaders(host, _lanes, options);
-        var encoder = new MessageEncoder(readers, compression, host.TimeProvider);
+        var encoder = new MessageEncoder(host, _lanes, compression, options);
         var requests = new RequestSender(host, silos, _lanes, _legacySender, encoder, Own, maxMessageSize);
-        Sender = new MessageSender(host, silos, _lanes, _legacySender, readers, compression, encoder, requests, bestEffort, Own, maxMessageSize);
+        Sender = new MessageSender(host, silos, _lanes, _legacySender, compression, encoder, requests, bestEffort, Own, maxMessageSize);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
-        _invocation = new HandlerInvocation(host, Pipeline, Hosted, readers, compression, requests.Parts, maxMessageSize, stopped, Counters, Instruments);
+        _invocation = new HandlerInvocation(host, Pipeline, Hosted, encoder, compression, requests.Parts, maxMessageSize, stopped, Counters, Instruments);
         _dispatcher = new HandlerDispatcher(Limits, host.ThreadTime, _invocation.RunAsync);
         _libraryDispatcher = new HandlerDispatcher(FlowDefaults.ForLibrary(Limits, LibraryRequestConcurrency), host.ThreadTime, _invocation.RunAsync);
         var sweeper = new QueueSweeper(Limits.SweepPeriod, _dispatcher, _invocation, host.TimeProvider);

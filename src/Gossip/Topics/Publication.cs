@@ -49,8 +49,8 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
     }
 
     /// <summary>Encodes the publication with the form of its payload that a node reads.</summary>
-    public MessagePayload EncodeFor(NodeId node, PayloadReaders readers) =>
-        MessagePayload.FromBytes((this with { Payload = readers.For(node, Payload) }).Encode());
+    public MessagePayload EncodeFor(NodeId node, MessageEncoder encoder) =>
+        MessagePayload.FromBytes((this with { Payload = encoder.FormFor(node, Payload) }).Encode());
 
     /// <summary>Writes the publication into a buffer of at least <see cref="SizeBound"/> bytes, and returns its size.</summary>
     public int Write(Span<byte> destination, Head? head = null)

@@ -87,7 +87,7 @@ internal sealed class TopicPublisher(
             _ = SendAsync(route.Bystanders, publication, GroupSend.ForBystanders(call.Options), CancellationToken.None).AsTask();
         }
 
-        if (route.IsLocal || !route.Groups.IsEmpty || sender.Readers.Differ(route.Others.AsSpan(), call.Payload))
+        if (route.IsLocal || !route.Groups.IsEmpty || sender.Encoder.FormsDiffer(route.Others.AsSpan(), call.Payload))
         {
             var sending = route.Others.IsEmpty ? new(SendResult.Empty) : SendAsync(route.Others, publication, call.Options, cancellationToken);
             return PublishFurtherAsync(route, sending, publication, call.Options, cancellationToken);
@@ -98,7 +98,7 @@ internal sealed class TopicPublisher(
             return new(PublishResult.Empty);
         }
 
-        publication = publication with { Payload = sender.Readers.For(route.Others.ItemRef(0), call.Payload) };
+        publication = publication with { Payload = sender.Encoder.FormFor(route.Others.ItemRef(0), call.Payload) };
         using var buffer = new RentedBuffer(publication.SizeBound);
         var payload = MessagePayload.FromBytes(buffer.Bytes.AsMemory(0, publication.Write(buffer.Bytes, route.HeadOf(publication))));
         return sender.SendToRecipientsAsync(
@@ -128,12 +128,12 @@ internal sealed class TopicPublisher(
     private ValueTask<SendResult> SendAsync(
         ImmutableArray<Target.Recipient> recipients, Publication publication, SendOptions options, CancellationToken cancellationToken)
     {
-        if (sender.Readers.Differ(recipients.AsSpan(), publication.Payload))
+        if (sender.Encoder.FormsDiffer(recipients.AsSpan(), publication.Payload))
         {
             return SendEachAsync(recipients, publication, options, cancellationToken);
         }
 
-        publication = publication with { Payload = sender.Readers.For(recipients[0], publication.Payload) };
+        publication = publication with { Payload = sender.Encoder.FormFor(recipients[0], publication.Payload) };
         using var buffer = new RentedBuffer(publication.SizeBound);
         var payload = MessagePayload.FromBytes(buffer.Bytes.AsMemory(0, publication.Write(buffer.Bytes)));
         return sender.SendToRecipientsAsync(recipients.AsSpan(), TopicMessage.Publication, payload, options, cancellationToken);

@@ -11,7 +11,7 @@ internal sealed class HandlerInvocation(
     INodeContext host,
     InboundPipeline pipeline,
     HostedMessages hosted,
-    PayloadReaders readers,
+    MessageEncoder encoder,
     PayloadCompression compression,
     PartSender parts,
     SizeLimit maxReply,
@@ -165,7 +165,7 @@ internal sealed class HandlerInvocation(
 
     private void AnswerInline(InlineRequestHandler handler, in MessageOrigin origin, in Envelope envelope)
     {
-        var reply = readers.For(origin.Sender.Id, handler(origin.Sender, BundleFormat.CommonOf((PayloadKind)envelope.Codec, envelope.Payload)));
+        var reply = encoder.FormFor(origin.Sender.Id, handler(origin.Sender, BundleFormat.CommonOf((PayloadKind)envelope.Codec, envelope.Payload)));
         QueueAnswer(origin.Answers!, envelope.Mode, envelope.Address.Sequence, new Answer(SendOutcome.Handled, Reply: reply));
     }
 
@@ -198,7 +198,8 @@ internal sealed class HandlerInvocation(
         try
         {
             // The library's own messages bypass the middleware.
-            return context.Type < MessageTypeNumber.FirstLibrary ? handler(context, token) : hosted.RunPipelineAsync(pipeline, handler, context, token);
+            var hasMiddleware = !pipeline.IsEmpty && context.Type >= MessageTypeNumber.FirstLibrary;
+            return hasMiddleware ? hosted.RunPipelineAsync(pipeline, handler, context, token) : handler(context, token);
         }
         catch (Exception e)
         {
@@ -298,7 +299,7 @@ internal sealed class HandlerInvocation(
 
     private MessagePayload ForRequester(MessageContext context, AnswerPath? answers, in MessagePayload reply) => reply.Bundle is null || answers is OwnAnswer
         ? reply
-        : readers.For(AnswerTarget(context.Sender, answers).Id, readers.Fit(reply.ReplyType ?? context.Type, reply, isOneFrame: false));
+        : encoder.FormFor(AnswerTarget(context.Sender, answers).Id, encoder.Fit(reply.ReplyType ?? context.Type, reply, isOneFrame: false));
 
     private Answer CreateHandledAnswer(MessageContext context, AnswerPath? answers, in MessagePayload reply)
     {

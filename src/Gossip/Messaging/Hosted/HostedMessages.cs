@@ -77,7 +77,7 @@ internal sealed class HostedMessages(INodeContext node)
 
     /// <summary>Runs the middleware and the handler. With a host, the middleware sees the sender's context.</summary>
     public ValueTask<MessagePayload> RunPipelineAsync(InboundPipeline pipeline, MessageHandler handler, MessageContext context, CancellationToken token) =>
-        !pipeline.IsEmpty && Host is { } host && MessageTypeNumber.IsApplication(context.Type)
+        Host is { } host && MessageTypeNumber.IsApplication(context.Type)
             ? RunInContextAsync(host, pipeline, handler, context, token)
             : pipeline.RunAsync(handler, context, token);
 

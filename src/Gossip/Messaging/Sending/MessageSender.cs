@@ -10,7 +10,6 @@ internal sealed class MessageSender(
     SiloRoster silos,
     LaneTable lanes,
     IFallbackSender fallback,
-    PayloadReaders readers,
     PayloadCompression compression,
     MessageEncoder encoder,
     RequestSender requests,
@@ -23,14 +22,14 @@ internal sealed class MessageSender(
     private readonly RecipientCache _targets = new();
     private readonly RecipientCache _libraryTargets = new(); // they have another audience
 
-    public PayloadReaders Readers => readers;
+    public MessageEncoder Encoder => encoder;
 
     public RequestSender Requests => requests;
 
     private Func<SendResult, SendResult> GroupFilter => field ??= FilterGroupResult;
 
-    /// <inheritdoc cref="RequestSender.AudienceFor"/>
-    public Audience AudienceFor(int type) => requests.AudienceFor(type);
+    /// <inheritdoc cref="ClusterViewExtensions.AudienceFor"/>
+    public Audience AudienceFor(int type) => silos.AudienceFor(type);
 
     /// <summary>Prevents an empty result while Orleans' membership cannot be read. Such a result would say that no silo matches the target.</summary>
     public void ThrowIfSilosAreUnknown(Target target, int type)
@@ -180,7 +179,7 @@ internal sealed class MessageSender(
         SendLeg leg, ReadOnlySpan<Target.Recipient> to, int type, in MessagePayload payload, SendOptions options, long now, CancellationToken token)
     {
         var isReliable = options.Delivery == Delivery.Reliable;
-        var formsDiffer = readers.Differ(to, payload);
+        var formsDiffer = encoder.FormsDiffer(to, payload);
 
         // These are prepared for the first recipient, and again only if the forms differ. They stay locals, because the structs are large.
         var isPrepared = false;
@@ -266,7 +265,7 @@ internal sealed class MessageSender(
             return null;
         }
 
-        if (isObserved || PartSender.IsLarge(payload) || !readers.Fits(payload, isOneFrame: true))
+        if (isObserved || PartSender.IsLarge(payload) || !encoder.Fits(payload, isOneFrame: true))
         {
             return peer.HasRoomToPost ? null : false;
         }
@@ -303,8 +302,8 @@ internal sealed class MessageSender(
     {
         var others = to.RemoveAll(static recipient => recipient.IsLocal);
         var here = others.Length < to.Length ? own.Post(type, payload, options).Targets : [];
-        var there = !readers.Differ(others.AsSpan(), payload)
-            && await bestEffort.TryBroadcastAsync(type, readers.For(others[0], payload), options, token).ConfigureAwait(false) is { } outcome
+        var there = !encoder.FormsDiffer(others.AsSpan(), payload)
+            && await bestEffort.TryBroadcastAsync(type, encoder.FormFor(others[0], payload), options, token).ConfigureAwait(false) is { } outcome
                 ? [.. others.Select(recipient => new TargetResult(recipient.Instance, outcome.Outcome, outcome.Error))]
                 : (await SendToRecipientsAsync(others.AsSpan(), type, payload, options, token).ConfigureAwait(false)).Targets;
         return new(there.InsertRange(to.TakeWhile(static recipient => !recipient.IsLocal).Count(), here));

@@ -17,7 +17,7 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     private readonly TimeProvider _time = messaging.Time;
     private readonly HostedMessages _hosted = messaging.Hosted;
     private readonly MessageSender _sender = messaging.Sender;
-    private readonly PayloadReaders _readers = messaging.Sender.Readers;
+    private readonly MessageEncoder _encoder = messaging.Sender.Encoder;
     private readonly bool _mayLendSlots = messaging.Limits.HasSlotsPerHandler;
 
     /// <summary>Starts a call. All errors are reported through the returned task.</summary>
@@ -104,9 +104,9 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
 
     private ValueTask<TResult> SendAsync(in OutboundCall<TOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken)
     {
-        if (!_readers.Fits(call.Payload, IsOneFrame(call)))
+        if (!_encoder.Fits(call.Payload, IsOneFrame(call)))
         {
-            return SendAsync(call with { Payload = _readers.Fit(call.Type, call.Payload, IsOneFrame(call)) }, ref measurement, cancellationToken);
+            return SendAsync(call with { Payload = _encoder.Fit(call.Type, call.Payload, IsOneFrame(call)) }, ref measurement, cancellationToken);
         }
 
         try

@@ -14,10 +14,6 @@ internal sealed class RequestSender(
     public PartSender Parts => LazyInitializer.EnsureInitialized(
         ref field, () => new PartSender((to, type, part, options, token) => RequestAsync(to, type, part, options, token).AsTask(), host.TimeProvider));
 
-    /// <summary>Gets the audience for a type of message. Libraries, such as the cache, keep the quicker verdict of gossip.</summary>
-    public Audience AudienceFor(int type) =>
-        MessageTypeNumber.IsApplication(type) || type == MessageTypeNumber.Publication ? silos.Audience : silos.ByGossip;
-
     /// <summary>Sends a request to one node, and returns the reply. Throws for any other outcome.</summary>
     public async Task<MessagePayload> RequestReplyAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
@@ -43,7 +39,7 @@ internal sealed class RequestSender(
     {
         MessageLimits.Check(payload, options.Headers, options.Timeout, maxMessage);
         cancellationToken.ThrowIfCancellationRequested();
-        var audience = AudienceFor(type);
+        var audience = silos.AudienceFor(type);
         if (to == audience.View.Local.Id)
         {
             return new((audience.View.Local.Instance, new Answer(SendOutcome.Unreachable, "a node does not send to itself")));

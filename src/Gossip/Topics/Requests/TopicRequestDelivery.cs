@@ -145,7 +145,7 @@ internal sealed class TopicRequestDelivery
         {
             var timeout = TimeSpan.FromTicks(Math.Max(1, deadline - _host.TimeProvider.GetTicks()));
             var options = new RequestOptions { Headers = context.Headers, Timeout = timeout, FailsFast = true, Topic = body.Topic };
-            var payload = body.EncodeFor(client.Id, _messages.Sender.Readers);
+            var payload = body.EncodeFor(client.Id, _messages.Sender.Encoder);
             using var send = _messages.Sender.TimeToWaitAt(client, deadline) > TimeSpan.Zero ? HandlerSend.BeginForwarding() : default;
             var (_, answer) = await _messages.Sender.Requests.RequestAsync(client.Id, context.Type, payload, options, cancellationToken).ConfigureAwait(false);
             result = answer.Outcome switch
