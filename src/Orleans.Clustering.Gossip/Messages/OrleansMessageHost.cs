@@ -31,7 +31,7 @@ internal sealed class OrleansMessageHost(RequestContextHeader contextHeader, Cal
         {
             var margin = TimeSpan.FromTicks(Math.Min(ResponseTimeout.Ticks / 10, TimeSpan.TicksPerSecond));
             var beforeGrainCall = ResponseTimeout - margin;
-            var withoutOrleans = new RequestOptions().Timeout; // programs for version 0.4 count on this much
+            var withoutOrleans = new RequestOptions().Timeout; // released programs count on this much
             return beforeGrainCall > withoutOrleans ? beforeGrainCall : withoutOrleans;
         }
     }

@@ -138,7 +138,7 @@ internal sealed class OpenRequests
 }
 
 /// <summary>
-/// Identifies a received request. <c>IsInLane</c> is true for the current message format (<see cref="LanePeer"/>), and false for the format of version 0.1. A
+/// Identifies a received request. <c>IsInLane</c> is true for the current message format (<see cref="LanePeer"/>), and false for the format without lanes. A
 /// sender numbers the requests of each format separately.
 /// </summary>
 internal readonly record struct RequestKey(NodeInstance Sender, ulong Sequence, bool IsInLane);

@@ -29,7 +29,7 @@ internal readonly record struct Answer(
     public static Answer NoConnectionIn(int attempts) => new(SendOutcome.Unreachable, $"no connection in {attempts} attempts");
 
     public static Answer NoHandler(int type) => new(SendOutcome.NoHandler, NoHandlerPrefix + (type == MessageTypeNames.Placeholder
-        ? "names before version 0.4: upgrade that node, or register the type with a number"
+        ? NumberedTypes.UnknownName
         : MessageLimits.Truncate(MessageTypeNames.Describe(type), MessageLimits.MaxErrorTypeBytes)));
 
     /// <summary>Puts the name of a type into another node's answer. A node without a handler rarely knows more than the name's number.</summary>

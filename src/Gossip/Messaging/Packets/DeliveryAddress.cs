@@ -4,7 +4,7 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// The first fields of a message: the target's id and generation, and the sequence number that pairs the message with its answer. A reliable message in the
-/// format of version 0.1 also says how far it is ahead of the oldest message that still awaits its answer. These fields are written separately from the body,
+/// format without lanes also says how far it is ahead of the oldest message that still awaits its answer. These fields are written separately from the body,
 /// so that one encoded body serves all targets.
 /// </summary>
 /// <param name="Target">The recipient. Its id is empty in a broadcast, which is for all members.</param>

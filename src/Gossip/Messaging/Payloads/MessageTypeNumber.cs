@@ -9,7 +9,7 @@ public static class MessageTypeNumber
     public const int FirstLibrary = 64;
 
     /// <summary>The number of a publication whose type is not registered: 127. Do not give it to a type of your own.</summary>
-    public const int Unregistered = 127; // nodes of 0.1 refuse publications with a number below FirstLibrary
+    public const int Unregistered = 127; // the oldest peers refuse publications with a number below FirstLibrary
 
     /// <summary>The first number for applications: 128.</summary>
     public const int FirstUser = 128;

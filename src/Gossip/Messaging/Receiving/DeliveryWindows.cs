@@ -16,7 +16,7 @@ internal enum SequenceSpace
 /// </summary>
 internal sealed class DeliveryWindows(MessagingCounters counters, int capacity = DeliveryWindows.DefaultCapacity)
 {
-    /// <summary>The count of sequence numbers that a node remembers for each sender. Senders of version 0.1 rely on it.</summary>
+    /// <summary>The count of sequence numbers that a node remembers for each sender. Senders without lanes rely on it.</summary>
     public const int Size = 1024;
 
     public const int DefaultCapacity = 8192;

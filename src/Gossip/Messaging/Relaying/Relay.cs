@@ -187,7 +187,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
         _routes[member] = relayId;
     }
 
-    /// <summary>Any member can be the relay, and one before version 0.6 closes the connection at such a frame.</summary>
+    /// <summary>Any member can be the relay, and one that takes no large contexts closes the connection at such a frame.</summary>
     private bool FitsWithContext(ReadOnlySpan<byte> packet) =>
         packet.Length + RelayFrame.Overhead <= MessageLimits.MaxFrameSize + FrameFormat.ContextRoom && LargeContexts.AreReadByAll(host.View);
 

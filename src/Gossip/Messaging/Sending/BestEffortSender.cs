@@ -132,7 +132,7 @@ internal sealed class BestEffortSender(
     }
 
     /// <summary>
-    /// Gets the outbox in which messages share datagrams. Returns null when the message must travel on a connection, or when the target runs version 0.1.
+    /// Gets the outbox in which messages share datagrams. Returns null when the message must travel on a connection, or when the target uses no lanes.
     /// </summary>
     private DatagramOutbox? FindOutbox(ClusterMember member, int bodySize) =>
         transmitter.FitsDatagram(member, bodySize) ? lanes.Find(new Target.Recipient(member))?.Datagrams : null;

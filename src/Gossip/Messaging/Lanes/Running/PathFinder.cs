@@ -88,7 +88,7 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
         _directProbeAt = table.Now + DirectProbeInterval.Ticks;
         if (table.Audience.View.Find(target.Id) is { IsPresent: true } member && member.Instance == target)
         {
-            // Nodes up to version 0.3 know no probes. Their acknowledgement shows that the direct path works.
+            // An older peer may know no probes. Its acknowledgement shows that the direct path works.
             _ = table.Host.Transport.TrySendFrame(member.Endpoint, Write(PathProbe.Challenge, isAckRequested: true));
         }
     }
