@@ -4,10 +4,12 @@ using Gossip.SiloProgram.Shop;
 using Gossip.SiloProgram.Table;
 using Gossip.SiloProgram.Twins;
 #endif
+using Gossip.SiloProgram.Values;
 
 await (args[0] switch
 {
     ShopProtocol.Application => ShopProgram.RunAsync(args[1..]),
+    ValuesProtocol.Application => ValuesProgram.RunAsync(args[1]),
 #if !PAST
     Protocol.Application => TwinProgram.RunAsync(args[1..]),
     TableProtocol.Application => TableProgram.RunAsync(args[1]),

@@ -1,0 +1,39 @@
+using System.Collections;
+using System.Globalization;
+using System.Reflection;
+
+namespace Gossip.SiloProgram.Values;
+
+/// <summary>Shows all that a program can see of a value: its types, private fields, comparers and kinds of times. It uses neither serializer.</summary>
+internal static class ValueText
+{
+    public static string Of(object? value) => value is null ? "null" : $"{value.GetType().Name}({ContentOf(value)})";
+
+    public static string NameOf(Type type) =>
+        type.IsGenericType ? $"{type.Name[..^2]}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>" : type.Name;
+
+    private static string ContentOf(object value) => value switch
+    {
+        string text => text,
+        byte[] bytes => Convert.ToHexString(bytes),
+        DateTime or DateTimeOffset => $"{value:o}",
+        IFormattable scalar => scalar.ToString(null, CultureInfo.InvariantCulture),
+        IEnumerable items => ItemsOf(items),
+        _ => FieldsOf(value),
+    };
+
+    private static string ItemsOf(IEnumerable items)
+    {
+        var texts = items.Cast<object>().Select(Of);
+        var comparer = items.GetType().GetProperty("Comparer") ?? items.GetType().GetProperty("KeyComparer");
+        return comparer is null
+            ? string.Join(", ", texts)
+            : $"{comparer.GetValue(items)!.GetType().Name}: {string.Join(", ", texts.Order(StringComparer.Ordinal))}";
+    }
+
+    private static string FieldsOf(object value)
+    {
+        var fields = value.GetType().GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic);
+        return string.Join(", ", fields.OrderBy(static field => field.MetadataToken).Select(field => Of(field.GetValue(value))));
+    }
+}

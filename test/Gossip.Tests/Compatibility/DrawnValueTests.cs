@@ -1,0 +1,96 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json;
+using Gossip.SiloProgram.Values;
+using Samples;
+using Xunit;
+using static Gossip.SiloProgram.Values.ValueVerb;
+
+namespace Gossip.Tests.Compatibility;
+
+/// <summary>Silos of this version and of the last two take turns on one data directory. Seeds draw the types and values that they store.</summary>
+[Long]
+public sealed class DrawnValueTests : IDisposable
+{
+    private const string Of05 = "by 0.5";
+    private const string Of06 = "by 0.6";
+    private const string Of06HalfFull = "by 0.6, half full";
+    private const string Of06Again = "by 0.6, and again today";
+    private const string OfToday = "today";
+    private const string OfTodayHalfFull = "today, half full";
+
+    private static readonly int FirstSeed = Setting("GOSSIP_FIRST_SEED", 1);
+    private static readonly int Seeds = Setting("GOSSIP_SEEDS", 300);
+
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-values-");
+    private readonly int[] _ports = FreePorts.Find(3);
+
+    public void Dispose() => _directory.Delete(recursive: true);
+
+    [Fact]
+    public async Task Grains_of_three_versions_return_what_each_version_has_stored()
+    {
+        var silo05 = await ReleasedSource.BuildAsync("b48185ed", "Gossip.SiloProgram");
+        var silo06 = await ReleasedSource.BuildAsync("5d15f8a9", "Gossip.SiloProgram");
+        var today = BuiltProgram.OfSilos;
+        var fill = new ValueOrder(FillHalf, "filler");
+        string[] shelves = [Of05, Of06, Of06HalfFull, Of06Again, OfToday, OfTodayHalfFull];
+        var readAll = Array.ConvertAll(shelves, static shelf => new ValueOrder(Read, shelf));
+
+        await RunAsync(silo05, [new(Write, Of05)]);
+        await RunAsync(silo06, [new(Write, Of06), new(Write, Of06Again)]);
+        await RunAsync(today, [new(Write, OfToday), new(WriteAgain, Of06Again), fill, new(Write, OfTodayHalfFull)]);
+        var by06 = await RunAsync(silo06, [fill, new(Write, Of06HalfFull), .. readAll]);
+        var by05 = await RunAsync(silo05, readAll);
+        var byToday = await RunAsync(today, readAll);
+
+        List<string> faults = [];
+        foreach (var (reader, readings) in new[] { ("0.5", by05), ("0.6", by06), ("today", byToday) })
+        {
+            foreach (var shelf in new[] { Of05, OfToday, OfTodayHalfFull })
+            {
+                faults.AddRange(Compare(reader, readings[shelf], readings[shelf].Select(static each => each.Drawn)));
+            }
+
+            // What 0.6 has left out of a value is lost, so the control is its own reading.
+            faults.AddRange(Compare(reader, readings[Of06Again], by06[Of06].Select(static each => each.Returned), mayMendFailure: true));
+        }
+
+        faults.AddRange(Compare("today", byToday[Of06], by06[Of06].Select(static each => each.Returned)));
+        faults.AddRange(Compare("today", byToday[Of06HalfFull], by06[Of06HalfFull].Select(static each => each.Returned)));
+        Assert.True(faults.Count == 0, $"{faults.Count} readings differ. GOSSIP_FIRST_SEED and GOSSIP_SEEDS choose the seeds.\n{string.Join('\n', faults.Take(30))}");
+    }
+
+    private static int Setting(string name, int usual) =>
+        Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : usual;
+
+    private static IEnumerable<string> Compare(string reader, IEnumerable<ValueReading> readings, IEnumerable<string> expected, bool mayMendFailure = false)
+    {
+        Assert.Equal(Seeds, readings.Count());
+        foreach (var (reading, wanted) in readings.Zip(expected))
+        {
+            var isMended = mayMendFailure && IsFailure(wanted) && !IsFailure(reading.Returned);
+            if (reading.Returned != wanted && !isMended)
+            {
+                var start = Math.Max(0, wanted.AsSpan().CommonPrefixLength(reading.Returned) - 20);
+                yield return $"Seed {reading.Seed}, {reading.Type}, written {reading.Shelf}, read by {reader}: "
+                    + $"{Excerpt(reading.Returned, start)} instead of {Excerpt(wanted, start)}";
+            }
+        }
+
+        static bool IsFailure(string text) => text.EndsWith(nameof(Exception), StringComparison.Ordinal);
+
+        static string Excerpt(string text, int start) => string.Concat(text.Skip(start).Take(80));
+    }
+
+    private async Task<ILookup<string, ValueReading>> RunAsync(string program, ValueOrder[] orders)
+    {
+        var arguments = JsonSerializer.Serialize(new ValuesProtocol(_directory.FullName, _ports, FirstSeed, Seeds, orders));
+        var start = new ProcessStartInfo("dotnet", [program, ValuesProtocol.Application, arguments]);
+        var (exitCode, output, errors) = await TestProcess.RunAsync(start, patience: TimeSpan.FromMinutes(10));
+        Assert.True(exitCode == 0, $"{program}: {errors}");
+        return output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(static line => JsonSerializer.Deserialize<ValueReading>(line)!)
+            .ToLookup(static reading => reading.Shelf, StringComparer.Ordinal);
+    }
+}
