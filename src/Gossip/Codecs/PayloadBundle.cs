@@ -2,19 +2,6 @@ using System.Buffers.Binary;
 
 namespace Gossip.Codecs;
 
-/// <summary>How the store keeps the two forms of a value.</summary>
-internal enum StoredLayout
-{
-    /// <summary>MessagePack with Orleans' form inside. Version 0.5 reads both, and earlier ones the MessagePack.</summary>
-    Whole,
-
-    /// <summary>The same, but Orleans' form refers to the texts of the other. Versions before 0.6 read the MessagePack.</summary>
-    Shared,
-
-    /// <summary>Orleans' form, and then MessagePack that refers to its texts. Versions before 0.6 see only Orleans' form.</summary>
-    OrleansFirst,
-}
-
 /// <summary>A value in the forms that its readers need. A <see cref="MessagePayload"/> shows only the common form, and carries the rest unseen.</summary>
 /// <param name="Common">The form for readers without Orleans, of another type, or of the bytes. It is Orleans' form if no other can hold the value.</param>
 /// <param name="Orleans">The form for a silo or an Orleans client that reads the value's type. Empty if there is no second form.</param>
@@ -26,19 +13,16 @@ internal sealed record PayloadBundle(MessagePayload Common, ReadOnlyMemory<byte>
     /// <summary>The position of the first object in the common form, where a stored value keeps the rest. Null if it has no object.</summary>
     public int? FirstObject { get; init; }
 
-    /// <summary>Whether version 0.4 wrote this value in Orleans' form, so that its silos expect that form.</summary>
-    public bool WasOrleansOnly { get; init; }
+    /// <summary>Whether the common form may lose a member that JSON ignores, or the type of a member that is declared as an object.</summary>
+    public bool MayNeedOrleans { get; init; }
 
     /// <summary>Whether Orleans' form shows what a JSON converter of the application may hide, so that the store must not add that form.</summary>
     public bool BypassesConverter { get; init; }
 
-    public StoredLayout Layout { get; init; }
+    public ValueForm Layout { get; init; }
 
     /// <summary>The size of the received bytes that the bundle refers to, with fields that this version skips.</summary>
     public int ReceivedBytes { get; init; }
-
-    /// <summary>The one form that version 0.4 wrote.</summary>
-    public MessagePayload SingleForm => WasOrleansOnly && !Orleans.IsEmpty ? new(PayloadKind.Orleans, Orleans) : Common;
 
     public int Size => Common.Size + Orleans.Length + Names.Length;
 

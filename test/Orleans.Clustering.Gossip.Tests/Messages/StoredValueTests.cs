@@ -5,6 +5,7 @@ using System.Text.Json.Serialization;
 using Gossip;
 using Gossip.Codecs;
 using Gossip.Coordination;
+using Gossip.Messaging;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 using Xunit;
@@ -101,9 +102,9 @@ public sealed class StoredValueTests
         var small = new Carrying<Dictionary<int, int>>(new() { [1] = 7 });
         var needed = new Timed<string>(LongText, Local);
         Assert.NotNull(Read<MessagePayload>(Store(small)).Bundle);
-        Assert.Equal(StoredLayout.Whole, Read<MessagePayload>(Store(needed)).Bundle!.Layout); // as version 0.5 reads it
+        Assert.Equal(ValueForm.Whole, Read<MessagePayload>(Store(needed)).Bundle!.Layout); // as version 0.5 reads it
 
-        _facts = new(IsHalfFull: true);
+        _facts = new(StoreFill.Half);
 
         Assert.Equal(_plain.Encode(small).Payload.Encoded.ToArray(), Store(small).Encoded.ToArray());
         Assert.InRange(Store(needed).Size, LongText.Length, LongText.Length + 100);
@@ -116,7 +117,7 @@ public sealed class StoredValueTests
     [InlineData(true)]
     public void Silo_of_0_4_reads_what_its_version_stored_in_the_form_of_Orleans(bool isRunning)
     {
-        _facts = new(HasSiloOf04: isRunning, HasOlderReader: isRunning);
+        _facts = new(Readers: isRunning ? StoreReaders.NeedOrleansFirst : StoreReaders.ReadAll);
         var audit = Store(new Carrying<List<object>>([7, LongText]));
 
         Assert.Equal("kept", _silo.Decode<Hidden>(Store(new Hidden { Text = "kept" })).Text);
@@ -131,18 +132,18 @@ public sealed class StoredValueTests
     [Fact]
     public void Running_node_of_0_5_without_Orleans_gets_MessagePack_first()
     {
-        _facts = new(HasOlderReader: true);
+        _facts = new(Readers: StoreReaders.NeedWhole);
 
         Assert.Equal(7L, _plain.Decode<Carrying<object>>(Store(new Carrying<object>(7))).Value);
     }
 
     [Theory]
-    [InlineData((int)StoredLayout.Shared, "82D908246F726C65616E73C41E" + "C88C4EC4" + "080412001A002200" + "B2010FC40823B0F62220E840210810C401E0" + "A556616C7565B030313233343536373839616263646566")]
-    [InlineData((int)StoredLayout.OrleansFirst, "23B0F62220E8402130313233343536373839616263646566E0" + "81B1FB72" + "080412001A002200" + "B2010EC40881A556616C7565B00810C400" + "19000000D908246F726C65616E73")]
+    [InlineData((int)ValueForm.Shared, "82D908246F726C65616E73C41E" + "C88C4EC4" + "080412001A002200" + "B2010FC40823B0F62220E840210810C401E0" + "A556616C7565B030313233343536373839616263646566")]
+    [InlineData((int)ValueForm.OrleansFirst, "23B0F62220E8402130313233343536373839616263646566E0" + "81B1FB72" + "080412001A002200" + "B2010EC40881A556616C7565B00810C400" + "19000000D908246F726C65616E73")]
     public void Layouts_keep_their_bytes_and_damage_gives_only_typed_errors(int layout, string golden)
     {
         var value = new Carrying<string>("0123456789abcdef");
-        var stored = StoredBundle.Pack(_silo.Encode(value).Payload.Bundle! with { Layout = (StoredLayout)layout });
+        var stored = StoredBundle.Pack(_silo.Encode(value).Payload.Bundle! with { Layout = (ValueForm)layout });
         Assert.Equal(golden, Convert.ToHexString(stored.Encoded.Span));
         Assert.Equal(value, Read<Carrying<string>>(stored));
 

@@ -110,12 +110,12 @@ public sealed class ReleasedDirectoryTests : IDisposable
         await using var silo = await StartAsync(_directory);
 
         var item = await silo.Node.Store.GetAsync("long", Token);
-        Assert.Equal(StoredLayout.Shared, item!.Value.Bundle!.Layout);
+        Assert.Equal(ValueForm.Shared, item!.Value.Bundle!.Layout);
         Assert.Equal(LongText, item.Read<Item>().Name);
         Assert.Equal(LongText, item.Read<PlainItem>().Name);
 
         var audit = await silo.Node.Store.GetAsync("long-objects", Token);
-        Assert.Equal(StoredLayout.OrleansFirst, audit!.Value.Bundle!.Layout);
+        Assert.Equal(ValueForm.OrleansFirst, audit!.Value.Bundle!.Layout);
         Assert.Equal([7, LongText], audit.Read<Audit>().Details.Values);
         Assert.Equal([7L, LongText], audit.Read<PlainAudit>().Details.Values); // MessagePack keeps no width of a number
     }

@@ -25,23 +25,20 @@ public sealed class GossipStore : IGossipStore
     /// <summary>The longest <see cref="SetOptions.TimeToLive"/>: 100 years.</summary>
     internal static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(36_525);
 
-    private static readonly TimeSpan FactsLifetime = TimeSpan.FromMilliseconds(100);
-
     private readonly INodeContext _node;
-    private readonly SiloRoster _silos;
+    private readonly StoreSurvey _survey;
     private readonly StoredForms _forms;
     private readonly CoordinationSource _source;
     private readonly MessageTypeRegistry _types;
     private readonly SmallStoreEviction _eviction;
-    private volatile KnownFacts? _facts;
     private Counter _evictions;
     private bool _hasWarnedOfOneForm;
 
     internal GossipStore(INodeContext node, SiloRoster silos, CoordinationSource source, MessageTypeRegistry types)
     {
-        _silos = silos;
+        _survey = new StoreSurvey(node, silos, () => ReadUsage());
         (_node, _source, _types, _eviction) = (node, source, types, new SmallStoreEviction(source));
-        _forms = new StoredForms(types, ReadFacts);
+        _forms = new StoredForms(types, _survey.Read);
         node.Meter.Counter("gossip.store.evictions", "{entry}", "Entries of the cache that this node's writes evicted to make room.", () => _evictions.Value);
     }
 
@@ -150,19 +147,6 @@ public sealed class GossipStore : IGossipStore
 
     private StoreTransaction CreateTransaction() => new(_forms);
 
-    /// <summary>Reading the facts visits all members, which is too slow for each write.</summary>
-    private StoreFacts ReadFacts()
-    {
-        var now = _node.TimeProvider.GetTicks();
-        var known = _facts;
-        if (known is null || known.View != _node.View || now >= known.ValidUntil)
-        {
-            _facts = known = new(_node.View, StoreFacts.Of(_node, _silos.Audience, ReadUsage()), now + FactsLifetime.Ticks);
-        }
-
-        return known.Facts;
-    }
-
     private StoreEntry? ToPublicEntry(StoredEntry? entry) => entry is null ? null : new StoreEntry(entry, _types);
 
     /// <summary>Commits a transaction. Returns null if a condition did not hold.</summary>
@@ -217,6 +201,4 @@ public sealed class GossipStore : IGossipStore
                     + "Update all nodes to the library version that this node runs.", mayHaveHappened: false);
         }
     }
-
-    private sealed record KnownFacts(ClusterView View, StoreFacts Facts, long ValidUntil);
 }

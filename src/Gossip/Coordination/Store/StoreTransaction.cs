@@ -1,4 +1,6 @@
+using Gossip.Codecs;
 using Gossip.Coordination;
+using Gossip.Messaging;
 
 namespace Gossip;
 
@@ -88,7 +90,7 @@ public class StoreTransaction
         options ??= new SetOptions();
         CoordinationLimitException.ValidateName(key, "the key");
         var bundle = value.Bundle;
-        value = bundle?.SingleForm ?? value;
+        value = bundle is null ? value : FormRule.SingleFormOf(bundle);
         var size = CheckedSize(key, value);
         if (options.TimeToLive is { } time && (time <= TimeSpan.Zero || time > GossipStore.MaxTimeToLive))
         {
@@ -105,9 +107,9 @@ public class StoreTransaction
         }
 
         AddEdit(new SetEntry(key, value.Kind, value.Encoded, options.TimeToLive ?? default, options.BoundTo?.Token ?? 0), size);
-        if (bundle is { FirstObject: not null, BypassesConverter: false } or { WasOrleansOnly: true })
+        if (bundle is not null && FormRule.ForEncoded(bundle) is not ValueForm.CommonOnly and var form)
         {
-            (_bundles ??= new(StringComparer.Ordinal))[key] = StoredBundle.Pack(bundle);
+            (_bundles ??= new(StringComparer.Ordinal))[key] = StoredBundle.Pack(bundle with { Layout = form });
         }
 
         return this;

@@ -14,7 +14,7 @@ namespace Gossip.Coordination;
 /// The stored form of a <see cref="PayloadBundle"/>: its MessagePack, whose first object begins with one more member, which earlier versions skip. That
 /// member has the CRC-32C of the MessagePack, and then the rest of the bundle. So a program that edits the value leaves no outdated second form.
 /// </summary>
-/// <remarks>With <see cref="StoredLayout.OrleansFirst"/>, that member follows Orleans' form, whose reader ignores further bytes.</remarks>
+/// <remarks>With <see cref="ValueForm.OrleansFirst"/>, that member follows Orleans' form, whose reader ignores further bytes.</remarks>
 internal static class StoredBundle
 {
     /// <summary>The name <c>$orleans</c>, with a longer header than any writer chooses, so that no key of a user's dictionary equals it.</summary>
@@ -25,12 +25,11 @@ internal static class StoredBundle
     {
         try
         {
-            var isOrleansFirst = bundle is { Layout: StoredLayout.OrleansFirst } or { FirstObject: null, WasOrleansOnly: true };
-            return isOrleansFirst ? PackOrleansFirst(bundle) : PackCommonFirst(bundle);
+            return bundle.Layout == ValueForm.OrleansFirst ? PackOrleansFirst(bundle) : PackCommonFirst(bundle);
         }
         catch (Exception e) when (IsMalformed(e))
         {
-            return bundle.SingleForm; // the bundle came from another node
+            return FormRule.SingleFormOf(bundle); // the bundle came from another node
         }
     }
 
@@ -94,7 +93,7 @@ internal static class StoredBundle
         var bundle = ReadRest(stored[size..^sizeof(int)], stored.Span[..size], out var common);
         return bundle is null || common is null
             ? null
-            : bundle with { Common = new(PayloadKind.MessagePack, common), Orleans = stored[..size], Layout = StoredLayout.OrleansFirst };
+            : bundle with { Common = new(PayloadKind.MessagePack, common), Orleans = stored[..size], Layout = ValueForm.OrleansFirst };
     }
 
     private static MessagePayload PackCommonFirst(PayloadBundle bundle)
@@ -105,7 +104,7 @@ internal static class StoredBundle
             return bundle.Common;
         }
 
-        var pieces = bundle.Layout == StoredLayout.Shared ? SharedTexts.Write(bundle.Orleans.Span, SharedTexts.Find(bundle)) : [];
+        var pieces = bundle.Layout == ValueForm.Shared ? SharedTexts.Write(bundle.Orleans.Span, SharedTexts.Find(bundle)) : [];
         var rest = WriteRest(bundle, common.Span, pieces);
         var reader = new Reader(common[position..]);
         if (reader.NextMessagePackType != TokenType.Map || !reader.TryReadMapHeader(out var members))
@@ -154,7 +153,7 @@ internal static class StoredBundle
                 }
 
                 bundle = bundle with { Common = new(PayloadKind.MessagePack, common.WrittenMemory), FirstObject = position };
-                return orleans is null ? bundle : bundle with { Orleans = orleans, Layout = StoredLayout.Shared };
+                return orleans is null ? bundle : bundle with { Orleans = orleans, Layout = ValueForm.Shared };
             }
         }
 

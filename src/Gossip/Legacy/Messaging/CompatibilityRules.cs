@@ -3,6 +3,8 @@ namespace Gossip.Messaging;
 /// <summary>The rules that <c>UseVersion04Rules</c> turns off, because programs for 0.4 may depend on their absence.</summary>
 internal sealed class CompatibilityRules
 {
+    public const string Setting = nameof(GossipOptions.UseVersion04Rules);
+
     private CompatibilityRules()
     {
     }

@@ -45,7 +45,7 @@ internal readonly ref partial struct BundleFormat
             Orleans = bundle.Orleans.Span,
             Names = bundle.Names.Span,
             FirstObjectPlusOne = (bundle.FirstObject + 1) ?? 0,
-            WasOrleansOnly = bundle.WasOrleansOnly,
+            WasOrleansOnly = bundle.MayNeedOrleans,
             BypassesConverter = bundle.BypassesConverter,
         });
         return bytes.AsMemory(0, writer.Position);
@@ -66,7 +66,7 @@ internal readonly ref partial struct BundleFormat
         bundle = !isValid ? null : new(new(read.Codec, Slice(read.Common)), Slice(read.Orleans), Slice(read.Names))
         {
             FirstObject = read.FirstObjectPlusOne > 0 && read.FirstObjectPlusOne <= read.Common.Length ? read.FirstObjectPlusOne - 1 : null,
-            WasOrleansOnly = read.WasOrleansOnly,
+            MayNeedOrleans = read.WasOrleansOnly,
             BypassesConverter = read.BypassesConverter,
             ReceivedBytes = source.Length,
         };

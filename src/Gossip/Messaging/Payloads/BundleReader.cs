@@ -29,7 +29,7 @@ internal sealed class BundleReader<T>(TypeCheckingCodec orleans, Func<PayloadBun
         {
             value = orleans.DecodeUnchecked<T>(bundle.Orleans);
         }
-        catch (PayloadException e) when (e.InnerException is TypeLoadException && !bundle.WasOrleansOnly)
+        catch (PayloadException e) when (e.InnerException is TypeLoadException && !bundle.MayNeedOrleans)
         {
             return readCommon(bundle); // the writer has its own copy of a type, in an assembly that this program lacks
         }
@@ -38,8 +38,11 @@ internal sealed class BundleReader<T>(TypeCheckingCodec orleans, Func<PayloadBun
         return needsFilling ? Fill(value, bundle) : value;
     }
 
+    /// <summary>Finds out what a silo gets from the common form alone.</summary>
+    public CommonReading TryCommon(PayloadBundle bundle) => IsCommonExact(bundle) ? CommonReading.Same : CommonReading.Changed;
+
     /// <summary>Whether the common form alone gives the same value, as far as Orleans can tell.</summary>
-    public bool IsCommonExact(PayloadBundle bundle)
+    private bool IsCommonExact(PayloadBundle bundle)
     {
         try
         {
@@ -51,7 +54,7 @@ internal sealed class BundleReader<T>(TypeCheckingCodec orleans, Func<PayloadBun
         }
     }
 
-    /// <summary>Version 0.4 stored members without <c>[Id]</c>. A program that reads such a value and writes it again must not erase them.</summary>
+    /// <summary>Only the common form has the members without <c>[Id]</c>. A program that reads an entry and writes it again must not erase them.</summary>
     private T Fill(T value, PayloadBundle bundle)
     {
         T copy;

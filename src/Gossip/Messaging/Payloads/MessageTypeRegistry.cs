@@ -197,8 +197,8 @@ public sealed class MessageTypeRegistry
     internal T Decode<T>(in MessagePayload payload, ValueUse use = ValueUse.Sent) =>
         payload.TryReadBuiltInType<T>(out var value) ? value : FormatOf<T>().Decode(payload, use);
 
-    /// <inheritdoc cref="BundleReader{T}.IsCommonExact"/>
-    internal bool IsCommonExact<T>(PayloadBundle bundle) => FormatOf<T>().Reader?.IsCommonExact(bundle) == true;
+    /// <inheritdoc cref="BundleReader{T}.TryCommon"/>
+    internal CommonReading TryCommon<T>(PayloadBundle bundle) => FormatOf<T>().Reader?.TryCommon(bundle) ?? CommonReading.Changed;
 
     /// <summary>
     /// Decodes a value from a packet buffer that will be reused, so the bytes are copied first. A struct without references cannot refer to the copy

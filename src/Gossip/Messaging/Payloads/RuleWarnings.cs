@@ -22,13 +22,13 @@ internal enum RuleDifference
 /// <summary>Warns of each <see cref="RuleDifference"/> once for each type. Thread-safe.</summary>
 internal sealed partial class RuleWarnings
 {
-    private const string OrOldRules = $", or set {nameof(GossipOptions.UseVersion04Rules)} on all nodes.";
+    private const string OrOldRules = $", or set {CompatibilityRules.Setting} on all nodes.";
 
     private readonly ConcurrentDictionary<(Type, RuleDifference), bool> _given = new();
 
     public ILogger Logger { get; set; } = NullLogger.Instance;
 
-    /// <summary>Looks at a type that is written in Orleans' form, where version 0.4 wrote MessagePack.</summary>
+    /// <summary>Looks at a type that is written in Orleans' form, although MessagePack could hold it.</summary>
     public void Inspect(Type type, ValueUse use)
     {
         var fields = OrleansFields.Of(type);

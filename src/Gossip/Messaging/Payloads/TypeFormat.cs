@@ -117,7 +117,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
             return orleans.DecodeUnchecked<T>(bundle.Common.Encoded);
         }
 
-        var takesOrleansForm = !bundle.Orleans.IsEmpty && (bundle.WasOrleansOnly || types.Rules.PrefersOrleansForm);
+        var takesOrleansForm = !bundle.Orleans.IsEmpty && (bundle.MayNeedOrleans || types.Rules.PrefersOrleansForm);
         return takesOrleansForm && Reader is { } reader ? reader.Read(bundle, use) : DecodeCommon(bundle);
     }
 
@@ -166,10 +166,10 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
             obstacle = e.Message; // only the object shows a derived type or a cycle
         }
 
-        var wasOrleansOnly = common is null || plan.OrleansCarriesMore || (plan.HoldsObjects && OrleansMembers.Written != writtenBefore);
+        var mayNeedOrleans = common is null || plan.OrleansCarriesMore || (plan.HoldsObjects && OrleansMembers.Written != writtenBefore);
         try
         {
-            exact = writesBoth || wasOrleansOnly ? orleans.Write(value, namesType: names.Length > 0) : null;
+            exact = writesBoth || mayNeedOrleans ? orleans.Write(value, namesType: names.Length > 0) : null;
         }
         catch (PayloadException e) when (common is null)
         {
@@ -186,7 +186,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
             return new(new PayloadBundle(shown, only.Encoded, names)
             {
                 FirstObject = firstObject,
-                WasOrleansOnly = wasOrleansOnly,
+                MayNeedOrleans = mayNeedOrleans,
                 BypassesConverter = JsonValueConverter.Hidden != hiddenBefore,
             });
         }
@@ -196,12 +196,12 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
 
     private void WarnOfDifferences(PayloadBundle bundle, Plan plan, ValueUse use)
     {
-        if (bundle.BypassesConverter && (use == ValueUse.Sent || bundle.WasOrleansOnly))
+        if (bundle.BypassesConverter && (use == ValueUse.Sent || bundle.MayNeedOrleans))
         {
             types.Warnings.Warn(typeof(T), RuleDifference.BypassedConverter);
         }
 
-        if (bundle.WasOrleansOnly || _isInspected[(int)use])
+        if (bundle.MayNeedOrleans || _isInspected[(int)use])
         {
             return;
         }
@@ -269,7 +269,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
     /// <param name="Codec">The codec.</param>
     /// <param name="IsAlone">Whether the application wrote the codec, or chose it for this type. It is never bypassed, because it may encrypt.</param>
     /// <param name="Contract">The contract.</param>
-    /// <param name="WritesBoth">Whether the application has left the format to the library. Otherwise it gets the one form that version 0.4 wrote.</param>
+    /// <param name="WritesBoth">Whether the application has left the format to the library. Otherwise a value gets one form.</param>
     /// <param name="OrleansCarriesMore">See <see cref="ContractCheck.OrleansCarriesMore"/>.</param>
     /// <param name="HoldsObjects">See <see cref="ContractCheck.HoldsObjects"/>.</param>
     private sealed record Plan(

@@ -27,13 +27,8 @@ internal sealed class MessageEncoder(INodeContext host, LaneTable lanes, Payload
         payload.Bundle is null ? payload : FormFor(Target.Recipient.InView(lanes.Audience.View, node).ResolveClient(host.Clients), payload);
 
     /// <inheritdoc cref="FormFor(NodeId, in MessagePayload)"/>
-    public MessagePayload FormFor(in Target.Recipient recipient, in MessagePayload payload) => payload.Bundle is not { } bundle ? payload
-        : payload.WithContent(FormOf(recipient) switch
-        {
-            ReadableForm.Bundle => new(BundleFormat.Kind, BundleFormat.Encode(bundle)),
-            ReadableForm.Single => bundle.SingleForm,
-            _ => bundle.Common,
-        });
+    public MessagePayload FormFor(in Target.Recipient recipient, in MessagePayload payload) =>
+        payload.Bundle is { } bundle ? payload.WithContent(FormRule.ForReceiver(bundle, FormOf(recipient))) : payload;
 
     /// <summary>Whether the recipients other than this node need different forms, as they can during an upgrade.</summary>
     public bool FormsDiffer(ReadOnlySpan<Target.Recipient> recipients, in MessagePayload payload)
@@ -61,13 +56,13 @@ internal sealed class MessageEncoder(INodeContext host, LaneTable lanes, Payload
             return payload;
         }
 
-        if (!bundle.Orleans.IsEmpty && !bundle.WasOrleansOnly && !Interlocked.Exchange(ref _hasWarned, true))
+        if (!bundle.Orleans.IsEmpty && !bundle.MayNeedOrleans && !Interlocked.Exchange(ref _hasWarned, true))
         {
             var limit = $"Both have {bundle.Size} bytes, and {LimitOf(isOneFrame)} fit.";
             host.Logger.OrleansFormLeftOut($"A message of type {MessageTypeNames.Describe(type)}", limit);
         }
 
-        return payload.WithContent(bundle.SingleForm);
+        return payload.WithContent(FormRule.SingleFormOf(bundle));
     }
 
     private long LimitOf(bool isOneFrame) =>

@@ -38,7 +38,7 @@ public sealed class SiloSendingTests
             return default;
         }));
 
-        Assert.True((await SendAsync(Target.All, new(new PayloadBundle(MessagePayload.FromValue(7), new byte[5], default) { WasOrleansOnly = true }))).Succeeded);
+        Assert.True((await SendAsync(Target.All, new(new PayloadBundle(MessagePayload.FromValue(7), new byte[5], default) { MayNeedOrleans = true }))).Succeeded);
 
         Assert.Equal([(PayloadKind.MessagePack, false), (PayloadKind.Orleans, false), (PayloadKind.MessagePack, true)], got[1..].Select(static each => (each.Kind, each.Bundle is not null)));
     }

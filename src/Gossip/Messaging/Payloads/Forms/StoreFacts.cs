@@ -1,0 +1,20 @@
+namespace Gossip.Messaging;
+
+/// <summary>How much of the application's share of the store is used.</summary>
+internal enum StoreFill
+{
+    /// <summary>All entries could still double.</summary>
+    Low,
+    Half,
+}
+
+/// <summary>What the running nodes need, if some do not know all layouts of a stored value.</summary>
+internal enum StoreReaders
+{
+    ReadAll,
+    NeedWhole,
+    NeedOrleansFirst,
+}
+
+/// <summary>What a writer knows of the store and its readers when it chooses the forms of a value.</summary>
+internal readonly record struct StoreFacts(StoreFill Fill = StoreFill.Low, StoreReaders Readers = StoreReaders.ReadAll);
