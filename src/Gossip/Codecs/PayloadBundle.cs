@@ -24,6 +24,9 @@ internal sealed record PayloadBundle(MessagePayload Common, ReadOnlyMemory<byte>
     /// <summary>The size of the received bytes that the bundle refers to, with fields that this version skips.</summary>
     public int ReceivedBytes { get; init; }
 
+    /// <summary>Whether the value can be read as an interface or a base class of the application.</summary>
+    public bool HasBases => !Names.IsEmpty;
+
     public int Size => Common.Size + Orleans.Length + Names.Length;
 
     public IEnumerable<int> EachName()

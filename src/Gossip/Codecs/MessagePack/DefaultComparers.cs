@@ -17,5 +17,19 @@ internal readonly ref struct DefaultComparers
     [field: ThreadStatic]
     public static bool AreInUse { get; private set; }
 
+    /// <summary>How many collections this thread has given another comparer than they would otherwise have.</summary>
+    [field: ThreadStatic]
+    public static int Replaced { get; private set; }
+
+    public static IEqualityComparer<T> Replace<T>()
+    {
+        if (typeof(T) != typeof(string)) // texts always have their default comparer
+        {
+            Replaced++;
+        }
+
+        return EqualityComparer<T>.Default;
+    }
+
     public void Dispose() => AreInUse = _wereInUse;
 }

@@ -14,7 +14,7 @@ internal sealed class MessagePackSlot(MessagePackContracts contracts, Type type)
     private MessagePackConverter Converter => _converter ??= contracts.GetConverter(_underlying ?? type);
 
     /// <summary>Gets a comparer that resists hash collision attacks, for keys from untrusted payloads.</summary>
-    public IEqualityComparer<T> Comparer<T>() => DefaultComparers.AreInUse ? EqualityComparer<T>.Default : contracts.KeyComparer<T>();
+    public IEqualityComparer<T> Comparer<T>() => DefaultComparers.AreInUse ? DefaultComparers.Replace<T>() : contracts.KeyComparer<T>();
 
     public void WriteObject(ref MessagePackWriter writer, object? value)
     {

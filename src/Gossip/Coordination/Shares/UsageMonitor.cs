@@ -21,6 +21,11 @@ internal sealed class UsageMonitor(INodeContext node, Func<AgreementHost?> getRe
 
     public StoreUsage? Usage => Latest?.ToUsage(FindOutdated(getRegister()?.Voters));
 
+    /// <summary>The usage of this moment on a voter, and <see cref="Usage"/> elsewhere. One second of writes can fill much of the store.</summary>
+    public StoreUsage? CurrentUsage => _own is not null && getRegister() is { Held.State: CoordinationState state } register
+        ? UsageNotice.Of(state).ToUsage(FindOutdated(register.Voters))
+        : Usage;
+
     public static void AddMetrics(NodeMeter meter, Func<StoreUsage?> read)
     {
         meter.Gauge("gossip.store.size", "By", "Size of each share of the locks and the store, as far as this node knows.", Each(static share => share.Size));

@@ -156,9 +156,10 @@ public sealed class GossipStore : IGossipStore
     /// <summary>The limits are promised for one form of a value. A write that exceeds one has changed nothing.</summary>
     private async Task<CoordinationResult?> WriteBundlesAsync(StoreTransaction transaction, CancellationToken cancellationToken)
     {
+        _survey.AddPending(transaction.Size);
         try
         {
-            return await WriteAsync(transaction, transaction.BuildWithBundles(), cancellationToken).ConfigureAwait(false);
+            return await WriteBothFormsAsync(transaction, cancellationToken).ConfigureAwait(false);
         }
         catch (CoordinationLimitException e)
         {
@@ -169,6 +170,22 @@ public sealed class GossipStore : IGossipStore
             }
 
             return result;
+        }
+        finally
+        {
+            _survey.AddPending(-transaction.Size);
+        }
+    }
+
+    private async Task<CoordinationResult?> WriteBothFormsAsync(StoreTransaction transaction, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await WriteAsync(transaction, transaction.BuildWithBundles(), cancellationToken).ConfigureAwait(false);
+        }
+        catch (CoordinationLimitException)
+        {
+            return await WriteAsync(transaction, transaction.BuildWithBundles(isAtLimit: true), cancellationToken).ConfigureAwait(false);
         }
     }
 

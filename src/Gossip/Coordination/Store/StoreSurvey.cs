@@ -8,10 +8,17 @@ namespace Gossip.Coordination;
 /// <summary>Gathers the <see cref="StoreFacts"/>. Thread-safe.</summary>
 internal sealed class StoreSurvey(INodeContext node, SiloRoster silos, Func<StoreUsage?> readUsage)
 {
+    private const int HalfPercent = 50;
+    private const int HighPercent = 75;
+
     /// <summary>A survey looks at all members, which is too slow for each write.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromMilliseconds(100);
 
     private volatile Findings? _latest;
+    private long _pendingBytes;
+
+    /// <summary>Counts a write until its end. Otherwise all writes of a burst would count on the same room.</summary>
+    public void AddPending(long bytes) => Interlocked.Add(ref _pendingBytes, bytes);
 
     public StoreFacts Read()
     {
@@ -23,7 +30,18 @@ internal sealed class StoreSurvey(INodeContext node, SiloRoster silos, Func<Stor
             _latest = findings = new(node.View, share, OlderStoreReaders.Find(node, silos.Audience.View), now + Lifetime.Ticks);
         }
 
-        return new(findings.Share is { Percent: >= 50 } ? StoreFill.Half : StoreFill.Low, findings.Readers);
+        return new(FillOf(findings.Share, Volatile.Read(ref _pendingBytes)), findings.Readers);
+    }
+
+    public static StoreFill FillOf(StoreShare? share, long pendingBytes)
+    {
+        if (share is not { Percent: >= HalfPercent })
+        {
+            return StoreFill.Low;
+        }
+
+        var expected = share with { Size = share.Size + pendingBytes };
+        return expected.Percent < HighPercent ? StoreFill.Half : StoreFill.High;
     }
 
     private sealed record Findings(ClusterView View, StoreShare? Share, StoreReaders Readers, long ValidUntil);

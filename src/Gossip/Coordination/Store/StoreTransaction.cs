@@ -20,7 +20,7 @@ public class StoreTransaction
     private readonly List<StoreCondition> _conditions = [];
     private readonly Dictionary<string, StoreEdit> _edits = new(StringComparer.Ordinal);
     private readonly List<GossipLock> _locks = [];
-    private Dictionary<string, MessagePayload>? _bundles; // by key: the values in both forms, whereas the edits have one
+    private Dictionary<string, PayloadBundle>? _bundles; // by key: the values in both forms, whereas the edits have one
 
     /// <summary>Creates an empty transaction, for a test of the callback that fills it.</summary>
     public StoreTransaction() => _forms = new StoredForms(new MessageTypeRegistry(), static () => default);
@@ -109,7 +109,7 @@ public class StoreTransaction
         AddEdit(new SetEntry(key, value.Kind, value.Encoded, options.TimeToLive ?? default, options.BoundTo?.Token ?? 0), size);
         if (bundle is not null && FormRule.ForEncoded(bundle) is not ValueForm.CommonOnly and var form)
         {
-            (_bundles ??= new(StringComparer.Ordinal))[key] = StoredBundle.Pack(bundle with { Layout = form });
+            (_bundles ??= new(StringComparer.Ordinal))[key] = bundle with { Layout = form };
         }
 
         return this;
@@ -148,15 +148,25 @@ public class StoreTransaction
     }
 
     /// <summary>Builds the write with both forms of its values. Throws <see cref="CoordinationLimitException"/> if only one form fits.</summary>
-    internal WriteStore BuildWithBundles()
+    internal WriteStore BuildWithBundles(bool isAtLimit = false)
     {
         var whole = new StoreTransaction(_forms);
         whole._conditions.AddRange(_conditions);
         foreach (var edit in _edits.Values)
         {
-            _ = edit is not SetEntry set ? whole.AddEdit(edit)
-                : _bundles!.TryGetValue(set.Key, out var both) ? whole.AddEdit(set with { Kind = both.Kind, Value = both.Encoded }, CheckedSize(set.Key, both))
-                : whole.AddEdit(set, set.Value.Length);
+            if (edit is not SetEntry set)
+            {
+                whole.AddEdit(edit);
+            }
+            else if (_bundles!.TryGetValue(set.Key, out var bundle))
+            {
+                var both = StoredBundle.Pack(isAtLimit ? bundle with { Layout = FormRule.ForLimit(bundle) } : bundle);
+                whole.AddEdit(set with { Kind = both.Kind, Value = both.Encoded }, CheckedSize(set.Key, both));
+            }
+            else
+            {
+                whole.AddEdit(set, set.Value.Length);
+            }
         }
 
         return whole.Build();

@@ -39,14 +39,23 @@ internal sealed class BundleReader<T>(TypeCheckingCodec orleans, Func<PayloadBun
     }
 
     /// <summary>Finds out what a silo gets from the common form alone.</summary>
-    public CommonReading TryCommon(PayloadBundle bundle) => IsCommonExact(bundle) ? CommonReading.Same : CommonReading.Changed;
+    public CommonReading TryCommon(PayloadBundle bundle)
+    {
+        var replacedBefore = DefaultComparers.Replaced;
+        if (!IsCommonExact(bundle))
+        {
+            return CommonReading.Changed;
+        }
+
+        return DefaultComparers.Replaced == replacedBefore ? CommonReading.Same : CommonReading.SameWithDefaultComparers;
+    }
 
     /// <summary>Whether the common form alone gives the same value, as far as Orleans can tell.</summary>
     private bool IsCommonExact(PayloadBundle bundle)
     {
         try
         {
-            return IsWrittenAs(readCommon(bundle), bundle.Orleans, namesType: !bundle.Names.IsEmpty);
+            return IsWrittenAs(readCommon(bundle), bundle.Orleans, namesType: bundle.HasBases);
         }
         catch (PayloadException)
         {

@@ -17,6 +17,8 @@ internal enum RuleDifference
     BypassedConverter,
     StoredByConverter,
     StoredByName,
+    StoredWithoutRoom,
+    StoredCommonFirst,
 }
 
 /// <summary>Warns of each <see cref="RuleDifference"/> once for each type. Thread-safe.</summary>
@@ -53,7 +55,8 @@ internal sealed partial class RuleWarnings
         if (!_given.ContainsKey((type, difference)) && _given.TryAdd((type, difference), true))
         {
             var explanation = Explain(difference, members);
-            LogDifference(Logger, type, explanation);
+            var level = difference == RuleDifference.StoredCommonFirst ? LogLevel.Information : LogLevel.Warning; // it costs no running node anything
+            LogDifference(Logger, level, type, explanation);
         }
     }
 
@@ -73,12 +76,14 @@ internal sealed partial class RuleWarnings
             + "If that converter hides a secret, register the type with a codec.",
         RuleDifference.StoredByConverter => "is stored as MessagePack alone, because a JSON converter within it may hide a secret. "
             + "Its members are read by name, its times in UTC, and its collections without comparers. To confirm that, register the type with a codec.",
+        RuleDifference.StoredWithoutRoom => RollbackNotes.WithoutRoom,
+        RuleDifference.StoredCommonFirst => RollbackNotes.CommonFirst,
         _ => "is stored as MessagePack alone while the store is half full. Its members are then read by name. "
             + "If you rename one, keep its stored name with [JsonPropertyName].",
     };
 
-    [LoggerMessage(413, LogLevel.Warning, "{Type} {Explanation} This is logged once for each type.")]
-    private static partial void LogDifference(ILogger logger, Type type, string explanation);
+    [LoggerMessage(EventId = 413, Message = "{Type} {Explanation} This is logged once for each type.")]
+    private static partial void LogDifference(ILogger logger, LogLevel level, Type type, string explanation);
 
     public void WarnOfMembers(Type type, RuleDifference difference, IEnumerable<string> names)
     {

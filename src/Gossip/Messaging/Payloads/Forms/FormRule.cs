@@ -29,6 +29,14 @@ internal static class FormRule
         _ => bundle.Layout,
     };
 
+    /// <summary>Chooses for a write that has exceeded a limit. Older readers see in this layout what <see cref="SingleFormOf"/> would leave.</summary>
+    public static ValueForm ForLimit(PayloadBundle bundle) => bundle switch
+    {
+        { Layout: not ValueForm.Whole } => bundle.Layout,
+        { MayNeedOrleans: true } => ValueForm.OrleansFirst,
+        _ => ValueForm.Shared,
+    };
+
     /// <summary>Chooses for a value that contains an object, and is stored with its type.</summary>
     public static FormChoice ForStore(in ValueFacts value, StoreFacts store)
     {
@@ -44,32 +52,45 @@ internal static class FormRule
             return new(ValueForm.Whole);
         }
 
-        if (value.ReadCommon(bundle) == CommonReading.Same)
+        var reading = value.ReadCommon(bundle);
+        var smallest = Smallest(value, reading, store.Fill);
+        if (IsReadWellByAll(smallest, bundle, reading, store.Readers))
         {
-            return SaveRoom(value, store);
+            return new(smallest, smallest == ValueForm.CommonOnly ? RuleDifference.StoredByName : null);
         }
 
-        if (store.Readers == StoreReaders.NeedWhole)
+        if (store.Fill == StoreFill.High && store.Readers != StoreReaders.NeedWhole)
         {
-            return new(ValueForm.Whole);
+            return new(smallest, RuleDifference.StoredWithoutRoom);
         }
 
-        if (bundle.MayNeedOrleans)
-        {
-            return new(ValueForm.OrleansFirst);
-        }
-
-        return new(store.Fill == StoreFill.Half && value.HasLongTexts ? ValueForm.Shared : ValueForm.Whole);
+        return new(ValueForm.Whole, smallest == ValueForm.OrleansFirst ? RuleDifference.StoredCommonFirst : null);
     }
 
-    /// <summary>Orleans' form of this value serves only a later version of its type, such as one with a renamed member.</summary>
-    private static FormChoice SaveRoom(in ValueFacts value, StoreFacts store)
+    /// <summary>Chooses the smallest form from which this version reads the value's own type unchanged.</summary>
+    private static ValueForm Smallest(in ValueFacts value, CommonReading reading, StoreFill fill)
     {
-        if (store.Fill != StoreFill.Low && !value.IsSecondFormNegligible)
+        if (reading == CommonReading.Changed && value.Bundle.MayNeedOrleans)
         {
-            return new(ValueForm.CommonOnly, RuleDifference.StoredByName);
+            return ValueForm.OrleansFirst;
         }
 
-        return new(value.HasLongTexts ? ValueForm.Shared : ValueForm.Whole);
+        // While there is room, Orleans' form stays for a later version of the type, such as one with a renamed member.
+        if (reading != CommonReading.Changed && fill != StoreFill.Low && !value.IsSecondFormNegligible)
+        {
+            return ValueForm.CommonOnly;
+        }
+
+        return value.HasLongTexts ? ValueForm.Shared : ValueForm.Whole;
     }
+
+    /// <summary>Whether a form also serves the silos that see only its first part, as after a rollback. A read as a base type needs both parts.</summary>
+    private static bool IsReadWellByAll(ValueForm form, PayloadBundle bundle, CommonReading reading, StoreReaders readers) => (form, readers) switch
+    {
+        (ValueForm.Whole, _) => true,
+        (ValueForm.OrleansFirst, StoreReaders.NeedOrleansFirst) => true,
+        (ValueForm.OrleansFirst, StoreReaders.NeedWhole) => false,
+        (ValueForm.OrleansFirst, _) => !bundle.HasBases,
+        _ => reading == CommonReading.Same && !bundle.HasBases,
+    };
 }

@@ -6,6 +6,9 @@ internal enum StoreFill
     /// <summary>All entries could still double.</summary>
     Low,
     Half,
+
+    /// <summary>Three quarters. Second forms must not take the store to the 80 % at which the health check warns.</summary>
+    High,
 }
 
 /// <summary>What the running nodes need, if some do not know all layouts of a stored value.</summary>

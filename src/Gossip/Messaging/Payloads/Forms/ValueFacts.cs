@@ -7,6 +7,9 @@ internal enum CommonReading
 {
     Same,
 
+    /// <summary>The same value only with <see cref="DefaultComparers"/>, which older silos do not use.</summary>
+    SameWithDefaultComparers,
+
     /// <summary>Another value, such as one with a time in UTC, or an error.</summary>
     Changed,
 }
