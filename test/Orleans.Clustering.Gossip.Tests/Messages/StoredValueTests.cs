@@ -97,18 +97,65 @@ public sealed class StoredValueTests
     }
 
     [Fact]
-    public void Half_full_store_gets_a_second_form_only_where_it_is_needed()
+    public void Nearly_full_store_gets_a_second_form_only_where_it_is_needed()
     {
         var small = new Carrying<Dictionary<int, int>>(new() { [1] = 7 });
         var needed = new Timed<string>(LongText, Local);
         Assert.NotNull(Read<MessagePayload>(Store(small)).Bundle);
         Assert.Equal(ValueForm.Whole, Read<MessagePayload>(Store(needed)).Bundle!.Layout); // as version 0.5 reads it
 
-        _facts = new(StoreFill.Half);
+        _facts = new(StoreFill.High);
 
         Assert.Equal(_plain.Encode(small).Payload.Encoded.ToArray(), Store(small).Encoded.ToArray());
         Assert.InRange(Store(needed).Size, LongText.Length, LongText.Length + 100);
         Assert.Equal(DateTimeKind.Local, Pass(needed).At.Kind);
+    }
+
+    /// <summary>The rows of the table in codecs.md, for a store that is empty, half full, and three quarters full.</summary>
+    [Fact]
+    public void Forms_follow_the_table_of_the_manual()
+    {
+        Assert.Equal("CommonOnly CommonOnly CommonOnly", FormsOf(new HashSet<Guid> { Guid.Empty }));
+        Assert.Equal("CommonOnly CommonOnly CommonOnly", FormsOf(new Carrying<Secret>(new("open-sesame"))));
+        Assert.Equal("OrleansFirst OrleansFirst OrleansFirst", FormsOf(new Carrying<object>(7)));
+        Assert.Equal("Whole Whole OrleansFirst", FormsOf(new Noted<object>(7)));
+        Assert.Equal("Whole Whole Whole", FormsOf(new Timed<string>("tea", Local)));
+        Assert.Equal("Whole Whole Shared", FormsOf(new Timed<string>(LongText, Local)));
+        Assert.Equal("Whole Whole CommonOnly", FormsOf(new Noted<string>("tea")));
+        Assert.Equal("Whole Whole Shared", FormsOf(new Noted<string>(LongText)));
+        Assert.Equal("Whole Whole CommonOnly", FormsOf(new Carrying<HashSet<Guid>>([])));
+        Assert.Equal("Whole Whole Shared", FormsOf(new Carrying<Dictionary<DayOfWeek, string>>(new() { [DayOfWeek.Friday] = LongText })));
+        Assert.Equal("Whole CommonOnly CommonOnly", FormsOf(new Carrying<Dictionary<string, int>>(new() { ["tea"] = 7 })));
+        Assert.Equal("Shared Shared Shared", FormsOf(new Carrying<string>(LongText)));
+    }
+
+    [Fact]
+    public void Running_older_nodes_get_their_layout_however_full_the_store_is()
+    {
+        Assert.Equal("Whole Whole Whole", FormsOf(new Noted<string>(LongText), StoreReaders.NeedWhole));
+        Assert.Equal("Whole Whole Whole", FormsOf(new Carrying<HashSet<int>>([7]), StoreReaders.NeedWhole));
+        Assert.Equal("Whole Whole Whole", FormsOf(new Carrying<object>(7), StoreReaders.NeedWhole));
+        Assert.Equal("Whole Shared Shared", FormsOf(new Carrying<string>(LongText), StoreReaders.NeedWhole));
+        Assert.Equal("OrleansFirst OrleansFirst OrleansFirst", FormsOf(new Noted<object>(7), StoreReaders.NeedOrleansFirst));
+    }
+
+    [Theory]
+    [InlineData(49, 40, (int)StoreFill.Low)]
+    [InlineData(50, 24, (int)StoreFill.Half)]
+    [InlineData(50, 25, (int)StoreFill.High)]
+    [InlineData(75, 0, (int)StoreFill.High)]
+    public void Writes_under_way_count_in_a_half_full_store(int size, int pending, int fill) =>
+        Assert.Equal((StoreFill)fill, StoreSurvey.FillOf(new("application", size, 100), pending));
+
+    [Fact]
+    public void Value_that_does_not_fit_whole_can_still_be_read_as_its_interface()
+    {
+        var value = new Noted<string>(new('a', 600_000));
+        var transaction = new StoreTransaction(new StoredForms(_silo, () => _facts)).Set("key", value);
+
+        Assert.Throws<CoordinationLimitException>(() => transaction.BuildWithBundles());
+        var entry = (SetEntry)transaction.BuildWithBundles(isAtLimit: true).Edits[0];
+        Assert.Equal(value, Read<INoted>(new(entry.Kind, entry.Value)));
     }
 
     /// <summary>Version 0.4 decodes the stored bytes as they are.</summary>
@@ -165,9 +212,20 @@ public sealed class StoredValueTests
         return new(entry.Kind, entry.Value);
     }
 
+    private string FormsOf<T>(T value, StoreReaders readers = StoreReaders.ReadAll) => string.Join(' ', Enum.GetValues<StoreFill>().Select(fill =>
+    {
+        _facts = new(fill, readers);
+        return Read<MessagePayload>(Store(value)).Bundle?.Layout ?? ValueForm.CommonOnly;
+    }));
+
     private T Read<T>(MessagePayload stored) => StoreEntry.Create("key", stored, 1, _silo).Read<T>();
 
     private T Pass<T>(T value) => Read<T>(Store(value));
+
+    internal interface INoted;
+
+    [GenerateSerializer]
+    internal sealed record Noted<T>(T Value) : INoted;
 
     [GenerateSerializer]
     internal sealed record Timed<T>(T Value, DateTime At);
