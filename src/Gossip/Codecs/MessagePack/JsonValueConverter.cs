@@ -9,7 +9,7 @@ internal sealed class JsonValueConverter(JsonTypeInfo info) : MessagePackConvert
     private readonly JsonElementConverter _json = new();
     private readonly ConverterCheck? _check = UserCode.IsLibrary(info.Converter.GetType()) ? null : new(info);
 
-    /// <summary>How many values this thread has written beside Orleans' form by converters that may hide their content, as by encrypting it.</summary>
+    /// <summary>How many values this thread has written by converters that may hide their content, as by encrypting it.</summary>
     [field: ThreadStatic]
     public static int Hidden { get; private set; }
 
@@ -22,7 +22,10 @@ internal sealed class JsonValueConverter(JsonTypeInfo info) : MessagePackConvert
     internal override void WriteObject(ref MessagePackWriter writer, object value)
     {
         var json = JsonSerializer.SerializeToElement(value, info);
-        if (writer.BesideOrleans is not null && _check?.ShowsAll(json, value) == false)
+
+        // The check may call the converter again, so only a writer that needs the answer asks.
+        var isShown = _check is null || (writer.BesideOrleans is not null && _check.ShowsAll(json, value));
+        if (!isShown)
         {
             Hidden++;
         }
