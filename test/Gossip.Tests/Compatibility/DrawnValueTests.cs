@@ -44,22 +44,27 @@ public sealed class DrawnValueTests : IDisposable
         var by05 = await RunAsync(silo05, readAll);
         var byToday = await RunAsync(today, readAll);
 
+        // The releases read no value as its base if it has only Orleans' form, whoever wrote it. So their control is 0.5 with its own values.
+        var drawn = byToday[OfToday].Select(static each => each.Drawn);
+        var control = Returned(by05[Of05]);
         List<string> faults = [];
-        foreach (var (reader, readings) in new[] { ("0.5", by05), ("0.6", by06), ("today", byToday) })
+        foreach (var (reader, readings, expected) in new[] { ("0.5", by05, control), ("0.6", by06, control), ("today", byToday, drawn) })
         {
             foreach (var shelf in new[] { Of05, OfToday, OfTodayHalfFull })
             {
-                faults.AddRange(Compare(reader, readings[shelf], readings[shelf].Select(static each => each.Drawn)));
+                faults.AddRange(Compare(reader, readings[shelf], expected));
             }
 
             // What 0.6 has left out of a value is lost, so the control is its own reading.
-            faults.AddRange(Compare(reader, readings[Of06Again], by06[Of06].Select(static each => each.Returned), mayMendFailure: true));
+            faults.AddRange(Compare(reader, readings[Of06Again], Returned(by06[Of06]), mayMendFailure: true));
         }
 
-        faults.AddRange(Compare("today", byToday[Of06], by06[Of06].Select(static each => each.Returned)));
-        faults.AddRange(Compare("today", byToday[Of06HalfFull], by06[Of06HalfFull].Select(static each => each.Returned)));
+        faults.AddRange(Compare("today", byToday[Of06], Returned(by06[Of06]), mayMendFailure: true));
+        faults.AddRange(Compare("today", byToday[Of06HalfFull], Returned(by06[Of06HalfFull]), mayMendFailure: true));
         Assert.True(faults.Count == 0, $"{faults.Count} readings differ. GOSSIP_FIRST_SEED and GOSSIP_SEEDS choose the seeds.\n{string.Join('\n', faults.Take(30))}");
     }
+
+    private static IEnumerable<string> Returned(IEnumerable<ValueReading> readings) => readings.Select(static each => each.Returned);
 
     private static int Setting(string name, int usual) =>
         Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : usual;

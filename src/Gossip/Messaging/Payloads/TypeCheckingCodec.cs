@@ -50,12 +50,33 @@ internal sealed class TypeCheckingCodec(IMessageCodec orleans) : IMessageCodec
     /// <summary>Reads a value that is known to have this type, or to be derived from it.</summary>
     public T DecodeUnchecked<T>(ReadOnlyMemory<byte> encoded) => orleans.Decode<T>(encoded[Math.Min(sizeof(int), encoded.Length)..], contract: null);
 
-    public T Decode<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract) =>
-        BinaryPrimitives.TryReadInt32LittleEndian(encoded.Span, out var written) && (written == 0 || written == MessageTypeNames.NumberOf<T>())
-            ? DecodeUnchecked<T>(encoded)
+    public T Decode<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract)
+    {
+        if (BinaryPrimitives.TryReadInt32LittleEndian(encoded.Span, out var written) && (written == 0 || written == MessageTypeNames.NumberOf<T>()))
+        {
+            return DecodeUnchecked<T>(encoded);
+        }
+
+        var mayBeBase = !typeof(T).IsSealed && !MessageTypeNames.IsOfFramework(typeof(T));
+        return mayBeBase && DecodeNamed(encoded) is T derived
+            ? derived
             : throw new PayloadException(
                 $"The payload was written as type {MessageTypeNames.Describe(written)}, and cannot be read as {typeof(T)}. "
                 + "If that type was renamed, give it its former full name with [Alias].");
+    }
+
+    /// <summary>Reads a value that names its own type, as each one with a base does. An entry in this form alone has no list of its bases.</summary>
+    private object? DecodeNamed(ReadOnlyMemory<byte> encoded)
+    {
+        try
+        {
+            return DecodeUnchecked<object>(encoded);
+        }
+        catch (PayloadException)
+        {
+            return null;
+        }
+    }
 
     private static bool IsDeclaredType<T>(T value) => typeof(T).IsValueType || value?.GetType() == typeof(T);
 
