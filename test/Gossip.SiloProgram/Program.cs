@@ -1,6 +1,7 @@
 // The program of all tests that start silos as processes: the APPLICATION, and then its own arguments.
 using Gossip.SiloProgram.Shop;
 #if !PAST
+using Gossip.SiloProgram.Local;
 using Gossip.SiloProgram.Table;
 using Gossip.SiloProgram.Twins;
 #endif
@@ -13,6 +14,7 @@ await (args[0] switch
 #if !PAST
     Protocol.Application => TwinProgram.RunAsync(args[1..]),
     TableProtocol.Application => TableProgram.RunAsync(args[1]),
+    "local" => LocalProgram.RunAsync(args[1], args[2..]),
 #endif
     _ => throw new ArgumentException($"There is no application '{args[0]}'."),
 });

@@ -1,4 +1,5 @@
 using Gossip.Primitives;
+using Gossip.Wire;
 
 namespace Gossip.Engine;
 
@@ -83,6 +84,9 @@ internal readonly record struct EngineEvent(EngineEventKind Kind)
     public MemberState After { get; init; }
 
     public string? Reason { get; init; }
+
+    /// <summary>The names of the other node, if a join was refused because they differ.</summary>
+    public ClusterNames? OtherNames { get; init; }
 
     public long Token { get; init; }
 

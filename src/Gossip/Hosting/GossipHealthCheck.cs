@@ -25,8 +25,8 @@ namespace Gossip.Hosting;
 /// none of these states. A node that has passed the check with a majority is only degraded when it loses that majority, because all nodes would fail
 /// together. Without a <see cref="ReadinessHistory"/>, the check is strict and makes no such exception.
 /// </remarks>
-internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? history = null, IConfiguration? configuration = null, SiloHost? host = null)
-    : IHealthCheck
+internal sealed class GossipHealthCheck(
+    GossipNode node, ReadinessHistory? history = null, IConfiguration? configuration = null, SiloHost? host = null, LocalSplit? split = null) : IHealthCheck
 {
     /// <summary>The local health score (0 to 8) at or above which unanswered probes are probably this node's own fault.</summary>
     private const int DegradedHealthScore = 4;
@@ -68,7 +68,7 @@ internal sealed class GossipHealthCheck(GossipNode node, ReadinessHistory? histo
             result = new HealthCheckResult(status, $"{result.Description} {string.Join(' ', failing)}", result.Exception, result.Data);
         }
 
-        if (host?.FindProblem(node) is { } apart)
+        if ((host?.FindProblem(node) ?? split?.FindProblem(node.View)) is { } apart)
         {
             result = new HealthCheckResult(status, $"{result.Description} {apart}", result.Exception, result.Data);
         }

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using Gossip;
 using Gossip.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Microsoft.Extensions.Hosting;
 
@@ -23,6 +24,7 @@ public static class GossipHostApplicationBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.AddGossip(configure);
+        builder.Services.TryAddSingleton<LocalSplit>();
         SiloHost.OfferNode(builder);
         return builder;
     }

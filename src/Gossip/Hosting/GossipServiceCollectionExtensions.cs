@@ -205,6 +205,11 @@ public static class GossipServiceCollectionExtensions
             TemporaryHost.Isolate(node.Options, environment, node.Logger);
         }
 
+        if (provider.GetService<LocalSplit>() is { } split)
+        {
+            node.OtherNamesSeen = (peer, names) => split.OnOtherNames(node, peer, names);
+        }
+
         provider.GetRequiredService<SiloHost>().Warn(node);
         node.Messages.Service.Hosted.Host = provider.GetService<IMessageHost>();
         foreach (var handler in provider.GetServices<ScopedHandler>().DistinctBy(static handler => handler.Identity))

@@ -275,6 +275,7 @@ public sealed partial class GossipNode
         var plan = await AddressPlan.OpenAsync(_options, seedResolver, Gate, tlsLinks, Time, cancellationToken).ConfigureAwait(false);
         var random = new SeededRandom(RandomSeed);
         var runtime = NodeSetup.CreateRuntime(_options, directory?.Own, plan, Keys, random, _context, StopInBackground);
+        runtime.OtherNamesSeen = OtherNamesSeen;
         runtime.Add(Messages.Service, Topics, Streams.Service, new LifelineService(_context, Messages.Service.Silos, Messages.HostLink.OnDeathNotice));
         _context.Attach(runtime);
         TablePresence? presence = null;

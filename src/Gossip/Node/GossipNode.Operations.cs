@@ -1,4 +1,6 @@
+using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Wire;
 
 namespace Gossip;
 
@@ -9,6 +11,9 @@ public sealed partial class GossipNode
 
     /// <summary>Signals the node's host to stop. Null for a node without a host.</summary>
     internal Action? StopHost { get; init; }
+
+    /// <summary>The host's <see cref="NodeRuntime.OtherNamesSeen"/>. Set before the node starts.</summary>
+    internal Action<NodeEndpoint, ClusterNames>? OtherNamesSeen { get; set; }
 
     /// <summary>Whether a request to leave has signalled the host. A host that was started without waiting for that signal keeps running.</summary>
     internal bool IsHostAskedToStop => _isHostAskedToStop;

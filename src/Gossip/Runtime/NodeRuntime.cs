@@ -4,6 +4,7 @@ using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Security;
 using Gossip.Transport;
+using Gossip.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Runtime;
@@ -32,7 +33,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
         (_clients, Services) = (clients, [clients]);
         (_setup, Identity, Views, _time, _logger, Stopped) = (setup, setup.Identity, views, time, logger, _stop.Token);
         _report = new RuntimeReport(_joins, Identity, setup.Engine.MaxMembers, time, logger);
-        var inquiry = new ClusterInquiry(setup.Transport, setup.Keys, setup.Names, () => Identity.Instance, _report.OnOtherCluster);
+        var inquiry = new ClusterInquiry(setup.Transport, setup.Keys, setup.Names, () => Identity.Instance, _report.OnOtherCluster, OnOtherNames);
         var scope = new SealScope(setup.Names.ClusterName, setup.Names.ServiceId);
         _transport = new SealedTransport(setup.Transport, setup.Keys, scope, SealCapacity.For(setup.Engine.MaxMembers), _report, time) { Inquiry = inquiry };
         Pump = new Pump(_transport, setup.Engine, time)
@@ -62,6 +63,9 @@ internal sealed class NodeRuntime : IAsyncDisposable
 
     /// <summary>Null for a node that cannot vote. Such a node waits alone while another process has its id.</summary>
     public IdentityGuard? Guard { get; private set; }
+
+    /// <summary>Called with the address and the names of a node of another cluster, after a refused join. Set before <see cref="StartAsync"/>.</summary>
+    public Action<NodeEndpoint, ClusterNames>? OtherNamesSeen { get; set; }
 
     public Feed<ClusterView> Views { get; }
 
@@ -261,9 +265,16 @@ internal sealed class NodeRuntime : IAsyncDisposable
         }
     }
 
+    private void OnOtherNames(NodeEndpoint peer, ClusterNames names) => OtherNamesSeen?.Invoke(peer, names);
+
     private void OnEngineEvent(EngineEvent engineEvent)
     {
         _report.OnEngineEvent(engineEvent, Views.Current);
+        if (engineEvent.OtherNames is { } names)
+        {
+            OnOtherNames(engineEvent.Endpoint, names);
+        }
+
         switch (engineEvent.Kind)
         {
             case EngineEventKind.BroadcastReceived:

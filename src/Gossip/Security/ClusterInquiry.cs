@@ -15,8 +15,14 @@ namespace Gossip.Security;
 /// <param name="names">The node's names.</param>
 /// <param name="self">Gets the node's identity.</param>
 /// <param name="onAsked">Called with a node that has the key but other names, its address, and a description of the difference.</param>
+/// <param name="onAnswered">Called with the address and the names of a node that has answered with other names.</param>
 internal sealed class ClusterInquiry(
-    ITransport transport, GossipKeys keys, ClusterNames names, Func<NodeInstance> self, Action<NodeInstance, NodeEndpoint, string> onAsked) : IDisposable
+    ITransport transport,
+    GossipKeys keys,
+    ClusterNames names,
+    Func<NodeInstance> self,
+    Action<NodeInstance, NodeEndpoint, string> onAsked,
+    Action<NodeEndpoint, ClusterNames> onAnswered) : IDisposable
 {
     /// <summary>Marks the frames of an inquiry. No cluster has this hash, because a cluster's name is never empty.</summary>
     public static readonly ulong ClusterHash = PacketHeader.HashCluster("", "");
@@ -86,7 +92,8 @@ internal sealed class ClusterInquiry(
             return false;
         }
 
-        var difference = names.DescribeDifference(ClusterNames.Read(opened[^ClusterNames.Size..])!);
+        var other = ClusterNames.Read(opened[^ClusterNames.Size..])!;
+        var difference = names.DescribeDifference(other);
         if (opened[PacketHeader.Size] == Question)
         {
             connection.TrySend(Seal(Answer, ring.Find(header.KeyId)!));
@@ -95,11 +102,14 @@ internal sealed class ClusterInquiry(
                 onAsked(header.Sender, connection.RemoteEndpoint, difference);
             }
         }
+        else if (difference is null)
+        {
+            explanation = $"the node there accepts this node's key and names, but encrypts with a key that this node does not have. {KeyChangeAdvice}";
+        }
         else
         {
-            explanation = difference is null
-                ? $"the node there accepts this node's key and names, but encrypts with a key that this node does not have. {KeyChangeAdvice}"
-                : $"the key is right, but the node there belongs to another cluster: {difference}. Give both the same ClusterName and ServiceId.";
+            onAnswered(connection.RemoteEndpoint, other);
+            explanation = $"the key is right, but the node there belongs to another cluster: {difference}. Give both the same ClusterName and ServiceId.";
         }
 
         return true;

@@ -33,6 +33,10 @@ internal sealed class AddressPlan(
 
     public IReadOnlyList<string> Seeds => seeds;
 
+    /// <summary>Whether a node without a bind address may listen at an endpoint.</summary>
+    public static bool IsDefaultEndpoint(NodeEndpoint endpoint) =>
+        endpoint.Port - GossipAddress.DefaultPort is >= 0 and < MaxLoopbackPorts && endpoint == NodeEndpoint.From(IPAddress.Loopback, endpoint.Port);
+
     /// <summary>Opens the sockets.</summary>
     public static async Task<AddressPlan> OpenAsync(
         GossipOptions options, SeedResolver seedResolver, NetworkGate gate, TlsLinks? tls, TimeProvider time, CancellationToken cancellationToken)

@@ -136,7 +136,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         else if (reason is not null && !(statement.IsClient && header.ClusterHash != context.Options.ClusterHash))
         {
             // A client of another cluster reports the refusal itself. The tool is such a client while it looks for the service id.
-            ReportRefusal(statement.Subject, statement.Endpoint, reason);
+            ReportRefusal(statement.Subject, statement.Endpoint, reason, status == JoinStatus.ClusterMismatch ? request.Names : null);
         }
         else if (status == JoinStatus.Accepted && statement.IsClient)
         {
@@ -214,7 +214,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.GenerationOutdated) { Generation = reply.Generation, Endpoint = pending.Endpoint });
         }
 
-        Complete(reply.Token, pending.Endpoint, status, header.Sender, reason);
+        Complete(reply.Token, pending.Endpoint, status, header.Sender, reason, status == JoinStatus.ClusterMismatch ? reply.Names : null);
         return status == JoinStatus.Accepted;
     }
 
@@ -415,14 +415,22 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         }
     }
 
-    private void ReportRefusal(NodeInstance newcomer, in NodeEndpoint endpoint, string reason) =>
-        context.Outbox.Events.Add(new EngineEvent(EngineEventKind.NewcomerRefused) { Subject = newcomer, Endpoint = endpoint, Reason = reason });
+    private void ReportRefusal(NodeInstance newcomer, in NodeEndpoint endpoint, string reason, ClusterNames? otherNames = null) =>
+        context.Outbox.Events.Add(
+            new EngineEvent(EngineEventKind.NewcomerRefused) { Subject = newcomer, Endpoint = endpoint, Reason = reason, OtherNames = otherNames });
 
     private MemberStatement CreateOwnStatement() => context.Self.ToStatement(context.Now.Ticks, history: false);
 
-    private void Complete(long token, in NodeEndpoint endpoint, JoinStatus status, NodeInstance host, string? reason = null) =>
-        context.Outbox.Events.Add(
-            new EngineEvent(EngineEventKind.JoinSettled) { Token = token, Endpoint = endpoint, Status = status, Subject = host, Reason = reason });
+    private void Complete(long token, in NodeEndpoint endpoint, JoinStatus status, NodeInstance host, string? reason = null, ClusterNames? otherNames = null) =>
+        context.Outbox.Events.Add(new EngineEvent(EngineEventKind.JoinSettled)
+        {
+            Token = token,
+            Endpoint = endpoint,
+            Status = status,
+            Subject = host,
+            Reason = reason,
+            OtherNames = otherNames,
+        });
 
     private readonly record struct Pending(NodeEndpoint Endpoint, long Deadline, bool MayMerge);
 }
