@@ -68,15 +68,11 @@ public sealed class DataProtectionTests
         var (first, second) = (await StartAsync(cluster, "1"), await StartAsync(cluster, "2"));
         var watcher = second.Services.GetServices<IHostedService>().OfType<KeyWatcher>().Single();
         var old = Protector(second).Protect("old");
-        var revoked = Assert.Single(first.Get<IKeyManager>().GetAllKeys());
         first.Get<IKeyManager>().RevokeAllKeys(DateTimeOffset.UtcNow, "stolen");
         await Awaiting.UntilAsync(() => Record.Exception(() => Protector(second).Unprotect(old)) is CryptographicException);
 
         // ASP.NET Core replaces the revoked key in the background, and protects with the latest key. So the test's key must come after that one.
-        foreach (var app in new[] { first, second })
-        {
-            await Awaiting.UntilAsync(() => new Guid(Protector(app).Protect([7]).AsSpan(4, 16)) != revoked.KeyId);
-        }
+        await Awaiting.UntilAsync(() => ProtectsWithValidKey(first) && ProtectsWithValidKey(second));
 
         await watcher.StopAsync(Token); // so that only the lookup can find the next key
         var key = first.Get<IKeyManager>().CreateNewKey(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(10));
@@ -86,6 +82,12 @@ public sealed class DataProtectionTests
 
         cookie[4] ^= 1;
         Assert.Throws<CryptographicException>(() => Protector(second).Unprotect(cookie));
+
+        static bool ProtectsWithValidKey(WebApplication app)
+        {
+            var used = new Guid(Protector(app).Protect([7]).AsSpan(4, 16));
+            return app.Get<IKeyManager>().GetAllKeys().Any(each => each.KeyId == used && !each.IsRevoked);
+        }
     }
 
     [Fact]
