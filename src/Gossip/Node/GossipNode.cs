@@ -69,7 +69,10 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         Messages = new GossipMessaging(_context, messaging, new MessageHostLink(_context, messaging, Topics.Exchange, beforeServing));
         Streams = new GossipStreams(_context, options.Streaming, Messages.Service);
         Locks = new GossipLocks(_context, GetCoordinationAsync, Messages.Service, options.AllowUpdates);
-        Store = new GossipStore(_context, silos, GetCoordinationAsync, options.MessageTypes) { ReadUsage = () => CoordinationOrNull?.Monitor.CurrentUsage };
+        Store = new GossipStore(_context, silos, GetCoordinationAsync, options.MessageTypes, options.StoreWholeValues)
+        {
+            ReadUsage = () => CoordinationOrNull?.Monitor.CurrentUsage,
+        };
         _context.Meter.Counter("gossip.locks.renewals", "{renewal}",
             "Renewals of this node's lease. If the lease expires, the node loses all its locks.", () => CoordinationOrNull?.Host?.Locks.Renewals ?? 0);
         UsageMonitor.AddMetrics(_context.Meter, () => CoordinationOrNull?.Monitor.Usage);

@@ -29,6 +29,10 @@ public sealed class ConverterCheckTests
     }
 
     [Fact]
+    public void Amount_in_a_format_with_separators_hides_nothing() =>
+        Assert.Single(Shown([12.50m], static amount => string.Create(CultureInfo.InvariantCulture, $"{amount:N2} EUR")));
+
+    [Fact]
     public void Cipher_that_has_the_digits_of_its_secret_by_chance_still_hides_it()
     {
         Assert.Empty(Shown(Numbers, static number => Convert.ToBase64String(Cipher(number))));

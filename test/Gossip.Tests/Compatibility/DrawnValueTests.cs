@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Gossip.SiloProgram.Values;
 using Samples;
@@ -18,9 +19,12 @@ public sealed class DrawnValueTests : IDisposable
     private const string Of06Again = "by 0.6, and again today";
     private const string OfToday = "today";
     private const string OfTodayHalfFull = "today, half full";
+    private const string OfTodayWhole = "today, half full, with StoreWholeValues";
 
-    private static readonly int FirstSeed = Setting("GOSSIP_FIRST_SEED", 1);
-    private static readonly int Seeds = Setting("GOSSIP_SEEDS", 300);
+    /// <summary>The values of more seeds could fill a tenth of the store, which must count as empty.</summary>
+    private const int Seeds = 300;
+
+    private static readonly int FirstSeed = int.Parse(Environment.GetEnvironmentVariable("GOSSIP_FIRST_SEED") ?? "1", CultureInfo.InvariantCulture);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-values-");
     private readonly int[] _ports = FreePorts.Find(3);
@@ -34,12 +38,13 @@ public sealed class DrawnValueTests : IDisposable
         var silo06 = await ReleasedSource.BuildAsync("5d15f8a9", "Gossip.SiloProgram");
         var today = BuiltProgram.OfSilos;
         var fill = new ValueOrder(FillHalf, "filler");
-        string[] shelves = [Of05, Of06, Of06HalfFull, Of06Again, OfToday, OfTodayHalfFull];
+        string[] shelves = [Of05, Of06, Of06HalfFull, Of06Again, OfToday, OfTodayHalfFull, OfTodayWhole];
         var readAll = Array.ConvertAll(shelves, static shelf => new ValueOrder(Read, shelf));
 
-        await RunAsync(silo05, [new(Write, Of05)]);
         await RunAsync(silo06, [new(Write, Of06), new(Write, Of06Again)]);
-        await RunAsync(today, [new(Write, OfToday), new(WriteAgain, Of06Again), fill, new(Write, OfTodayHalfFull)]);
+        await RunAsync(today, [new(Write, OfToday), fill, new(Write, OfTodayHalfFull)]);
+        await RunAsync(silo05, [new(Write, Of05)]);
+        await RunAsync(today, [fill, new(WriteAgain, Of06Again), new(Write, OfTodayWhole)], storesWholeValues: true);
         var by06 = await RunAsync(silo06, [fill, new(Write, Of06HalfFull), .. readAll]);
         var by05 = await RunAsync(silo05, readAll);
         var byToday = await RunAsync(today, readAll);
@@ -50,7 +55,7 @@ public sealed class DrawnValueTests : IDisposable
         List<string> faults = [];
         foreach (var (reader, readings, expected) in new[] { ("0.5", by05, control), ("0.6", by06, control), ("today", byToday, drawn) })
         {
-            foreach (var shelf in new[] { Of05, OfToday, OfTodayHalfFull })
+            foreach (var shelf in new[] { Of05, OfToday, OfTodayWhole })
             {
                 faults.AddRange(Compare(reader, readings[shelf], expected));
             }
@@ -59,15 +64,22 @@ public sealed class DrawnValueTests : IDisposable
             faults.AddRange(Compare(reader, readings[Of06Again], Returned(by06[Of06]), mayMendFailure: true));
         }
 
+        faults.AddRange(Compare("today", byToday[OfTodayHalfFull], drawn));
+        faults.AddRange(Compare("0.6", by06[OfTodayHalfFull], control));
+        faults.AddRange(Compare("0.5", by05[OfTodayHalfFull], by05[OfTodayHalfFull].Zip(control, by05[Of06HalfFull]).Select(ExpectedWithoutRoom)));
         faults.AddRange(Compare("today", byToday[Of06], Returned(by06[Of06]), mayMendFailure: true));
         faults.AddRange(Compare("today", byToday[Of06HalfFull], Returned(by06[Of06HalfFull]), mayMendFailure: true));
-        Assert.True(faults.Count == 0, $"{faults.Count} readings differ. GOSSIP_FIRST_SEED and GOSSIP_SEEDS choose the seeds.\n{string.Join('\n', faults.Take(30))}");
+        Assert.True(faults.Count == 0, $"{faults.Count} readings differ. GOSSIP_FIRST_SEED chooses the seeds.\n{string.Join('\n', faults.Take(30))}");
     }
 
     private static IEnumerable<string> Returned(IEnumerable<ValueReading> readings) => readings.Select(static each => each.Returned);
 
-    private static int Setting(string name, int usual) =>
-        Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : usual;
+    /// <summary>Without the setting, a half-full store keeps a long text once. Only such a value may be read by 0.5 as if 0.6 had stored it.</summary>
+    private static string ExpectedWithoutRoom((ValueReading Reading, string Control, ValueReading Of06) seed)
+    {
+        var hasLongText = seed.Reading.Drawn.Split('(', ')').Where(static text => text.Length >= 40).Sum(Encoding.UTF8.GetByteCount) >= 256;
+        return hasLongText && seed.Reading.Returned != seed.Control ? seed.Of06.Returned : seed.Control;
+    }
 
     private static IEnumerable<string> Compare(string reader, IEnumerable<ValueReading> readings, IEnumerable<string> expected, bool mayMendFailure = false)
     {
@@ -88,9 +100,9 @@ public sealed class DrawnValueTests : IDisposable
         static string Excerpt(string text, int start) => string.Concat(text.Skip(start).Take(80));
     }
 
-    private async Task<ILookup<string, ValueReading>> RunAsync(string program, ValueOrder[] orders)
+    private async Task<ILookup<string, ValueReading>> RunAsync(string program, ValueOrder[] orders, bool storesWholeValues = false)
     {
-        var arguments = JsonSerializer.Serialize(new ValuesProtocol(_directory.FullName, _ports, FirstSeed, Seeds, orders));
+        var arguments = JsonSerializer.Serialize(new ValuesProtocol(_directory.FullName, _ports, FirstSeed, Seeds, orders, storesWholeValues));
         var start = new ProcessStartInfo("dotnet", [program, ValuesProtocol.Application, arguments]);
         var (exitCode, output, errors) = await TestProcess.RunAsync(start, patience: TimeSpan.FromMinutes(10));
         Assert.True(exitCode == 0, $"{program}: {errors}");

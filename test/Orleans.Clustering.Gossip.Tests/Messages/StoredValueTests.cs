@@ -111,40 +111,57 @@ public sealed class StoredValueTests
         Assert.Equal(DateTimeKind.Local, Pass(needed).At.Kind);
     }
 
-    /// <summary>The rows of the table in codecs.md, for a store that is empty, half full, and three quarters full.</summary>
+    /// <summary>The rows of the table in codecs.md, for each fill of the store.</summary>
     [Fact]
     public void Forms_follow_the_table_of_the_manual()
     {
-        Assert.Equal("CommonOnly CommonOnly CommonOnly", FormsOf(new HashSet<Guid> { Guid.Empty }));
-        Assert.Equal("CommonOnly CommonOnly CommonOnly", FormsOf(new Carrying<Secret>(new("open-sesame"))));
-        Assert.Equal("OrleansFirst OrleansFirst OrleansFirst", FormsOf(new Carrying<object>(7)));
-        Assert.Equal("Whole Whole OrleansFirst", FormsOf(new Noted<object>(7)));
-        Assert.Equal("Whole Whole Whole", FormsOf(new Timed<string>("tea", Local)));
-        Assert.Equal("Whole Whole Shared", FormsOf(new Timed<string>(LongText, Local)));
-        Assert.Equal("Whole Whole CommonOnly", FormsOf(new Noted<string>("tea")));
-        Assert.Equal("Whole Whole Shared", FormsOf(new Noted<string>(LongText)));
-        Assert.Equal("Whole Whole CommonOnly", FormsOf(new Carrying<HashSet<Guid>>([])));
-        Assert.Equal("Whole Whole Shared", FormsOf(new Carrying<Dictionary<DayOfWeek, string>>(new() { [DayOfWeek.Friday] = LongText })));
-        Assert.Equal("Whole CommonOnly CommonOnly", FormsOf(new Carrying<Dictionary<string, int>>(new() { ["tea"] = 7 })));
-        Assert.Equal("Shared Shared Shared", FormsOf(new Carrying<string>(LongText)));
+        Assert.Equal("CommonOnly CommonOnly CommonOnly CommonOnly", FormsOf(new HashSet<Guid> { Guid.Empty }));
+        Assert.Equal("CommonOnly CommonOnly CommonOnly CommonOnly", FormsOf(new Carrying<Secret>(new("open-sesame"))));
+        Assert.Equal("OrleansFirst OrleansFirst OrleansFirst OrleansFirst", FormsOf(new Carrying<object>(7)));
+        Assert.Equal("Whole Whole Whole OrleansFirst", FormsOf(new Noted<object>(7)));
+        Assert.Equal("Whole OrleansFirst OrleansFirst OrleansFirst", FormsOf(new Noted<object[]>([7, LongText])));
+        Assert.Equal("Whole Whole Whole Whole", FormsOf(new Timed<string>("tea", Local)));
+        Assert.Equal("Whole Whole Shared Shared", FormsOf(new Timed<string>(LongText, Local)));
+        Assert.Equal("Whole Whole Whole CommonOnly", FormsOf(new Noted<string>("tea")));
+        Assert.Equal("Whole Shared Shared CommonOnly", FormsOf(new Noted<string>(LongText[..400])));
+        Assert.Equal("Whole Shared Shared Shared", FormsOf(new Noted<string>(LongText)));
+        Assert.Equal("Whole Whole Whole CommonOnly", FormsOf(new Carrying<HashSet<Guid>>([])));
+        Assert.Equal("Whole Shared Shared Shared", FormsOf(new Carrying<Dictionary<DayOfWeek, string>>(new() { [DayOfWeek.Friday] = LongText })));
+        Assert.Equal("Whole Whole CommonOnly CommonOnly", FormsOf(new Carrying<Dictionary<string, int>>(new() { ["tea"] = 7 })));
+        Assert.Equal("Shared Shared Shared Shared", FormsOf(new Carrying<string>(LongText)));
     }
 
     [Fact]
     public void Running_older_nodes_get_their_layout_however_full_the_store_is()
     {
-        Assert.Equal("Whole Whole Whole", FormsOf(new Noted<string>(LongText), StoreReaders.NeedWhole));
-        Assert.Equal("Whole Whole Whole", FormsOf(new Carrying<HashSet<int>>([7]), StoreReaders.NeedWhole));
-        Assert.Equal("Whole Whole Whole", FormsOf(new Carrying<object>(7), StoreReaders.NeedWhole));
-        Assert.Equal("Whole Shared Shared", FormsOf(new Carrying<string>(LongText), StoreReaders.NeedWhole));
-        Assert.Equal("OrleansFirst OrleansFirst OrleansFirst", FormsOf(new Noted<object>(7), StoreReaders.NeedOrleansFirst));
+        Assert.Equal("Whole Whole Whole Whole", FormsOf(new Noted<string>(LongText), StoreReaders.NeedWhole));
+        Assert.Equal("Whole Whole Whole Whole", FormsOf(new Carrying<HashSet<int>>([7]), StoreReaders.NeedWhole));
+        Assert.Equal("Whole Whole Whole Whole", FormsOf(new Carrying<object>(7), StoreReaders.NeedWhole));
+        Assert.Equal("Whole Whole Shared Shared", FormsOf(new Carrying<string>(LongText), StoreReaders.NeedWhole));
+        Assert.Equal("OrleansFirst OrleansFirst OrleansFirst OrleansFirst", FormsOf(new Noted<object>(7), StoreReaders.NeedOrleansFirst));
+    }
+
+    [Fact]
+    public void Documents_that_fill_three_quarters_once_leave_the_store_healthy()
+    {
+        var share = new StoreShare("application", Size: 0, Limit: 200 * LongText.Length);
+        for (var i = 0; i < 146; i++)
+        {
+            _facts = new(StoreSurvey.FillOf(share, pendingBytes: 0));
+            share = share with { Size = share.Size + Store(new Noted<string>(LongText)).Size };
+        }
+
+        Assert.False(share.IsNearlyFull, $"{share}");
     }
 
     [Theory]
-    [InlineData(49, 40, (int)StoreFill.Low)]
+    [InlineData(0, 9, (int)StoreFill.Low)]
+    [InlineData(0, 10, (int)StoreFill.Tenth)]
+    [InlineData(49, 40, (int)StoreFill.Tenth)]
     [InlineData(50, 24, (int)StoreFill.Half)]
     [InlineData(50, 25, (int)StoreFill.High)]
     [InlineData(75, 0, (int)StoreFill.High)]
-    public void Writes_under_way_count_in_a_half_full_store(int size, int pending, int fill) =>
+    public void Writes_under_way_count_towards_the_fill(int size, int pending, int fill) =>
         Assert.Equal((StoreFill)fill, StoreSurvey.FillOf(new("application", size, 100), pending));
 
     [Fact]

@@ -34,9 +34,10 @@ internal sealed class ConverterCheck
         }
 
         var texts = Array.ConvertAll(contents, static spellings => spellings[0]);
-        string[] words = [.. parts, .. json.ValueKind == JsonValueKind.String ? parts[0].Split(' ') : []];
-        var isEachAWord = Array.TrueForAll(texts, words.Contains);
-        if (isEachAWord && Array.TrueForAll(parts, texts.Contains))
+        var words = json.ValueKind == JsonValueKind.String ? parts[0].Split(' ') : parts;
+        var isEachAWord = Array.TrueForAll(texts, text => words.Contains(text) || parts.Contains(text));
+        var hasNothingElse = Array.TrueForAll(words, texts.Contains) || Array.TrueForAll(parts, texts.Contains);
+        if (isEachAWord && hasNothingElse)
         {
             return true;
         }

@@ -15,7 +15,8 @@ internal sealed class ConverterSample(string[] written, string[][] markers)
 {
     private const int FirstMarker = 1_928_374_651;
 
-    public bool ShowsAll { get; } = HasAll(written, markers);
+    /// <summary>Whether the JSON has each marker, perhaps with separators between its digits.</summary>
+    public bool ShowsAll { get; } = HasAll(Array.ConvertAll(written, static part => string.Concat(part.Where(char.IsLetterOrDigit))), markers);
 
     /// <summary>Returns null if a field cannot hold a marker, or the converter refuses the value.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The application has created a value of this type.")]

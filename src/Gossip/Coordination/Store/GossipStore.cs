@@ -34,9 +34,9 @@ public sealed class GossipStore : IGossipStore
     private Counter _evictions;
     private bool _hasWarnedOfOneForm;
 
-    internal GossipStore(INodeContext node, SiloRoster silos, CoordinationSource source, MessageTypeRegistry types)
+    internal GossipStore(INodeContext node, SiloRoster silos, CoordinationSource source, MessageTypeRegistry types, bool storesWholeValues = false)
     {
-        _survey = new StoreSurvey(node, silos, () => ReadUsage());
+        _survey = new StoreSurvey(node, silos, () => ReadUsage(), storesWholeValues);
         (_node, _source, _types, _eviction) = (node, source, types, new SmallStoreEviction(source));
         _forms = new StoredForms(types, _survey.Read);
         node.Meter.Counter("gossip.store.evictions", "{entry}", "Entries of the cache that this node's writes evicted to make room.", () => _evictions.Value);
@@ -156,7 +156,8 @@ public sealed class GossipStore : IGossipStore
     /// <summary>The limits are promised for one form of a value. A write that exceeds one has changed nothing.</summary>
     private async Task<CoordinationResult?> WriteBundlesAsync(StoreTransaction transaction, CancellationToken cancellationToken)
     {
-        _survey.AddPending(transaction.Size);
+        var bothForms = 2 * transaction.Size;
+        _survey.AddPending(bothForms);
         try
         {
             return await WriteBothFormsAsync(transaction, cancellationToken).ConfigureAwait(false);
@@ -173,7 +174,7 @@ public sealed class GossipStore : IGossipStore
         }
         finally
         {
-            _survey.AddPending(-transaction.Size);
+            _survey.AddPending(-bothForms);
         }
     }
 

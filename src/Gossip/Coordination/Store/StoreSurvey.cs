@@ -6,13 +6,17 @@ using Gossip.Silos;
 namespace Gossip.Coordination;
 
 /// <summary>Gathers the <see cref="StoreFacts"/>. Thread-safe.</summary>
-internal sealed class StoreSurvey(INodeContext node, SiloRoster silos, Func<StoreUsage?> readUsage)
+internal sealed class StoreSurvey(INodeContext node, SiloRoster silos, Func<StoreUsage?> readUsage, bool storesWholeValues)
 {
+    private const int TenthPercent = 10;
     private const int HalfPercent = 50;
     private const int HighPercent = 75;
 
     /// <summary>A survey looks at all members, which is too slow for each write.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>A node learns the usage only after its first call to the store.</summary>
+    private static readonly StoreShare Unknown = new("application", Size: 0, GossipStore.MaxSize);
 
     private volatile Findings? _latest;
     private long _pendingBytes;
@@ -27,7 +31,8 @@ internal sealed class StoreSurvey(INodeContext node, SiloRoster silos, Func<Stor
         if (findings is null || findings.View != node.View || now >= findings.ValidUntil)
         {
             var share = readUsage()?.Shares.FirstOrDefault(static each => each.Name is "application" or "entries");
-            _latest = findings = new(node.View, share, OlderStoreReaders.Find(node, silos.Audience.View), now + Lifetime.Ticks);
+            var readers = OlderStoreReaders.Find(node, silos.Audience.View, storesWholeValues);
+            _latest = findings = new(node.View, share, readers, now + Lifetime.Ticks);
         }
 
         return new(FillOf(findings.Share, Volatile.Read(ref _pendingBytes)), findings.Readers);
@@ -35,13 +40,14 @@ internal sealed class StoreSurvey(INodeContext node, SiloRoster silos, Func<Stor
 
     public static StoreFill FillOf(StoreShare? share, long pendingBytes)
     {
-        if (share is not { Percent: >= HalfPercent })
+        share ??= Unknown;
+        var expected = share with { Size = share.Size + pendingBytes };
+        if (share.Percent >= HalfPercent)
         {
-            return StoreFill.Low;
+            return expected.Percent < HighPercent ? StoreFill.Half : StoreFill.High;
         }
 
-        var expected = share with { Size = share.Size + pendingBytes };
-        return expected.Percent < HighPercent ? StoreFill.Half : StoreFill.High;
+        return expected.Percent < TenthPercent ? StoreFill.Low : StoreFill.Tenth;
     }
 
     private sealed record Findings(ClusterView View, StoreShare? Share, StoreReaders Readers, long ValidUntil);

@@ -11,7 +11,7 @@ namespace Gossip.Coordination;
 /// </remarks>
 internal static class OlderStoreReaders
 {
-    public static StoreReaders Find(INodeContext node, ClusterView view)
+    public static StoreReaders Find(INodeContext node, ClusterView view, bool storesWholeValues)
     {
         if (view.Present.Any(ReadableForms.IsSiloWithSingleForm))
         {
@@ -19,7 +19,8 @@ internal static class OlderStoreReaders
         }
 
         var hasOlderMember = view.Present.Any(static member => member.Abilities.ReadsOnlyWholeLayout);
-        return hasOlderMember || node.ClientDirectory.Find(NeedsWhole) is not null ? StoreReaders.NeedWhole : StoreReaders.ReadAll;
+        var hasOlderClient = node.ClientDirectory.Find(NeedsWhole) is not null;
+        return storesWholeValues || hasOlderMember || hasOlderClient ? StoreReaders.NeedWhole : StoreReaders.ReadAll;
     }
 
     /// <summary>A client of 0.4 does not show whether it has Orleans, so it gets what its own version wrote.</summary>

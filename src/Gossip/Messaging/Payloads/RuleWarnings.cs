@@ -18,6 +18,7 @@ internal enum RuleDifference
     StoredByConverter,
     StoredByName,
     StoredWithoutRoom,
+    StoredCompact,
     StoredCommonFirst,
 }
 
@@ -55,7 +56,8 @@ internal sealed partial class RuleWarnings
         if (!_given.ContainsKey((type, difference)) && _given.TryAdd((type, difference), true))
         {
             var explanation = Explain(difference, members);
-            var level = difference == RuleDifference.StoredCommonFirst ? LogLevel.Information : LogLevel.Warning; // it costs no running node anything
+            var concernsOnlyRollbacks = difference is RuleDifference.StoredCompact or RuleDifference.StoredCommonFirst;
+            var level = concernsOnlyRollbacks ? LogLevel.Information : LogLevel.Warning;
             LogDifference(Logger, level, type, explanation);
         }
     }
@@ -77,6 +79,7 @@ internal sealed partial class RuleWarnings
         RuleDifference.StoredByConverter => "is stored as MessagePack alone, because a JSON converter within it may hide a secret. "
             + "Its members are read by name, its times in UTC, and its collections without comparers. To confirm that, register the type with a codec.",
         RuleDifference.StoredWithoutRoom => RollbackNotes.WithoutRoom,
+        RuleDifference.StoredCompact => RollbackNotes.Compact,
         RuleDifference.StoredCommonFirst => RollbackNotes.CommonFirst,
         _ => "is stored as MessagePack alone while the store is half full. Its members are then read by name. "
             + "If you rename one, keep its stored name with [JsonPropertyName].",

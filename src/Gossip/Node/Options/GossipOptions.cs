@@ -256,6 +256,10 @@ public class GossipOptions
     /// </remarks>
     public bool UseVersion04Rules { get; set; }
 
+    /// <summary>Whether this node stores values so that silos of version 0.5 can read them, however full the store is. Default: false.</summary>
+    /// <remarks>Set it on all silos and Orleans clients while you may roll back to that version. Some values then take twice the room.</remarks>
+    public bool StoreWholeValues { get; set; }
+
     internal CompatibilityRules Rules => CompatibilityRules.Of(UseVersion04Rules);
 
     /// <summary>

@@ -47,7 +47,7 @@ internal static class FormRule
         }
 
         var isUsual = !value.HasLongTexts && !bundle.MayNeedOrleans;
-        if (store.Fill == StoreFill.Low && (isUsual || store.Readers == StoreReaders.NeedWhole))
+        if (store.Fill < StoreFill.Half && (isUsual || store.Readers == StoreReaders.NeedWhole))
         {
             return new(ValueForm.Whole);
         }
@@ -59,15 +59,15 @@ internal static class FormRule
             return new(smallest, smallest == ValueForm.CommonOnly ? RuleDifference.StoredByName : null);
         }
 
-        if (store.Fill == StoreFill.High && store.Readers != StoreReaders.NeedWhole)
+        if (store.Readers == StoreReaders.NeedWhole || store.Fill < EndOfWhole(value, reading))
         {
-            return new(smallest, RuleDifference.StoredWithoutRoom);
+            return new(ValueForm.Whole, smallest == ValueForm.OrleansFirst ? RuleDifference.StoredCommonFirst : null);
         }
 
-        return new(ValueForm.Whole, smallest == ValueForm.OrleansFirst ? RuleDifference.StoredCommonFirst : null);
+        return new(smallest, smallest == ValueForm.CommonOnly ? RuleDifference.StoredWithoutRoom : RuleDifference.StoredCompact);
     }
 
-    /// <summary>Chooses the smallest form from which this version reads the value's own type unchanged.</summary>
+    /// <summary>Chooses the smallest form that serves the nodes of this version.</summary>
     private static ValueForm Smallest(in ValueFacts value, CommonReading reading, StoreFill fill)
     {
         if (reading == CommonReading.Changed && value.Bundle.MayNeedOrleans)
@@ -75,13 +75,25 @@ internal static class FormRule
             return ValueForm.OrleansFirst;
         }
 
-        // While there is room, Orleans' form stays for a later version of the type, such as one with a renamed member.
-        if (reading != CommonReading.Changed && fill != StoreFill.Low && !value.IsSecondFormNegligible)
+        // While there is room, Orleans' form stays for a read as a base type, and for a later version of the type with a renamed member.
+        var endOfBoth = value.Bundle.HasBases ? StoreFill.High : StoreFill.Half;
+        if (reading != CommonReading.Changed && fill >= endOfBoth && !value.IsSecondFormNegligible)
         {
             return ValueForm.CommonOnly;
         }
 
         return value.HasLongTexts ? ValueForm.Shared : ValueForm.Whole;
+    }
+
+    /// <summary>Gets the fill from which room matters more than a rollback. The data of a healthy store of the last release must still fit.</summary>
+    private static StoreFill EndOfWhole(in ValueFacts value, CommonReading reading)
+    {
+        if (!value.HasLongTexts)
+        {
+            return StoreFill.High;
+        }
+
+        return reading == CommonReading.Changed && !value.Bundle.MayNeedOrleans ? StoreFill.Half : StoreFill.Tenth;
     }
 
     /// <summary>Whether a form also serves the silos that see only its first part, as after a rollback. A read as a base type needs both parts.</summary>

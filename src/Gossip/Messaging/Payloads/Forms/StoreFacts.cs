@@ -3,8 +3,12 @@ namespace Gossip.Messaging;
 /// <summary>How much of the application's share of the store is used.</summary>
 internal enum StoreFill
 {
-    /// <summary>All entries could still double.</summary>
     Low,
+
+    /// <summary>Texts that were stored twice up to here cost a twentieth of the room.</summary>
+    Tenth,
+
+    /// <summary>The entries could no longer all double.</summary>
     Half,
 
     /// <summary>Three quarters. Second forms must not take the store to the 80 % at which the health check warns.</summary>
