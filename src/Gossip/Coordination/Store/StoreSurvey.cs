@@ -12,6 +12,9 @@ internal sealed class StoreSurvey(INodeContext node, SiloRoster silos, Func<Stor
     private const int HalfPercent = 50;
     private const int HighPercent = 75;
 
+    /// <summary>Writes of this size could fill much of the store within a <see cref="Lifetime"/>, and cost more than a survey.</summary>
+    private const int LargeWrite = 16 * 1024;
+
     /// <summary>A survey looks at all members, which is too slow for each write.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromMilliseconds(100);
 
@@ -22,7 +25,14 @@ internal sealed class StoreSurvey(INodeContext node, SiloRoster silos, Func<Stor
     private long _pendingBytes;
 
     /// <summary>Counts a write until its end. Otherwise all writes of a burst would count on the same room.</summary>
-    public void AddPending(long bytes) => Interlocked.Add(ref _pendingBytes, bytes);
+    public void AddPending(long bytes)
+    {
+        Interlocked.Add(ref _pendingBytes, bytes);
+        if (Math.Abs(bytes) >= LargeWrite)
+        {
+            _latest = null;
+        }
+    }
 
     public StoreFacts Read()
     {
