@@ -57,7 +57,7 @@ public partial class DocumentationTests
     [Fact]
     public void Readme_example_compiles_with_the_other_way_in()
     {
-        var code = Example().Match(RepositoryFile.Read("README.md")).Groups["code"].Value;
+        var code = Example().Matches(RepositoryFile.Read("README.md"))[1].Groups["code"].Value;
         var beside = code.Replace("// silo.", "silo.", StringComparison.Ordinal);
 
         Assert.NotEqual(code, beside);

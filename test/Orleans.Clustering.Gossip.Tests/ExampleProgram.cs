@@ -6,15 +6,15 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>The first example of a page as a program with Orleans. It does the work of <c>dotnet build</c> in a fraction of its time.</summary>
+/// <summary>An example of a page as a program with Orleans. It does the work of <c>dotnet build</c> in a fraction of its time.</summary>
 internal sealed class ExampleProgram : IDisposable
 {
     private static readonly string Tests = typeof(ExampleProgram).Assembly.Location;
 
-    public ExampleProgram(string page)
+    public ExampleProgram(string page, int number = 1)
     {
         var token = TestContext.Current.CancellationToken;
-        var code = RepositoryFile.Read(page).Split("```csharp")[1].Split("```")[0];
+        var code = RepositoryFile.Read(page).Split("```csharp")[number].Split("```")[0];
         var source = Compiler.Compile(Compiler.Usings("worker", hasOrleans: true), Compiler.Parse(code));
         source = source.RemoveReferences(source.References.Where(static reference => reference.Display == Tests)); // or the silo would host the tests' grains
         CSharpGeneratorDriver.Create(LoadGenerators(), parseOptions: (CSharpParseOptions)source.SyntaxTrees[0].Options)
