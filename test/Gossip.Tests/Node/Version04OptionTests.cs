@@ -43,7 +43,7 @@ public sealed class Version04OptionTests
     }
 
     [Fact]
-    public async Task Node_notices_that_its_store_is_half_full()
+    public async Task Node_notices_how_full_its_store_is()
     {
         await using var cluster = new LocalCluster();
         var node = await cluster.AddAsync(static options =>
@@ -51,21 +51,31 @@ public sealed class Version04OptionTests
             options.Table = new TableOptions { InitialNodes = 1 };
             options.MessageTypes.AddCodec(new StandInForOrleans());
         });
-        Assert.True(await StoresBothFormsAsync());
+        Assert.True(await StoresBothFormsAsync(new Note("tea")));
 
-        for (var i = 0; i < 28; i++)
+        await FillAsync(0, 28);
+        await Awaiting.UntilAsync(async () => !await StoresBothFormsAsync(new Note("tea")));
+        Assert.True(await StoresBothFormsAsync(new FlushOne("tea"))); // a read as its base needs both
+
+        await FillAsync(28, 40);
+        await Awaiting.UntilAsync(async () => !await StoresBothFormsAsync(new FlushOne("tea")));
+
+        async Task FillAsync(int first, int end)
         {
-            await node.Store.SetAsync($"large/{i}", new byte[GossipStore.MaxValueSize], Token);
+            for (var i = first; i < end; i++)
+            {
+                await node.Store.SetAsync($"large/{i}", new byte[GossipStore.MaxValueSize], Token);
+            }
         }
 
-        await Awaiting.UntilAsync(async () => !await StoresBothFormsAsync());
-
-        async Task<bool> StoresBothFormsAsync()
+        async Task<bool> StoresBothFormsAsync<T>(T value)
         {
-            await node.Store.SetAsync("small", new FlushOne("tea"), Token);
+            await node.Store.SetAsync("small", value, Token);
             return (await node.Store.GetAsync("small", Token))!.Value.Bundle is not null;
         }
     }
+
+    private sealed record Note(string Text);
 
     private record Flush;
 
