@@ -49,7 +49,8 @@ public sealed class DrawnValueTests : IDisposable
         var by05 = await RunAsync(silo05, readAll);
         var byToday = await RunAsync(today, readAll);
 
-        // The releases read no value as its base if it has only Orleans' form, whoever wrote it. So their control is 0.5 with its own values.
+        // Versions 0.5 and 0.6 cannot read a value as its base if it has only Orleans' form.
+        // So both must return what 0.5 returns for the values that it has stored itself.
         var drawn = byToday[OfToday].Select(static each => each.Drawn);
         var control = Returned(by05[Of05]);
         List<string> faults = [];
