@@ -49,7 +49,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: dotnet pack Orleans.Gossip.sln -c Release -o packages -p:Version=${{ needs.version.outputs.number }}
+      - run: dotnet pack Orleans.Gossip.sln -c Release -o packages -p:GossipStrict=true -p:Version=${{ needs.version.outputs.number }}
         env:
           # With this list, the tool's package only points to those of the next job. On the command line, semicolons would separate properties.
           ToolPackageRuntimeIdentifiers: linux-x64;linux-arm64;osx-arm64;win-x64;any
@@ -77,7 +77,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: dotnet pack src/Gossip.Tool -c Release -r ${{ matrix.rid }} -o packages -p:Version=${{ needs.version.outputs.number }}
+      - run: dotnet pack src/Gossip.Tool -c Release -r ${{ matrix.rid }} -o packages -p:GossipStrict=true -p:Version=${{ needs.version.outputs.number }}
       - uses: actions/upload-artifact@v5
         with:
           name: tool-${{ matrix.rid }}
