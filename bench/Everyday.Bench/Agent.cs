@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using Everyday.Bench.Floors;
 using Everyday.Bench.Sides;
-using Gossip.Bench.Machine;
 
 namespace Everyday.Bench;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
 using Everyday.Bench.Sides;
-using Gossip.Bench.Machine;
 using Samples;
 
 namespace Everyday.Bench;

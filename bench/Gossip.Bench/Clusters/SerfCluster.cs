@@ -2,7 +2,6 @@ using System.Collections.Frozen;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Gossip.Bench.Agents;
-using Gossip.Bench.Machine;
 
 namespace Gossip.Bench.Clusters;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json.Serialization;
-using Gossip.Bench.Machine;
 using Gossip.Bench.Reports;
 
 namespace Gossip.Bench.Codecs;

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Gossip.Bench.Machine;
 using Gossip.Bench.Reports;
 using Gossip.Bench.Tables;
 

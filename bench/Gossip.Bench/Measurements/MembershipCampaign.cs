@@ -1,5 +1,4 @@
 using Gossip.Bench.Clusters;
-using Gossip.Bench.Machine;
 using Gossip.Bench.Reports;
 
 namespace Gossip.Bench.Measurements;

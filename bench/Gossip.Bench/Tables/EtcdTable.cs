@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Gossip.Bench.Clusters;
 using Gossip.Bench.Locks;
-using Gossip.Bench.Machine;
 using Gossip.Bench.Reports;
 
 namespace Gossip.Bench.Tables;

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using Gossip.Bench.Clusters;
 using Gossip.Bench.Locks;
-using Gossip.Bench.Machine;
 using Gossip.Bench.Reports;
 
 namespace Gossip.Bench.Tables;

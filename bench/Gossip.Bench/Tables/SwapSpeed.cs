@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Gossip.Bench.Clusters;
-using Gossip.Bench.Machine;
 using Gossip.Bench.Reports;
 
 namespace Gossip.Bench.Tables;

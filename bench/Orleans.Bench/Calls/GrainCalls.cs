@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Gossip.Bench.Machine;
-using Gossip.Bench.Tables;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
-using Gossip.Bench.Machine;
 using Orleans.Bench.Silos;
 
 namespace Orleans.Bench.Comparison;

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
-using Gossip.Bench.Machine;
 using Orleans.Bench.Comparison;
 using Orleans.Bench.Silos;
 

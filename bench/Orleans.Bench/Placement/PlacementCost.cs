@@ -1,5 +1,4 @@
 using System.Globalization;
-using Gossip.Bench.Machine;
 using Orleans.Bench.Silos;
 
 namespace Orleans.Bench.Placement;

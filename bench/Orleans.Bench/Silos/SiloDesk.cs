@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Gossip;
-using Gossip.Bench.Machine;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Bench.Calls;
 using Orleans.Bench.Messages;

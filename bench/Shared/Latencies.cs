@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Gossip.Bench.Tables;
+namespace Benchmarks;
 
 /// <summary>Collects times in milliseconds. Not safe for several threads.</summary>
 internal sealed class Latencies

@@ -1,4 +1,4 @@
-namespace Gossip.Bench.Machine;
+namespace Benchmarks;
 
 /// <summary>
 /// Two sites in separate network namespaces, connected by a bridge. A cut removes one site from the bridge. Packets are then lost silently,

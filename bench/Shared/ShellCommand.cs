@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 
-namespace Gossip.Bench.Machine;
+namespace Benchmarks;
 
 /// <summary>Runs a program, and waits until it ends.</summary>
 internal static class ShellCommand

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Runtime;
 
-namespace Gossip.Bench.Machine;
+namespace Benchmarks;
 
 /// <summary>Ends a warm-up when the just-in-time compiler is idle. No fixed time fits, because the compiler competes with the work for the cores.</summary>
 internal static class Compiler

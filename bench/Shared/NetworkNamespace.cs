@@ -1,4 +1,4 @@
-namespace Gossip.Bench.Machine;
+namespace Benchmarks;
 
 /// <summary>A separate network within the machine, which is removed on disposal. Needs Linux, root and iproute2.</summary>
 internal sealed class NetworkNamespace : IAsyncDisposable
