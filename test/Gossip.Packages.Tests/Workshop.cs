@@ -65,6 +65,13 @@ public sealed class Workshop : IDisposable
         return RunAsync(start, isPatient: true);
     }
 
+    /// <summary>Runs a command of the SDK that may fail, with the analyzers that the project chooses.</summary>
+    internal async Task<(int ExitCode, string Output)> TrySdkAsync(string folder, params string[] arguments)
+    {
+        var (exitCode, output, errors) = await TestProcess.RunAsync(Sdk(folder, arguments), patience: Patience);
+        return (exitCode, output + errors);
+    }
+
     private async Task PackAsync()
     {
         var packages = Packages = Packed ?? NewFolder();
