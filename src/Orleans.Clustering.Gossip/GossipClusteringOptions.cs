@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Gossip;
 using Orleans.Configuration;
 
@@ -51,6 +52,7 @@ public sealed class GossipClusteringOptions : GossipOptions
     /// Unless you set it, it reads as false with <see cref="GossipOptions.WebOnly"/> or a <see cref="GossipOptions.Dialer"/>. It also does if you set a
     /// <see cref="ReportDeathsAfter"/> within which <see cref="StopWithoutMajorityAfter"/> cannot end a silo.
     /// </remarks>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool ReportDeaths
     {
         get => _reportDeaths.Or(MayReportSilenceByDefault);
@@ -60,7 +62,9 @@ public sealed class GossipClusteringOptions : GossipOptions
     /// <summary>
     /// If you set this or <see cref="ReportDeaths"/>: how long a silo that gossip has declared dead may take to recover before it is reported to Orleans, even
     /// if it is only paused. That replaces Orleans' times. Zero reports every death immediately. Must be at most one hour. Default: 6 s.
+    /// Prefer <see cref="DeathVotes"/> with <see cref="DeathVotes.AfterSilence"/>, which spares a paused silo.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public TimeSpan ReportDeathsAfter
     {
         get => _reportDeathsAfter.Or(TimeSpan.FromSeconds(DefaultReportSeconds));

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Gossip;
 using Gossip.Hosting;
@@ -44,7 +45,8 @@ public static class GossipHandlerServiceCollectionExtensions
 
     /// <summary>
     /// Registers a service as the handler of a message type, through <see cref="IGossipMessaging.Handle{T}"/>. Each message is handled in its own service
-    /// scope. The service is scoped, unless it is already registered with another lifetime.
+    /// scope. The service is scoped, unless it is already registered with another lifetime. Prefer <see cref="AddGossipHandler{THandler}"/>, which finds the
+    /// types itself.
     /// </summary>
     /// <typeparam name="TMessage">The message type. It is known by its name, unless <see cref="GossipOptions.MessageTypes"/> has it.</typeparam>
     /// <typeparam name="THandler">The service.</typeparam>
@@ -55,6 +57,7 @@ public static class GossipHandlerServiceCollectionExtensions
     /// A type can have several handlers, and each service runs once. If the type cannot be serialized, creating the node throws a
     /// <see cref="MessageTypeException"/>.
     /// </remarks>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddGossipHandler<
         TMessage,
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
@@ -68,7 +71,7 @@ public static class GossipHandlerServiceCollectionExtensions
 
     /// <summary>
     /// Registers a service as the handler of a request type. Each request is handled in its own service scope. The service is scoped, unless it is already
-    /// registered with another lifetime.
+    /// registered with another lifetime. Prefer <see cref="AddGossipHandler{THandler}"/>, which finds the types itself.
     /// </summary>
     /// <typeparam name="TRequest">The request type. It is known by its name, unless <see cref="GossipOptions.MessageTypes"/> has it.</typeparam>
     /// <typeparam name="TReply">The type of the reply, which may be null, or <see cref="MessageReply"/> for any.</typeparam>
@@ -77,6 +80,7 @@ public static class GossipHandlerServiceCollectionExtensions
     /// <param name="options">The handler's concurrency and ordering. By default, it handles many requests concurrently, in no particular order.</param>
     /// <returns>The service collection.</returns>
     /// <remarks>If the type cannot be serialized or already has a handler, creating the node throws a <see cref="MessageTypeException"/>.</remarks>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddGossipRequestHandler<
         TRequest,
         TReply,

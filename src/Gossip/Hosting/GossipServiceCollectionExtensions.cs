@@ -138,6 +138,7 @@ public static class GossipServiceCollectionExtensions
     /// <param name="services">The service collection.</param>
     /// <param name="configure">Sets options in code, after they are read from configuration. Default: none.</param>
     /// <returns>The service collection.</returns>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     [Obsolete("Use AddGossip.")]
     public static IServiceCollection AddGossipCluster(this IServiceCollection services, Action<GossipOptions>? configure = null) =>
         services.AddGossip(configure);

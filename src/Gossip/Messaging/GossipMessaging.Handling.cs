@@ -23,6 +23,7 @@ public sealed partial class GossipMessaging
     }
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public IDisposable Handle(int type, Func<MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);
@@ -58,7 +59,7 @@ public sealed partial class GossipMessaging
 
     /// <summary>
     /// Registers a handler for many small messages, by type number. The handler normally runs on the thread that reads from the network. It gets the reliable
-    /// messages of each sender one at a time, in the order in which they were sent.
+    /// messages of each sender one at a time, in the order in which they were sent. Prefer <see cref="HandleInline{T}"/>, which needs no type number.
     /// </summary>
     /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
     /// <param name="handler">
@@ -69,7 +70,7 @@ public sealed partial class GossipMessaging
     /// <returns>A registration that removes the handler when it is disposed. Disposal waits for running calls, at most for <c>StopTimeout</c>.</returns>
     /// <remarks><inheritdoc cref="HandleInline{T}(Action{T, NodeInstance})" path="/remarks/node()"/></remarks>
     /// <exception cref="MessageTypeException">The type number is out of range, or already has a message handler.</exception>
-    [EditorBrowsable(EditorBrowsableState.Advanced)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public IDisposable HandleInline(int type, Action<ReadOnlySpan<byte>, NodeInstance> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);
@@ -132,6 +133,7 @@ public sealed partial class GossipMessaging
     }
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public IDisposable HandleRequest(int type, Func<MessageContext, CancellationToken, ValueTask<MessagePayload>> handler, HandlerOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(handler);

@@ -57,6 +57,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
     }
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public ValueTask<SendResult> SendAsync(
         Target target, int type, MessagePayload payload, SendOptions? options = null, CancellationToken cancellationToken = default) =>
         _calls.SendCoreAsync(target, MessageTypeNumber.CheckedOrNamed(type), payload, options, cancellationToken);
@@ -67,6 +68,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
         RequestOneAsync<TRequest, TReply>(Target.Node(to), request, options, cancellationToken);
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<MessagePayload> RequestAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
         _calls.RequestCoreAsync(Target.Node(to), MessageTypeNumber.CheckedOrNamed(type), payload, options, cancellationToken);
@@ -85,7 +87,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
         }
     }
 
-    /// <summary>Sends a payload with a type number to one node, and returns at once.</summary>
+    /// <summary>Sends a payload with a type number to one node, and returns at once. Prefer <see cref="TryPost{T}"/>, which needs no type number.</summary>
     /// <param name="to">The recipient. A node never sends to itself.</param>
     /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
     /// <param name="payload">The content. Do not change its bytes afterwards.</param>
@@ -95,6 +97,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
     /// <exception cref="MessageTooLargeException">The payload exceeds <see cref="MessagingOptions.MaxMessageBytes"/>.</exception>
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
     /// <exception cref="GossipStateException">The node has not started, or has left the cluster.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool TryPost(NodeId to, int type, MessagePayload payload) =>
         _calls.TryPostDirect(to, MessageTypeNumber.CheckedOrNamed(type), payload) ?? _calls.PostViaSend(to, type, payload);
 
@@ -105,6 +108,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
         RequestOneAsync<TRequest, TReply>(target, request, options, cancellationToken);
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     [OverloadResolutionPriority(-1)]
     public async Task<MessagePayload> RequestAsync(
         Target target, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
@@ -120,9 +124,12 @@ public sealed partial class GossipMessaging : IGossipMessaging
         return _calls.GatherAsync<TReply>(target, type, payload, reply => replies.Decode(reply), options, cancellationToken);
     }
 
-    /// <summary>Sends a request with a type number to all members of a target. See <see cref="RequestEachAsync{TRequest, TReply}"/>.</summary>
+    /// <summary>
+    /// Sends a request with a type number to all members of a target. Prefer <see cref="RequestEachAsync{TRequest, TReply}"/>, which needs no type number.
+    /// </summary>
     /// <inheritdoc cref="IGossipMessaging.RequestEachAsync"/>
     /// <exception cref="MessageTypeException">The type number is out of range.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public IAsyncEnumerable<GatheredReply<MessagePayload>> RequestEachAsync(
         Target target, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default)
     {

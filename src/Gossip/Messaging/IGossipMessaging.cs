@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Gossip;
 
 /// <summary>Sends messages and requests to members, and registers handlers for received ones. Thread-safe.</summary>
@@ -22,8 +24,11 @@ public interface IGossipMessaging
     /// <exception cref="ArgumentOutOfRangeException">The timeout is not positive, or exceeds one hour.</exception>
     ValueTask<SendResult> SendAsync<T>(Target target, T message, SendOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Sends a payload with a type number (see <see cref="MessageTypeNumber"/>).</summary>
+    /// <summary>
+    /// Sends a payload with a type number (see <see cref="MessageTypeNumber"/>). Prefer <see cref="SendAsync{T}"/>, which needs no type number.
+    /// </summary>
     /// <inheritdoc cref="SendAsync{T}"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<SendResult> SendAsync(
         Target target, int type, MessagePayload payload, SendOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -74,8 +79,12 @@ public interface IGossipMessaging
     /// <exception cref="ArgumentOutOfRangeException">The timeout is not positive, or exceeds one hour.</exception>
     Task<TReply> RequestAsync<TRequest, TReply>(NodeId to, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Sends a request with a type number (see <see cref="MessageTypeNumber"/>) to a member, and waits for the reply.</summary>
+    /// <summary>
+    /// Sends a request with a type number (see <see cref="MessageTypeNumber"/>) to a member, and waits for the reply. Prefer
+    /// <see cref="RequestAsync{TRequest, TReply}(NodeId, TRequest, RequestOptions?, CancellationToken)"/>, which needs no type number.
+    /// </summary>
     /// <inheritdoc cref="RequestAsync{TRequest, TReply}(NodeId, TRequest, RequestOptions?, CancellationToken)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<MessagePayload> RequestAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -84,9 +93,13 @@ public interface IGossipMessaging
     /// <exception cref="MemberUnreachableException">No other member matches the target, or the chosen member cannot be reached.</exception>
     Task<TReply> RequestAsync<TRequest, TReply>(Target target, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Sends a request with a type number to one member of a target, and waits for the reply. If several match, one is chosen at random.</summary>
+    /// <summary>
+    /// Sends a request with a type number to one member of a target, and waits for the reply. If several match, one is chosen at random. Prefer
+    /// <see cref="RequestAsync{TRequest, TReply}(Target, TRequest, RequestOptions?, CancellationToken)"/>, which needs no type number.
+    /// </summary>
     /// <inheritdoc cref="RequestAsync(NodeId, int, MessagePayload, RequestOptions?, CancellationToken)"/>
     /// <exception cref="MemberUnreachableException">No other member matches the target, or the chosen member cannot be reached.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<MessagePayload> RequestAsync(
         Target target, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -126,7 +139,9 @@ public interface IGossipMessaging
     /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
     IDisposable Handle<T>(Func<T, MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null);
 
-    /// <summary>Registers a handler for the messages with a type number, which have no .NET type. Most programs use <see cref="Handle{T}"/>.</summary>
+    /// <summary>
+    /// Registers a handler for the messages with a type number, which have no .NET type. Prefer <see cref="Handle{T}"/>, which needs no type number.
+    /// </summary>
     /// <param name="type">The message type number, from <see cref="MessageTypeNumber.FirstLibrary"/> to <see cref="MessageTypeNumber.Max"/>.</param>
     /// <param name="handler">
     /// Handles a message. Many calls can run at the same time. The cancellation token fires when the node stops. If the handler throws, the sender of a
@@ -136,6 +151,7 @@ public interface IGossipMessaging
     /// <returns>A registration that removes the handler when it is disposed. Disposal waits for running calls, at most for <c>StopTimeout</c>.</returns>
     /// <exception cref="MessageTypeException">The type number is out of range, or already has a message handler.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     IDisposable Handle(int type, Func<MessageContext, CancellationToken, ValueTask> handler, HandlerOptions? options = null);
 
     /// <summary>Registers a handler for the requests of a type.</summary>
@@ -151,9 +167,13 @@ public interface IGossipMessaging
     /// <exception cref="ArgumentOutOfRangeException"><see cref="HandlerOptions.MaxConcurrency"/> is less than 1.</exception>
     IDisposable HandleRequest<TRequest, TReply>(Func<TRequest, MessageContext, CancellationToken, ValueTask<TReply>> handler, HandlerOptions? options = null);
 
-    /// <summary>Registers a handler for the requests with a type number (see <see cref="MessageTypeNumber"/>).</summary>
+    /// <summary>
+    /// Registers a handler for the requests with a type number (see <see cref="MessageTypeNumber"/>). Prefer <see cref="HandleRequest{TRequest, TReply}"/>,
+    /// which needs no type number.
+    /// </summary>
     /// <inheritdoc cref="HandleRequest{TRequest, TReply}"/>
     /// <exception cref="MessageTypeException">The type number is out of range, or already has a request handler.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     IDisposable HandleRequest(int type, Func<MessageContext, CancellationToken, ValueTask<MessagePayload>> handler, HandlerOptions? options = null);
 }
 
@@ -165,6 +185,7 @@ public static class GossipMessagingExtensions
         messages.SendAsync(target, message, options: null, cancellationToken);
 
     /// <inheritdoc cref="IGossipMessaging.SendAsync(Target, int, MessagePayload, SendOptions?, CancellationToken)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<SendResult> SendAsync(
         this IGossipMessaging messages, Target target, int type, MessagePayload payload, CancellationToken cancellationToken) =>
         messages.SendAsync(target, type, payload, options: null, cancellationToken);
@@ -175,6 +196,7 @@ public static class GossipMessagingExtensions
         messages.RequestAsync<TRequest, TReply>(to, request, options: null, cancellationToken);
 
     /// <inheritdoc cref="IGossipMessaging.RequestAsync(NodeId, int, MessagePayload, RequestOptions?, CancellationToken)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Task<MessagePayload> RequestAsync(
         this IGossipMessaging messages, NodeId to, int type, MessagePayload payload, CancellationToken cancellationToken) =>
         messages.RequestAsync(to, type, payload, options: null, cancellationToken);
@@ -185,6 +207,7 @@ public static class GossipMessagingExtensions
         messages.RequestAsync<TRequest, TReply>(target, request, options: null, cancellationToken);
 
     /// <inheritdoc cref="IGossipMessaging.RequestAsync(Target, int, MessagePayload, RequestOptions?, CancellationToken)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Task<MessagePayload> RequestAsync(
         this IGossipMessaging messages, Target target, int type, MessagePayload payload, CancellationToken cancellationToken) =>
         messages.RequestAsync(target, type, payload, options: null, cancellationToken);

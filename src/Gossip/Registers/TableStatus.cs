@@ -68,10 +68,12 @@ public sealed record TableStatus
     }
 
     /// <summary>Whether this node is one of the voters; see <see cref="IsVoter"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     [Obsolete("Use IsVoter.")]
     public bool HasSeat { get => IsVoter; init => IsVoter = value; }
 
     /// <summary>Whether this node is the coordinator; see <see cref="IsCoordinator"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     [Obsolete("Use IsCoordinator.")]
     public bool IsInCharge { get => IsCoordinator; init => IsCoordinator = value; }
 

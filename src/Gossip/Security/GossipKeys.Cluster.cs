@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using Gossip.Primitives;
 using Gossip.Security;
@@ -146,6 +147,7 @@ public sealed partial class GossipKeys
     /// <returns>The outcome on each member.</returns>
     /// <exception cref="GossipKeyException">The key cannot be added. See <see cref="AddEverywhereAsync"/> for the causes.</exception>
     /// <exception cref="GossipStateException">The node is not running.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     [Obsolete("Use AddEverywhereAsync.")]
     public Task<KeyChangeResult> InstallAsync(string key, CancellationToken cancellationToken = default) => AddEverywhereAsync(key, cancellationToken);
 
@@ -156,6 +158,7 @@ public sealed partial class GossipKeys
     /// <returns>The outcome on each member.</returns>
     /// <exception cref="GossipKeyException">The key cannot be used. See <see cref="UseEverywhereAsync"/> for the causes.</exception>
     /// <exception cref="GossipStateException">The node is not running.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     [Obsolete("Use UseEverywhereAsync.")]
     public Task<KeyChangeResult> UseAsync(string keyOrId, bool force = false, CancellationToken cancellationToken = default) =>
         UseEverywhereAsync(keyOrId, force, cancellationToken);
@@ -167,6 +170,7 @@ public sealed partial class GossipKeys
     /// <returns>The outcome on each member.</returns>
     /// <exception cref="GossipKeyException">The key cannot be removed. See <see cref="RemoveEverywhereAsync"/> for the causes.</exception>
     /// <exception cref="GossipStateException">The node is not running.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     [Obsolete("Use RemoveEverywhereAsync.")]
     public Task<KeyChangeResult> RemoveAsync(string keyOrId, bool force = false, CancellationToken cancellationToken = default) =>
         RemoveEverywhereAsync(keyOrId, force, cancellationToken);

@@ -160,6 +160,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     }
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public ValueTask<PublishResult> PublishAsync(
         string topic, int type, MessagePayload payload, SendOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -216,6 +217,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     }
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public async Task<MessagePayload> RequestAsync(
         string topic, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default)
     {

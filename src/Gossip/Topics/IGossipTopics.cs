@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Gossip;
 
 /// <summary>
@@ -74,7 +76,9 @@ public interface IGossipTopics
     /// <exception cref="PayloadException">The object cannot be encoded.</exception>
     ValueTask<PublishResult> PublishAsync<T>(string topic, T message, SendOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Publishes a payload to all subscribers of a topic, including this node.</summary>
+    /// <summary>
+    /// Publishes a payload to all subscribers of a topic, including this node. Prefer <see cref="PublishAsync{T}"/>, which needs no type number.
+    /// </summary>
     /// <remarks>
     /// A node receives a publication once, and passes it to each of its matching subscriptions. Within a queue group, only one subscription receives it. The
     /// nodes of a group are chosen round-robin, and suspected members are tried last. If the chosen node definitely did not handle the publication (it
@@ -97,6 +101,7 @@ public interface IGossipTopics
     /// </exception>
     /// <exception cref="GossipStateException">The node is not in a cluster.</exception>
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<PublishResult> PublishAsync(
         string topic, int type, MessagePayload payload, SendOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -129,13 +134,17 @@ public interface IGossipTopics
         SubscribeOptions? options = null,
         CancellationToken cancellationToken = default);
 
+    /// <summary>Sends a request to one of the handlers of a topic (see <see cref="HandleRequestAsync{TRequest, TReply}"/>), and waits for the reply.</summary>
     /// <inheritdoc cref="RequestAsync(string, int, MessagePayload, RequestOptions?, CancellationToken)"/>
     /// <typeparam name="TRequest">The type of the request. It needs no registration, except with trimming.</typeparam>
     /// <typeparam name="TReply">The type of the reply, which may be null, or <see cref="MessageReply"/> for any.</typeparam>
     /// <exception cref="PayloadException">The request cannot be encoded, or the reply has another type or cannot be read.</exception>
     Task<TReply> RequestAsync<TRequest, TReply>(string topic, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Sends a request to one of the handlers of a topic (see <see cref="HandleRequestAsync{TRequest, TReply}"/>), and waits for the reply.</summary>
+    /// <summary>
+    /// Sends a request to one of the handlers of a topic (see <see cref="HandleRequestAsync{TRequest, TReply}"/>), and waits for the reply. Prefer
+    /// <see cref="RequestAsync{TRequest, TReply}"/>, which needs no type number.
+    /// </summary>
     /// <remarks>
     /// The nodes with a handler, including this one, are chosen round-robin, and suspected members are tried last. The next node is tried only if the chosen
     /// one definitely did not begin the request. With <see cref="RequestOptions.IsIdempotent"/>, it is also tried if the chosen node leaves or dies.
@@ -153,6 +162,7 @@ public interface IGossipTopics
     /// <exception cref="MessageTooLargeException">The request exceeds <see cref="MessagingOptions.MaxMessageBytes"/>, or its headers their limits.</exception>
     /// <exception cref="GossipStateException">The node is not in a cluster.</exception>
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<MessagePayload> RequestAsync(
         string topic, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -183,6 +193,7 @@ public static class GossipTopicsExtensions
         topics.PublishAsync(topic, message, options: null, cancellationToken);
 
     /// <inheritdoc cref="IGossipTopics.PublishAsync(string, int, MessagePayload, SendOptions?, CancellationToken)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<PublishResult> PublishAsync(
         this IGossipTopics topics, string topic, int type, MessagePayload payload, CancellationToken cancellationToken) =>
         topics.PublishAsync(topic, type, payload, options: null, cancellationToken);
@@ -208,6 +219,7 @@ public static class GossipTopicsExtensions
         topics.RequestAsync<TRequest, TReply>(topic, request, options: null, cancellationToken);
 
     /// <inheritdoc cref="IGossipTopics.RequestAsync(string, int, MessagePayload, RequestOptions?, CancellationToken)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Task<MessagePayload> RequestAsync(
         this IGossipTopics topics, string topic, int type, MessagePayload payload, CancellationToken cancellationToken) =>
         topics.RequestAsync(topic, type, payload, options: null, cancellationToken);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Security.Cryptography;
 using Gossip.Messaging;
 using Gossip.Primitives;
@@ -22,7 +23,7 @@ public abstract class Target
     {
     }
 
-    /// <summary>All other present members. In Orleans, use <see cref="Silos()"/>, which includes the sender.</summary>
+    /// <summary>Leaves out the sender, and selects all other present members. In Orleans, use <see cref="Silos()"/>, which includes the sender.</summary>
     public static Target All { get; } = new Filtered(_ => true);
 
     /// <summary>All clients of the cluster, for <c>SendAsync</c> only. Each gets the message at most once, through one of its members.</summary>
@@ -69,7 +70,9 @@ public abstract class Target
         return new SiloGroup(tag);
     }
 
-    /// <summary>Creates a target for all other present members with a tag. In Orleans, use <see cref="Silos(string)"/>, which includes the sender.</summary>
+    /// <summary>
+    /// Leaves out the sender, and selects all other present members with a tag. In Orleans, use <see cref="Silos(string)"/>, which includes the sender.
+    /// </summary>
     /// <param name="tag">The tag, which is case-sensitive.</param>
     /// <returns>The target.</returns>
     /// <exception cref="ArgumentException"><paramref name="tag"/> is null or empty.</exception>
@@ -79,7 +82,7 @@ public abstract class Target
         return new Tagged(tag);
     }
 
-    /// <summary>Creates a target for all present members with at least one of several tags. Each member gets the message once.</summary>
+    /// <summary>Leaves out the sender, and selects all other present members with at least one of several tags. Each gets the message once.</summary>
     /// <param name="tags">The tags, which are case-sensitive.</param>
     /// <returns>The target.</returns>
     public static Target AnyOfTags(params IEnumerable<string> tags)
@@ -89,13 +92,13 @@ public abstract class Target
         return new Filtered(member => any.Any(member.HasTag));
     }
 
-    /// <summary>Creates a target for all present members whose tags satisfy an expression.</summary>
+    /// <summary>Leaves out the sender, and selects all other present members whose tags satisfy an expression.</summary>
     /// <param name="expression">The expression, such as <c>web &amp; !canary | admin</c>. See <see cref="TagExpression"/>.</param>
     /// <returns>The target.</returns>
     /// <exception cref="TagExpressionException">The text is not a valid expression.</exception>
     public static Target Matching(string expression) => Matching(TagExpression.Parse(expression));
 
-    /// <summary>Creates a target for all present members whose tags satisfy an expression.</summary>
+    /// <summary>Leaves out the sender, and selects all other present members whose tags satisfy an expression.</summary>
     /// <param name="expression">The expression.</param>
     /// <returns>The target.</returns>
     public static Target Matching(TagExpression expression)
@@ -104,8 +107,8 @@ public abstract class Target
         return new Filtered(expression.Matches);
     }
 
-    /// <summary>Creates a target for all present members whose metadata satisfies all filters.</summary>
-    /// <param name="filters">The filters. If there are none, the target selects all present members.</param>
+    /// <summary>Leaves out the sender, and selects all other present members whose metadata satisfies all filters.</summary>
+    /// <param name="filters">The filters. If there are none, the target selects all other present members.</param>
     /// <returns>The target.</returns>
     public static Target Matching(params IEnumerable<MetadataFilter> filters)
     {
@@ -115,8 +118,8 @@ public abstract class Target
     }
 
     /// <summary>
-    /// Creates a target that picks one random member of another target for each message. Combine it with <see cref="Tag"/> to spread work over all
-    /// members with a tag.
+    /// Creates a target that picks one random member of another target for each message. Combine it with <see cref="Silos(string)"/> or
+    /// <see cref="Tag"/> to spread work over all members with a tag.
     /// </summary>
     /// <remarks>A suspected or leaving member, or a silo that starts, stops or is cordoned, is picked only if no other is available.</remarks>
     /// <param name="among">The members to choose from.</param>
@@ -168,12 +171,14 @@ public abstract class Target
     /// <summary>One member at random; see <see cref="Random"/>.</summary>
     /// <param name="among">The members to choose from.</param>
     /// <returns>The target.</returns>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     [Obsolete("Use Random.")]
     public static Target AnyOne(Target among) => Random(among);
 
     /// <summary>Each member in turn; see <see cref="RoundRobin"/>.</summary>
     /// <param name="among">The members to choose from.</param>
     /// <returns>The target.</returns>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     [Obsolete("Use RoundRobin.")]
     public static Target NextOne(Target among) => RoundRobin(among);
 
