@@ -45,7 +45,7 @@ public sealed class KeepYourTablePageTests
         await client.ExpectAsync(Verb.Send, silos.Length);
         await client.ExpectAsync(Verb.CallTaggedGrains, ShopProtocol.Grains);
 
-        // Rolling back
+        // Going back
         await client.StopAsync();
         await silos.RollOutAsync(old);
         await silos[0].ExpectAsync(Verb.CountReminders, ShopProtocol.Grains);
