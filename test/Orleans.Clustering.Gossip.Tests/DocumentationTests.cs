@@ -11,7 +11,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>
 /// Compiles the C# examples of the README and the docs as they stand, in a project of the template that the page names last. An example stands alone
-/// or continues the first one of its page.
+/// or continues the first one of its page. An example that names its file is compiled with the files before it.
 /// </summary>
 public partial class DocumentationTests
 {
@@ -36,7 +36,12 @@ public partial class DocumentationTests
         {
             var program = Compiler.Parse(example.Groups["code"].Value);
             var usings = Compiler.Usings(Template(text[..example.Index]), hasOrleans: page.Contains("rleans", StringComparison.Ordinal) || page.Contains("silo", StringComparison.Ordinal) || example.Value.Contains("UseOrleans", StringComparison.Ordinal));
-            if (Errors(usings, program).Any()) // it needs the first one
+            if (ExampleFiles.Read(example.Value).Keys.SingleOrDefault() is { } name)
+            {
+                var files = ExampleFiles.Read(text[..(example.Index + example.Length)]);
+                errors.AddRange(Errors(usings, [.. files.Values.Select(Compiler.Parse)]).Select(error => $"{page}, {name}: {error}"));
+            }
+            else if (Errors(usings, program).Any()) // it needs the first one
             {
                 var line = text.AsSpan(0, example.Groups["code"].Index).Count('\n') + 1;
                 errors.AddRange(Errors(usings, example.Index == examples[0].Index ? program : Join(first, program)).Select(error => $"{page}, example at line {line}: {error}"));
@@ -88,10 +93,10 @@ public partial class DocumentationTests
         return first.WithUsings(first.Usings.AddRange(next.Usings)).WithMembers(SyntaxFactory.List(members[true].Concat(members[false])));
     }
 
-    /// <summary>Gets the template of the project that the text before an example names last.</summary>
+    /// <summary>Gets the template of the project that the text before an example names last. A test project stands beside that project.</summary>
     private static string Template(string text) => Create().Matches(text).LastOrDefault()?.Groups["template"].Value ?? "console";
 
-    private static IEnumerable<string> Errors(string usings, CompilationUnitSyntax program) =>
+    private static IEnumerable<string> Errors(string usings, params IReadOnlyCollection<CompilationUnitSyntax> program) =>
         Compiler.Errors(Compiler.Compile(usings, program)).Select(static error => $"{error.GetMessage(null)} ('{error.Location.SourceTree?.GetText().Lines[error.Location.GetLineSpan().StartLinePosition.Line].ToString().Trim()}')");
 
     [GeneratedRegex(@"^ *```csharp\r?\n(?<code>.*?)^ *```", RegexOptions.Singleline | RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
@@ -100,6 +105,6 @@ public partial class DocumentationTests
     [GeneratedRegex(@"^ *```c#\r?\n(?<code>.*?)^ *```", RegexOptions.Singleline | RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex AspireExample();
 
-    [GeneratedRegex("dotnet new (?<template>[a-z]+)", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex("dotnet new (?!xunit)(?<template>[a-z]+)", RegexOptions.ExplicitCapture)]
     private static partial Regex Create();
 }

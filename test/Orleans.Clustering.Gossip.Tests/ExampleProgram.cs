@@ -12,10 +12,14 @@ internal sealed class ExampleProgram : IDisposable
     private static readonly string Tests = typeof(ExampleProgram).Assembly.Location;
 
     public ExampleProgram(string page, int number = 1)
+        : this([RepositoryFile.Read(page).Split("```csharp")[number].Split("```")[0]])
+    {
+    }
+
+    public ExampleProgram(IEnumerable<string> sources)
     {
         var token = TestContext.Current.CancellationToken;
-        var code = RepositoryFile.Read(page).Split("```csharp")[number].Split("```")[0];
-        var source = Compiler.Compile(Compiler.Usings("worker", hasOrleans: true), Compiler.Parse(code));
+        var source = Compiler.Compile(Compiler.Usings("worker", hasOrleans: true), [.. sources.Select(Compiler.Parse)]);
         source = source.RemoveReferences(source.References.Where(static reference => reference.Display == Tests)); // or the silo would host the tests' grains
         CSharpGeneratorDriver.Create(LoadGenerators(), parseOptions: (CSharpParseOptions)source.SyntaxTrees[0].Options)
             .RunGeneratorsAndUpdateCompilation(source, out var program, out _, token);

@@ -25,18 +25,28 @@ namespace Orleans.Clustering.Gossip.Tests;
 public sealed partial class TutorialTests
 {
     private static readonly string Page = RepositoryFile.Read("docs", "orleans", "tutorial.md").ReplaceLineEndings("\n");
+    private static readonly string[] WebSilos = ["ana", "ben"];
 
+    /// <summary>Runs only the last step's program, because it contains those of all steps, and each start of a silo is costly.</summary>
     [Fact]
     [Long]
     public async Task Three_silos_share_the_work_and_continue_the_numbers_after_a_kill()
     {
         await using var shop = new Shop();
-        foreach (Match command in Command().Matches(Page))
+        var commandsWithTags = Command().Matches(Page).TakeLast(3);
+        foreach (var command in commandsWithTags)
         {
             await shop.StartAsync(command.Groups["name"].Value, command.Groups["arguments"].Value.Split(' '));
         }
 
         Assert.Equal(3, shop.Nodes.Count);
+        foreach (var node in shop.Nodes.Values)
+        {
+            await shop.WhenAsync(() => node.Output.Contains("ana serves Oslo", StringComparison.Ordinal));
+            await shop.WhenAsync(() => node.Output.Contains("ben serves Rome", StringComparison.Ordinal));
+        }
+
+        await shop.WhenNewPricesReachAsync(senders: shop.Nodes.Keys, receivers: WebSilos);
         await shop.WhenAsync(() => shop.Invoices("Mailed").DistinctBy(static invoice => invoice.Node).Count() == 2);
         await shop.WhenAsync(() => shop.Nodes.Values.SelectMany(static node => ThreeVoters().Matches(node.Output)).DistinctBy(static line => line.Value).Count() == 2);
 
@@ -45,10 +55,27 @@ public sealed partial class TutorialTests
         await shop.Nodes[leader].WaitForExitAsync();
         var before = shop.Invoices("Created").ToArray();
         await shop.WhenAsync(() => shop.Invoices("Created").Except(before).Any(created => shop.Invoices("Mailed").Any(mailed => mailed.Number == created.Number)));
+        await shop.WhenNewPricesReachAsync(senders: shop.Nodes.Keys.Except([leader]), receivers: [.. WebSilos.Except([leader])]);
 
+        Assert.DoesNotContain("now costs", shop.Nodes["cy"].Output, StringComparison.Ordinal);
         Assert.DoesNotContain(shop.Invoices("Mailed"), static invoice => invoice.Node == "cy");
         Assert.Distinct(shop.Invoices("Created").Select(static invoice => invoice.Number));
         Assert.Distinct(shop.Invoices("Mailed").Select(static invoice => invoice.Number));
+    }
+
+    [Fact]
+    public void Program_of_a_step_only_adds_the_lines_marked_as_new()
+    {
+        const string mark = "   // new";
+        var programs = Page.Split("\n## ").Select(static step => ExampleFiles.Read(step).GetValueOrDefault("Program.cs")).OfType<string>().ToArray();
+
+        Assert.Equal(4, programs.Length);
+        foreach (var (earlier, later) in programs.Zip(programs.Skip(1)))
+        {
+            var earlierLines = earlier.Replace(mark, "", StringComparison.Ordinal).Split('\n');
+            var keptLines = later.Split('\n').Where(static line => !line.EndsWith(mark, StringComparison.Ordinal));
+            Assert.Equal(earlierLines, keptLines);
+        }
     }
 
     [Fact]
@@ -101,6 +128,9 @@ public sealed partial class TutorialTests
     [GeneratedRegex(@"(?<verb>\w+) invoice (?<number>\d+)", RegexOptions.ExplicitCapture)]
     private static partial Regex Invoice();
 
+    [GeneratedRegex(@"Sent price (?<price>\d+) to (?<silos>\d+) silo", RegexOptions.ExplicitCapture)]
+    private static partial Regex SentPrice();
+
     [GeneratedRegex(@"(table|lock store)(?= is now kept by these voters: \w+, \w+, \w+)")]
     private static partial Regex ThreeVoters();
 
@@ -132,7 +162,7 @@ public sealed partial class TutorialTests
         /// <summary>Only keeps the test from hanging.</summary>
         private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
-        private readonly ExampleProgram _program = new("docs/orleans/tutorial.md");
+        private readonly ExampleProgram _program = new(from file in ExampleFiles.Read(Page) where file.Key != "ShopTests.cs" select file.Value);
         private readonly string _key = GossipKeys.Generate();
         private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
         private string? _seed;
@@ -162,6 +192,17 @@ public sealed partial class TutorialTests
             from line in Invoice().Matches(node.Value.Output)
             where line.Groups["verb"].Value == verb
             select (node.Key, int.Parse(line.Groups["number"].ValueSpan, CultureInfo.InvariantCulture));
+
+        /// <summary>Waits until each sender has sent one more price, which exactly the receivers have handled.</summary>
+        public Task WhenNewPricesReachAsync(IEnumerable<string> senders, string[] receivers)
+        {
+            var starts = senders.Select(name => (Node: Nodes[name], Nodes[name].Output.Length)).ToList();
+            return WhenAsync(() => starts.TrueForAll(start => SentPrice().Matches(start.Node.Output, start.Length).Any(HasArrived)));
+
+            bool HasArrived(Match sent) =>
+                sent.Groups["silos"].Value == $"{receivers.Length}"
+                && receivers.All(name => Nodes[name].Output.Contains($"tea now costs {sent.Groups["price"].Value}", StringComparison.Ordinal));
+        }
 
         /// <summary>Waits for a condition on the output of all processes. The leader prints a line every two seconds, which checks it again.</summary>
         public async Task WhenAsync(Func<bool> condition)
