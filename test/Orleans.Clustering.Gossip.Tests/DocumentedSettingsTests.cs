@@ -88,7 +88,9 @@ public sealed partial class DocumentedSettingsTests
         var type = typeof(GossipClusteringOptions);
         foreach (var name in path)
         {
-            type = typeof(IEnumerable).IsAssignableFrom(type) && name.All(char.IsAsciiDigit) ? typeof(string) : type?.GetProperty(name)?.PropertyType ?? Others.GetValueOrDefault(name);
+            var isIndex = typeof(IEnumerable).IsAssignableFrom(type) && name.All(char.IsAsciiDigit);
+            var isDictionaryKey = typeof(IDictionary<string, string>).IsAssignableFrom(type);
+            type = isIndex || isDictionaryKey ? typeof(string) : type?.GetProperty(name)?.PropertyType ?? Others.GetValueOrDefault(name);
         }
 
         return type is not null;
