@@ -33,6 +33,7 @@ internal static class MachineImage
             ["PATH"] = $"/{DotnetFolder}:/usr/bin",
             ["DOTNET_ROOT"] = $"/{DotnetFolder}",
             ["HOME"] = "/tmp",
+            ["DOTNET_SYSTEM_GLOBALIZATION_INVARIANT"] = "1", // the image has no ICU
             ["DOTNET_gcServer"] = "0", // many share few cores
             ["DOTNET_TieredPGO"] = "0",
             ["DOTNET_EnableWriteXorExecute"] = "0",
