@@ -10,7 +10,7 @@ using Xunit;
 
 namespace Gossip.Containers.Tests.Images;
 
-/// <summary>The image of the sample Node, built once for all tests of a run from the compiled sample. Disposal removes everything that the run created.</summary>
+/// <summary>The image of Gossip.NodeProgram, built once for all tests of a run from the compiled program. Disposal removes everything that the run created.</summary>
 public sealed class NodeImage : IAsyncLifetime
 {
     internal const string Name = "gossip-node";
@@ -31,11 +31,11 @@ public sealed class NodeImage : IAsyncLifetime
     /// <summary>Prefixes all names.</summary>
     internal string Prefix { get; } = $"gossip-{Run}";
 
-    /// <summary>The folder of the sample.</summary>
-    private static string Sample => Path.Combine(Here.Parent!.Parent!.Parent!.Parent!.Parent!.FullName, "samples", "Node");
+    /// <summary>The folder of the program's project.</summary>
+    private static string Project => Path.Combine(Here.Parent!.Parent!.Parent!.Parent!.Parent!.FullName, "test", "Gossip.NodeProgram");
 
     /// <summary>The compiled node, from the output of these tests.</summary>
-    private static string Program => Path.Combine(Sample, "bin", Here.Parent!.Name, Here.Name);
+    private static string Program => Path.Combine(Project, "bin", Here.Parent!.Name, Here.Name);
 
     /// <summary>test/Gossip.Containers.Tests/bin/(configuration)/(framework).</summary>
     private static DirectoryInfo Here => new(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
@@ -74,7 +74,7 @@ public sealed class NodeImage : IAsyncLifetime
         }
 
         await Engine.Image(Name)
-            .WithDockerfileDirectory(Sample).WithDockerfile("Dockerfile").WithTarget("compiled").WithContextDirectory(Program)
+            .WithDockerfileDirectory(Project).WithDockerfile("Dockerfile").WithTarget("compiled").WithContextDirectory(Program)
             .WithBuildArgument("ASPNET_RUNTIME", Machine)
             .Build().CreateAsync(CancellationToken.None);
     }

@@ -5,7 +5,7 @@ using Gossip.Tests;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>A pod: the sample Node as a process with an address of its own, and the probes that the kubelet makes of it.</summary>
+/// <summary>A pod: Gossip.NodeProgram as a process with an address of its own, and the probes that the kubelet makes of it.</summary>
 internal sealed class Pod : IAsyncDisposable
 {
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(30); // the default of terminationGracePeriodSeconds
@@ -43,7 +43,7 @@ internal sealed class Pod : IAsyncDisposable
     /// <summary>The first probe that failed before the pod was stopped; null when none did.</summary>
     public string? Failure { get; private set; }
 
-    /// <summary>Gets a report of the sample. Null when it does not answer.</summary>
+    /// <summary>Gets a report of the program. Null when it does not answer.</summary>
     public async Task<T?> TryGetAsync<T>(string path, CancellationToken cancellationToken)
         where T : class
     {

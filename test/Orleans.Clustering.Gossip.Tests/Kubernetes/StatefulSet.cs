@@ -18,7 +18,7 @@ internal sealed class StatefulSet : IAsyncDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly Manifest _manifest;
-    private readonly string _program = BuiltProgram.Find("samples", "Node");
+    private readonly string _program = BuiltProgram.Find("test", "Gossip.NodeProgram");
     private readonly DirectoryInfo _volumes = Directory.CreateTempSubdirectory("gossip-pods-");
     private readonly string _secret = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
     private readonly ConcurrentDictionary<int, Pod> _pods = [];

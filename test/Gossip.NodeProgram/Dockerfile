@@ -1,4 +1,4 @@
-# There are two targets. The last stage, which `docker compose` builds, compiles the sample from the sources. The tests build
+# There are two targets. The last stage, which `docker compose` builds, compiles the program from the sources. The tests build
 # `--target compiled`, whose context is a folder of compiled files.
 #
 #   DOTNET_SDK      an image with the .NET 10 SDK
@@ -9,14 +9,14 @@ ARG ASPNET_RUNTIME
 FROM ${ASPNET_RUNTIME} AS runtime
 ENV DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 ASPNETCORE_URLS=http://+:8080
 WORKDIR /app
-ENTRYPOINT ["dotnet", "/app/Node.dll"]
+ENTRYPOINT ["dotnet", "/app/Gossip.NodeProgram.dll"]
 
 FROM runtime AS compiled
 COPY . /app/
 
 FROM ${DOTNET_SDK} AS sources
 COPY . /src/
-RUN dotnet publish /src/samples/Node -o /published
+RUN dotnet publish /src/test/Gossip.NodeProgram -o /published
 
 FROM runtime
 COPY --from=sources /published/ /app/

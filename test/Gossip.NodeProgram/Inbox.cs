@@ -3,7 +3,7 @@ using Gossip;
 
 namespace Node;
 
-/// <summary>A message between the nodes of this sample.</summary>
+/// <summary>A message between the nodes of this program.</summary>
 internal sealed record Note(string Text);
 
 /// <summary>Records every received message, including duplicates.</summary>

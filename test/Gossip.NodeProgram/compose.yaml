@@ -2,7 +2,7 @@
 #
 #   export DOTNET_SDK=... ASPNET_RUNTIME=...    the official images of the .NET 10 SDK and of the ASP.NET Core 10 runtime
 #   export GOSSIP_KEY=$(openssl rand -base64 32)
-#   docker compose -f samples/Node/compose.yaml up --build --scale node=5
+#   docker compose -f test/Gossip.NodeProgram/compose.yaml up --build --scale node=5
 #
 # Three of at most five nodes create the table, and more nodes can join later. `docker compose ... port --index 1 node 8080` prints the
 # address at which a node serves /status and /health.
@@ -11,7 +11,7 @@ services:
   node:
     build:
       context: ../..
-      dockerfile: samples/Node/Dockerfile
+      dockerfile: test/Gossip.NodeProgram/Dockerfile
       args:
         DOTNET_SDK: ${DOTNET_SDK:?name the official image of the .NET 10 SDK}
         ASPNET_RUNTIME: ${ASPNET_RUNTIME:?name the official image of the ASP.NET Core 10 runtime}
