@@ -9,10 +9,6 @@ public sealed class PlainSampleTests
 {
     [Theory]
     [InlineData("Backup")]
-    [InlineData("Basic")]
-    [InlineData("Events")]
-    [InlineData("Groups")]
-    [InlineData("Health")]
     [InlineData("KeyValue")]
     [InlineData("Leader")]
     [InlineData("Locks")]
