@@ -12,13 +12,7 @@ public sealed class PlainSampleTests
     [InlineData("KeyValue")]
     [InlineData("Leader")]
     [InlineData("Locks")]
-    [InlineData("Middleware")]
-    [InlineData("Requests")]
     [InlineData("Secure")]
-    [InlineData("Streams")]
-    [InlineData("Tagged")]
-    [InlineData("Topics")]
-    [InlineData("UserMessages")]
     [InlineData("WebSocketCluster")]
     public async Task Sample_exits_with_code_zero(string sample)
     {

@@ -13,6 +13,7 @@ public sealed class SamplePartTests
     public static TheoryData<string, string> Parts => new()
     {
         { "Members", "basic, events, groups, health" },
+        { "Messages", "sending, targets, requests, middleware, topics, streams" },
     };
 
     [Theory]
