@@ -8,10 +8,6 @@ namespace Gossip.Tests.Samples;
 public sealed class PlainSampleTests
 {
     [Theory]
-    [InlineData("Backup")]
-    [InlineData("KeyValue")]
-    [InlineData("Leader")]
-    [InlineData("Locks")]
     [InlineData("Secure")]
     [InlineData("WebSocketCluster")]
     public async Task Sample_exits_with_code_zero(string sample)

@@ -14,6 +14,7 @@ public sealed class SamplePartTests
     {
         { "Members", "basic, events, groups, health" },
         { "Messages", "sending, targets, requests, middleware, topics, streams" },
+        { "Coordination", "leader, locks, store, backup, table" },
     };
 
     [Theory]

@@ -1,0 +1,80 @@
+using System.Diagnostics;
+using Gossip;
+using Samples;
+
+namespace Coordination;
+
+/// <summary>
+/// A small key-value store that the nodes host themselves. Shows conditional writes, counters, transactions, a watch, and an entry that is
+/// removed when the process that wrote it is killed.
+/// </summary>
+internal static class Store
+{
+    private const int Visits = 50;
+
+    public static async Task RunAsync(Checklist checklist)
+    {
+        var clusterName = $"store-{Environment.ProcessId}";
+        await using var ann = await StartAsync(clusterName);
+        var seed = ann.View.Local.Address.ToString();
+        await using var bob = await StartAsync(clusterName, seed);
+        await using var eve = await StartAsync(clusterName, seed);
+
+        // Every node reads what any node wrote.
+        var first = await ann.Store.SetAsync("color", "blue");
+        checklist.Check("one store", await bob.Store.GetAsync<string>("color") == "blue", "bob reads what ann wrote");
+
+        // With IfVersion, a node writes only if the entry still has the version that the node read.
+        var bobs = await bob.Store.SetAsync("color", "green", new() { IfVersion = first!.Version });
+        var eves = await eve.Store.SetAsync("color", "red", new() { IfVersion = first.Version });
+        checklist.Check("conditions", bobs is not null && eves is null, "of two nodes that change the same version, one succeeds");
+
+        // Increments are atomic, so counters need no conditions.
+        GossipNode[] nodes = [ann, bob, eve];
+        await Task.WhenAll(nodes.SelectMany(node => Enumerable.Range(0, Visits).Select(_ => node.Store.IncrementAsync("visits"))));
+        var visits = await ann.Store.IncrementAsync("visits", 0);
+        checklist.Check("counter", visits == nodes.Length * Visits, $"{nodes.Length} nodes counted {visits} visits at the same time");
+
+        // A transaction applies either all of its changes or none.
+        var isMoved = await ann.Store.CommitAsync(changes => changes.IfExists("color").IfAbsent("wall/color").Set("wall/color", bobs!.Value).Delete("color"));
+        checklist.Check("transaction", isMoved && await eve.Store.GetAsync("color") is null, "an entry moved to another key");
+
+        // A watch returns the existing entries, and then every change. Here it reports that a process has started, and later that the process was killed.
+        await using var processes = new Copies();
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        var time = new Stopwatch();
+        processes.Start("mail", nameof(Store), clusterName, seed);
+        await foreach (var change in ann.Store.WatchAsync("services/", cancellationToken: patience.Token))
+        {
+            if (change.Entry is not null)
+            {
+                processes.Kill("mail");
+                time.Start();
+                continue;
+            }
+
+            checklist.Check("crash", time.IsRunning, $"the entry {change.Key} of a killed process was removed after {time.Elapsed.TotalSeconds:0.0} s");
+            break;
+        }
+    }
+
+    /// <summary>Runs in the child process. Its entry is bound to a lock, so the entry exists only while the process is running.</summary>
+    public static async Task RunServiceAsync(string name, string clusterName, string seed)
+    {
+        await using var service = await StartAsync(clusterName, seed);
+        await using var presence = await service.Locks.AcquireAsync($"services/{name}");
+        await service.Store.SetAsync($"services/{name}", service.View.Local.Address.ToString(), new() { BoundTo = presence });
+        await Copies.WaitForStopAsync();
+    }
+
+    private static async Task<GossipNode> StartAsync(string clusterName, string? seed = null)
+    {
+        var options = new GossipOptions { ClusterName = clusterName, BindAddress = "127.0.0.1:0", Profile = GossipProfile.Local, Table = new TableOptions() };
+        if (seed is not null)
+        {
+            options.Seeds.Add(seed);
+        }
+
+        return await GossipNode.StartAsync(options);
+    }
+}
