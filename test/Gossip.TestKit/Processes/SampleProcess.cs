@@ -8,11 +8,14 @@ internal static class SampleProcess
 {
     private static readonly string[] ErrorMarks = ["fail: ", "crit: ", "Unhandled exception."];
 
-    public static TestProcess Start(string sample, params string[] arguments)
+    public static TestProcess Start(string sample, params string[] arguments) => StartAssembly(PathOf(sample), arguments);
+
+    /// <summary>Starts any built program with the checks of a sample.</summary>
+    public static TestProcess StartAssembly(string path, params string[] arguments)
     {
         // A host reads appsettings.json from its working directory, and the folder of the tests has that of another sample.
-        var process = TestProcess.Start(new ProcessStartInfo("dotnet", ["exec", PathOf(sample), .. arguments]) { WorkingDirectory = Path.GetDirectoryName(PathOf(sample)) });
-        process.CheckOutput = output => Assert.False(ErrorMarks.Any(mark => output.Contains(mark, StringComparison.Ordinal)), $"{sample} has logged an error:\n{output}");
+        var process = TestProcess.Start(new ProcessStartInfo("dotnet", ["exec", path, .. arguments]) { WorkingDirectory = Path.GetDirectoryName(path) });
+        process.CheckOutput = output => Assert.False(ErrorMarks.Any(mark => output.Contains(mark, StringComparison.Ordinal)), $"{path} has logged an error:\n{output}");
         return process;
     }
 

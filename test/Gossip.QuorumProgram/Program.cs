@@ -1,9 +1,9 @@
 // A linearizable table without a database, and how it behaves when processes die. Three processes on this machine store the table. First
 // the coordinator (the node that commits writes) is killed with `kill -9`. Then the cluster loses its majority, and regains it.
 //
-//   dotnet run --project samples/Quorum
+//   dotnet run --project test/Gossip.QuorumProgram
 //
-// How it works: this program starts itself three times as a node (Nodes/NodeHost.cs shows everything that your own application needs). It
+// How it works: this program starts itself three times as a node (Nodes/NodeHost.cs). It
 // controls the nodes through their standard input and output. The steps are in Tour/. Each step verifies what its title claims, and the
 // exit code is 0 only if all steps pass. Tests use `--break <step>` to sabotage a step and prove that its check can fail.
 
@@ -14,7 +14,7 @@ using Quorum.Tour;
 
 const string Usage =
     """
-    Usage: Quorum [--help]
+    Usage: Gossip.QuorumProgram [--help]
 
       --help   this text
     """;
