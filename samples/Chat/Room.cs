@@ -61,8 +61,6 @@ internal sealed class Room : IAsyncDisposable
     {
         var options = new GossipOptions { ClusterName = "chat", BindAddress = bind, Profile = GossipProfile.Local };
         options.Metadata[NameKey] = name;
-        options.MessageTypes.Register<Said>(MessageTypeNumber.FirstUser);
-        options.MessageTypes.Register<Whispered>(MessageTypeNumber.FirstUser + 1);
         if (join is not null)
         {
             options.Seeds.Add(join);

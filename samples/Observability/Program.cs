@@ -9,9 +9,7 @@ using Gossip;
 using OpenTelemetry.Metrics;
 using Samples;
 
-const int OrderType = MessageTypeNumber.FirstUser;
-const int CopyType = MessageTypeNumber.FirstUser + 1;
-const int NoHandlerType = MessageTypeNumber.FirstUser + 2;
+const int CopyStream = MessageTypeNumber.FirstUser; // a stream has no message type, so a number selects its handler
 string[] seeds = [.. FreePorts.Find(3).Select(port => $"127.0.0.1:{port}")];
 
 var builder = WebApplication.CreateBuilder(args);
@@ -34,12 +32,12 @@ await using var third = CreateNode(seeds[2]);
 foreach (var node in new[] { first, second, third })
 {
     node.Messages.Handle<Order>((_, _, token) => new ValueTask(Task.Delay(2, token)));
-    node.Streams.Handle(CopyType, async (stream, token) => await stream.Input.CopyToAsync(Stream.Null, token));
+    node.Streams.Handle(CopyStream, async (stream, token) => await stream.Input.CopyToAsync(Stream.Null, token));
 }
 
 await Task.WhenAll(app.StartAsync(), second.StartAsync(), third.StartAsync());
 await second.WaitForMembersAsync(3);
-await second.Topics.SubscribeAsync("orders.*", (_, _) => ValueTask.CompletedTask);
+await second.Topics.SubscribeAsync<Order>("orders.*", (_, _, _) => ValueTask.CompletedTask);
 Console.WriteLine($"ready: {app.Urls.First()}/metrics and {app.Urls.First()}/cluster");
 
 var stopping = app.Lifetime.ApplicationStopping;
@@ -61,7 +59,7 @@ async Task WorkAsync(int number)
 {
     var order = new Order(number, "tea");
     await first.Messages.SendAsync(Target.Node(second.Id), order, cancellationToken: stopping);
-    await first.Messages.SendAsync(Target.Node(third.Id), NoHandlerType, MessagePayload.Empty, cancellationToken: stopping);
+    await first.Messages.SendAsync(Target.Node(third.Id), new Refund(number), cancellationToken: stopping);
     await third.Messages.SendAsync(Target.All, order, new SendOptions { Delivery = Delivery.BestEffort }, stopping);
     await third.Topics.PublishAsync("orders.new", order, cancellationToken: stopping);
     await using (await second.Locks.AcquireAsync("import", cancellationToken: stopping))
@@ -69,7 +67,7 @@ async Task WorkAsync(int number)
         await second.Store.SetAsync("last-order", $"order {number}", cancellationToken: stopping);
     }
 
-    await using var stream = await first.Streams.OpenAsync(third.Id, CopyType, cancellationToken: stopping);
+    await using var stream = await first.Streams.OpenAsync(third.Id, CopyStream, cancellationToken: stopping);
     await stream.Output.WriteAsync(new byte[1024], stopping);
     await stream.Output.CompleteAsync();
 }
@@ -86,7 +84,6 @@ void Configure(GossipOptions options, string address)
     options.ClusterName = "observability";
     options.BindAddress = address;
     options.Table = new TableOptions();
-    options.MessageTypes.Register<Order>(OrderType);
     foreach (var seed in seeds)
     {
         options.Seeds.Add(seed);
@@ -94,3 +91,6 @@ void Configure(GossipOptions options, string address)
 }
 
 internal sealed record Order(int Number, string Item);
+
+/// <summary>A message that no node handles, so that the dashboards have failures to show.</summary>
+internal sealed record Refund(int Number);

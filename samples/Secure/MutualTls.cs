@@ -8,8 +8,6 @@ namespace Samples;
 /// </summary>
 internal static class MutualTls
 {
-    private const int Order = MessageTypeNumber.FirstUser;
-
     public static async Task ShowAsync(Checklist checklist, CancellationToken token)
     {
         var folder = Directory.CreateTempSubdirectory("gossip-secure-");
@@ -34,7 +32,7 @@ internal static class MutualTls
         await using var shop = await StartAsync(shopId, ours, shopId, null);
         var seed = shop.View.Local.Address.ToString();
         await using var stock = await StartAsync(stockId, ours, stockId, seed);
-        stock.Messages.Handle(Order, static (_, _) => default);
+        stock.Messages.Handle<Order>(static (_, _, _) => default);
         await shop.WaitForMembersAsync(2, token);
         checklist.Check("certificates", await SendsAsync(), "two nodes identify each other by certificates, and communicate over TLS only");
 
@@ -57,7 +55,7 @@ internal static class MutualTls
         await shop.WaitForMembersAsync(3, token);
         checklist.Check("renewed", await SendsAsync(), "a certificate was replaced without a restart, and a third node joined");
 
-        async Task<bool> SendsAsync() => (await shop.Messages.SendAsync(Target.Node(stockId), Order, MessagePayload.FromText("a chair"), cancellationToken: token)).Succeeded;
+        async Task<bool> SendsAsync() => (await shop.Messages.SendAsync(Target.Node(stockId), new Order("a chair"), cancellationToken: token)).Succeeded;
 
         string FileOf(NodeId node) => Path.Combine(folder, $"{node}.pem");
 

@@ -8,7 +8,6 @@ using System.Security.Cryptography;
 using Gossip;
 using Samples;
 
-const int Order = MessageTypeNumber.FirstUser;
 var checklist = new Checklist();
 using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(40));
 var token = deadline.Token;
@@ -38,14 +37,14 @@ await using (var stranger = await StartAsync(null, GossipKeys.Generate()))
 
 // Orders continue during all changes. An order counts as lost unless both nodes acknowledge it.
 var (sent, lost) = (0, 0);
-stock.Messages.Handle(Order, static (_, _) => default);
-till.Messages.Handle(Order, static (_, _) => default);
+stock.Messages.Handle<Order>(static (_, _, _) => default);
+till.Messages.Handle<Order>(static (_, _, _) => default);
 using var closing = CancellationTokenSource.CreateLinkedTokenSource(token);
 var orders = Task.Run(async () =>
 {
     while (!closing.IsCancellationRequested)
     {
-        var result = await shop.Messages.SendAsync(Target.All, Order, MessagePayload.FromText("a chair"), cancellationToken: token);
+        var result = await shop.Messages.SendAsync(Target.All, new Order("a chair"), cancellationToken: token);
         sent++;
         lost += result.Succeeded && result.Targets.Length == 2 ? 0 : 1;
     }
@@ -115,3 +114,5 @@ static Task<GossipNode> StartAsync(string? seed, string key)
 
     return GossipNode.StartAsync(options);
 }
+
+internal sealed record Order(string Item);

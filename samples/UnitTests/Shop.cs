@@ -3,7 +3,7 @@ using Gossip;
 
 namespace UnitTests;
 
-public sealed record Order(string Item, int Count);
+public sealed record Order(string Item, int Count) : IGossipRequest<Price>;
 
 public sealed record Price(decimal Amount);
 
@@ -33,7 +33,7 @@ public sealed class Shop(
     {
         try
         {
-            return await messages.RequestAsync<Order, Price>(Target.Tag("pricing"), order, cancellationToken);
+            return await messages.RequestAsync(Target.Tag("pricing"), order, cancellationToken);
         }
         catch (RequestTimeoutException)
         {
@@ -42,9 +42,9 @@ public sealed class Shop(
     }
 
     /// <summary>Confirms each order that is published.</summary>
-    public Task<IAsyncDisposable> ConfirmOrdersAsync(CancellationToken cancellationToken) => topics.SubscribeAsync(
+    public Task<IAsyncDisposable> ConfirmOrdersAsync(CancellationToken cancellationToken) => topics.SubscribeAsync<Order>(
         "orders.>",
-        async (message, token) => await topics.PublishAsync($"confirmed.{message.Headers["customer"]}", message.Read<Order>().Item, token),
+        async (order, context, token) => await topics.PublishAsync($"confirmed.{context.Headers["customer"]}", order.Item, token),
         cancellationToken);
 
     /// <summary>Sends a report to another node.</summary>

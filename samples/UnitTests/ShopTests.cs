@@ -78,12 +78,12 @@ public sealed class ShopTests
     [Fact]
     public async Task Published_order_is_confirmed()
     {
-        Func<MessageContext, CancellationToken, ValueTask> handler = null!;
-        _topics.SubscribeAsync("orders.>", Arg.Do<Func<MessageContext, CancellationToken, ValueTask>>(given => handler = given), null, Token)
+        Func<Order, MessageContext, CancellationToken, ValueTask> handler = null!;
+        _topics.SubscribeAsync("orders.>", Arg.Do<Func<Order, MessageContext, CancellationToken, ValueTask>>(given => handler = given), null, Token)
             .Returns(Substitute.For<IAsyncDisposable>());
         await using var subscription = await _shop.ConfirmOrdersAsync(Token);
 
-        await handler(new MessageContext { Payload = MessagePayload.From(Tea), Headers = new Dictionary<string, string> { ["customer"] = "ann" } }, Token);
+        await handler(Tea, new MessageContext { Headers = new Dictionary<string, string> { ["customer"] = "ann" } }, Token);
 
         await _topics.Received().PublishAsync("confirmed.ann", "tea", null, Token);
     }

@@ -13,9 +13,7 @@ using Microsoft.Extensions.Logging;
 using Samples;
 using WebSocketCluster;
 
-const int Greeting = MessageTypeNumber.FirstUser;
-const int Question = MessageTypeNumber.FirstUser + 1;
-const int Upload = MessageTypeNumber.FirstUser + 2;
+const int Upload = MessageTypeNumber.FirstUser; // a stream has no message type, so a number selects its handler
 const int UploadBytes = 1024 * 1024;
 var token = Convert.ToHexString(RandomNumberGenerator.GetBytes(32)); // the same on every node; in production, read it from a secret store
 var checklist = new Checklist();
@@ -32,14 +30,14 @@ var (frontNode, backNode, plainNode) = (NodeOf(front), NodeOf(back), NodeOf(plai
 var views = await Task.WhenAll(new[] { frontNode, backNode, plainNode }.Select(static node => node.WaitForMembersAsync(3)));
 checklist.Check("discovery", views.All(static view => view.Present.Count() == 3), string.Join(", ", frontNode.View.Present.Select(static member => member.WebAddress)));
 
-var sent = await frontNode.Messages.SendAsync(Target.Node(backNode.Id), Greeting, MessagePayload.FromText("hello"));
+var sent = await frontNode.Messages.SendAsync(Target.Node(backNode.Id), new Greeting("hello"));
 checklist.Check("a message", sent.Succeeded, "through the proxy, and acknowledged");
 
-var reply = await backNode.Messages.RequestAsync(frontNode.Id, Question, MessagePayload.FromText("who are you?"));
-checklist.Check("a request", reply.ReadText() == "the front", reply.ReadText());
+var reply = await backNode.Messages.RequestAsync(Target.Node(frontNode.Id), new Question("who are you?"));
+checklist.Check("a request", reply == "the front", reply);
 
-var asked = await frontNode.Messages.RequestAsync(plainNode.Id, Question, MessagePayload.FromText("who are you?"));
-checklist.Check("by HTTP", asked.ReadText() == "the plain one", $"{asked.ReadText()}, at {plainNode.View.Local.WebAddress}");
+var asked = await frontNode.Messages.RequestAsync(Target.Node(plainNode.Id), new Question("who are you?"));
+checklist.Check("by HTTP", asked == "the plain one", $"{asked}, at {plainNode.View.Local.WebAddress}");
 
 long received;
 await using (var stream = await frontNode.Streams.OpenAsync(backNode.Id, Upload))
@@ -107,8 +105,8 @@ static void Configure(GossipOptions options, string url, string? seed, string to
 
 static void Answer(GossipNode node, string name)
 {
-    node.Messages.Handle(Greeting, static (_, _) => default);
-    node.Messages.HandleRequest(Question, (_, _) => ValueTask.FromResult(MessagePayload.FromText(name)));
+    node.Messages.Handle<Greeting>(static (_, _, _) => default);
+    node.Messages.HandleRequest<Question, string>((_, _, _) => ValueTask.FromResult(name));
     node.Streams.Handle(Upload, static async (stream, token) =>
     {
         using var bytes = new MemoryStream();
@@ -117,3 +115,7 @@ static void Answer(GossipNode node, string name)
         await stream.Output.CompleteAsync();
     });
 }
+
+internal sealed record Greeting(string Text);
+
+internal sealed record Question(string Text) : IGossipRequest<string>;

@@ -8,7 +8,7 @@ namespace Tour.Nodes;
 internal sealed record Note(string Text);
 
 /// <summary>A request of the tour.</summary>
-internal sealed record Question(string Text);
+internal sealed record Question(string Text) : IGossipRequest<Reply>;
 
 /// <summary>The reply to a <see cref="Question"/>.</summary>
 internal sealed record Reply(string Text, int ProcessId);
@@ -72,7 +72,7 @@ internal sealed class NodeCommands
             case Verb.Inbox:
                 return _inbox.ToArray();
             case Verb.Request:
-                var reply = await _node.Messages.RequestAsync<Question, Reply>(NodeId.Parse(words[0]), new Question(words[1]));
+                var reply = await _node.Messages.RequestAsync(Target.Node(NodeId.Parse(words[0])), new Question(words[1]));
                 return new ReplyText(reply.Text, reply.ProcessId);
             case Verb.Explain:
                 return Describe(await _node.ExplainAsync(NodeId.Parse(words[0])));

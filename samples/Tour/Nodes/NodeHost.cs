@@ -35,11 +35,6 @@ internal static class NodeHost
             options.Seeds.Add(settings.Seed);
         }
 
-        // Every node registers the same types under the same numbers. Message contracts need nothing else.
-        options.MessageTypes.Register<Note>(MessageTypeNumber.FirstUser);
-        options.MessageTypes.Register<Question>(MessageTypeNumber.FirstUser + 1);
-        options.MessageTypes.Register<Reply>(MessageTypeNumber.FirstUser + 2);
-
         try
         {
             await using var node = await GossipNode.StartAsync(options);
