@@ -1,24 +1,27 @@
-// Two nodes in a C# script, which exchange dictionaries, lists, numbers and text without declared types.
+// Two nodes in a C# script without a project. One sends a request, and the other answers.
 //
 //   dotnet run samples/Script/cluster.cs
 //
 // Outside of this repository, write #:package Orleans.Gossip@0.7.* in place of the next line.
 #:project ../../src/Gossip
 
+// By default, a script follows the rules of native AOT, where each message type needs a registration.
+#:property PublishAot=false
+
 using Gossip;
 
-const int Order = 128;
 await using var shop = await GossipNode.StartAsync(new GossipOptions { ClusterName = "script", BindAddress = "127.0.0.1:0" });
-shop.Messages.HandleRequest(Order, (message, token) =>
+shop.Messages.HandleRequest<Order, double>((order, context, token) =>
 {
-    var order = (Dictionary<string, object?>)message.ReadValue()!;
-    Console.WriteLine($"{order["count"]} times {string.Join(" and ", (List<object?>)order["items"]!)}");
-    return ValueTask.FromResult(MessagePayload.FromValue(3.5 * (long)order["count"]!));
+    Console.WriteLine($"{order.Count} times {string.Join(" and ", order.Items)}");
+    return ValueTask.FromResult(3.5 * order.Count);
 });
 
-// The customer would normally be a separate script. From a shell, `gossip request 128 '{"items": ["tea"], "count": 2}' --all` sends the same kind of request.
-await using var customer = await GossipNode.StartAsync(new GossipOptions { ClusterName = "script", BindAddress = "127.0.0.1:0", Seeds = { shop.View.Local.Address.ToString() } });
-var wanted = new Dictionary<string, object?> { ["items"] = new[] { "tea", "milk" }, ["count"] = 2 };
-var price = (await customer.Messages.RequestAsync(shop.Id, Order, MessagePayload.FromValue(wanted))).ReadValue();
+// The customer would normally be a separate script.
+var seed = shop.View.Local.Address.ToString();
+await using var customer = await GossipNode.StartAsync(new GossipOptions { ClusterName = "script", BindAddress = "127.0.0.1:0", Seeds = { seed } });
+var price = await customer.Messages.RequestAsync(Target.Node(shop.Id), new Order(["tea", "milk"], 2));
 Console.WriteLine($"The price is {price}.");
 return price is 7.0 ? 0 : 1;
+
+internal sealed record Order(string[] Items, int Count) : IGossipRequest<double>;

@@ -166,7 +166,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
 
     /// <summary>Runs the script of the sample with the package instead of the project, as its first lines describe.</summary>
     [Fact]
-    public async Task Package_in_a_script_exchanges_values_without_types()
+    public async Task Package_in_the_sample_script_answers_a_request()
     {
         await workshop.WithPackagesAsync();
         var folder = workshop.NewFolder();
@@ -174,6 +174,17 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         await File.WriteAllTextAsync(Path.Combine(folder, "cluster.cs"), script.Replace("#:project ../../src/Gossip", ScriptPackage().Match(script).Value, StringComparison.Ordinal), TestContext.Current.CancellationToken);
         await workshop.SdkAsync(folder, "build", "cluster.cs", "--output", "out");
         Assert.Contains("The price is 7.", await Workshop.RunAsync(folder, "dotnet", Path.Combine("out", "cluster.dll")), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Package_in_a_script_exchanges_values_without_types()
+    {
+        await workshop.WithPackagesAsync();
+        var folder = workshop.NewFolder();
+        var program = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Programs", "Values", "Program.cs"), TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(Path.Combine(folder, "app.cs"), $"#:package Orleans.Gossip@{workshop.Version}\n{program}", TestContext.Current.CancellationToken);
+        await workshop.SdkAsync(folder, "build", "app.cs", "--output", "out");
+        Assert.Contains("The price is 7.", await Workshop.RunAsync(folder, "dotnet", Path.Combine("out", "app.dll")), StringComparison.Ordinal);
     }
 
     /// <summary>A script is compiled for native AOT, which turns the reflection of JSON off.</summary>
