@@ -15,7 +15,13 @@ internal static class Leader
 {
     public static async Task RunAsync(Checklist checklist)
     {
-        var options = new GossipOptions { ClusterName = $"leader-{Environment.ProcessId}", BindAddress = "127.0.0.1:0", Profile = GossipProfile.Local, Table = new TableOptions() };
+        var options = new GossipOptions
+        {
+            ClusterName = $"leader-{Environment.ProcessId}",
+            BindAddress = "127.0.0.1:0",
+            Profile = GossipProfile.Local,
+            Table = new TableOptions(),
+        };
         await using var watcher = await GossipNode.StartAsync(options);
         await using var hosts = new Copies();
         foreach (var host in new[] { "ann", "bob", "eve" })
@@ -30,12 +36,18 @@ internal static class Leader
         var time = Stopwatch.StartNew();
         await hosts.StopAsync(first);
         var (second, secondToken) = await NextLeaderAsync(token);
-        checklist.Check("clean stop", second != first && secondToken > token, $"{second} runs the job {time.Elapsed.TotalSeconds:0.0} s after {first} was told to stop");
+        checklist.Check(
+            "clean stop",
+            second != first && secondToken > token,
+            $"{second} runs the job {time.Elapsed.TotalSeconds:0.0} s after {first} was told to stop");
 
         time.Restart();
         hosts.Kill(second);
         var (third, thirdToken) = await NextLeaderAsync(secondToken);
-        checklist.Check("crash", third != second && thirdToken > secondToken, $"{third} runs the job {time.Elapsed.TotalSeconds:0.0} s after {second} was killed");
+        checklist.Check(
+            "crash",
+            third != second && thirdToken > secondToken,
+            $"{third} runs the job {time.Elapsed.TotalSeconds:0.0} s after {second} was killed");
 
         // The job writes the name of its process to the store. Any node can look up the leader and its fencing token, which increases with each new leader.
         async Task<(string Name, long Token)> NextLeaderAsync(long after)

@@ -33,14 +33,20 @@ internal static class Locks
         }));
         var total = await File.ReadAllTextAsync(file);
         File.Delete(file);
-        checklist.Check("one at a time", total == $"{nodes.Length * Rounds}", $"{nodes.Length} nodes added 1 to a file {Rounds} times each, and it says {total}");
+        checklist.Check(
+            "one at a time",
+            total == $"{nodes.Length * Rounds}",
+            $"{nodes.Length} nodes added 1 to a file {Rounds} times each, and it says {total}");
 
         // A lock with several permits is a semaphore.
         var twoAtOnce = new LockOptions { Permits = 2 };
         await using (await ann.Locks.AcquireAsync("printer", twoAtOnce))
         await using (await bob.Locks.AcquireAsync("printer", twoAtOnce))
         {
-            checklist.Check("semaphore", await eve.Locks.TryAcquireAsync("printer", options: twoAtOnce) is null, "two nodes use a printer, and the third gets no permit");
+            checklist.Check(
+                "semaphore",
+                await eve.Locks.TryAcquireAsync("printer", options: twoAtOnce) is null,
+                "two nodes use a printer, and the third gets no permit");
         }
 
         // A process is killed while it holds a lock. The lock becomes free when its lease expires.
@@ -55,7 +61,10 @@ internal static class Locks
         }
 
         var mine = await ann.Locks.AcquireAsync("file");
-        checklist.Check("crash", mine.Token > killedToken, $"the lock of a killed process was free after {time.Elapsed.TotalSeconds:0.0} s, and has a higher token");
+        checklist.Check(
+            "crash",
+            mine.Token > killedToken,
+            $"the lock of a killed process was free after {time.Elapsed.TotalSeconds:0.0} s, and has a higher token");
 
         // A node that was paused may wrongly believe that it still holds a lock. With While, the store refuses a write once the lock is lost or released.
         var written = await ann.Store.SetAsync("last", "ann", new() { While = mine });

@@ -63,7 +63,8 @@ internal static class Events
             {
                 if (!change.Member.IsLocal)
                 {
-                    Heard(change.Kind == ClusterChangeKind.Updated ? $"Updated {string.Join(' ', change.Member.Tags)}" : $"{change.Kind} {change.Member.State}");
+                    var tags = string.Join(' ', change.Member.Tags);
+                    Heard(change.Kind == ClusterChangeKind.Updated ? $"Updated {tags}" : $"{change.Kind} {change.Member.State}");
                 }
             }
         }

@@ -40,7 +40,10 @@ internal static class Health
         await Task.WhenAll(alone.StopAsync(), second.StopAsync(), third.StopAsync());
         await first.StopAsync();
         await CheckAsync("stopped", first, HealthStatus.Unhealthy);
-        checklist.Check("alive", lives.Count == 5 && lives.All(live => live.Status == HealthStatus.Healthy), "in every step, because a restart fixes none of these states");
+        checklist.Check(
+            "alive",
+            lives.Count == 5 && lives.All(live => live.Status == HealthStatus.Healthy),
+            "in every step, because a restart fixes none of these states");
 
         // Polls until the readiness check has the expected status, because nodes need a moment to find each other.
         async Task CheckAsync(string step, IHost host, HealthStatus wanted)

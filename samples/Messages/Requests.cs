@@ -62,7 +62,10 @@ internal static class Requests
         var options = new GossipOptions { ClusterName = "requests", Client = true, Profile = GossipProfile.Local, Seeds = { first } };
         await using var client = await GossipNode.StartAsync(options);
         reply = await client.Messages.RequestAsync(Target.Node(fast.Id), new Square("7"));
-        checklist.Check("a client", reply == 49 && asker.View.Members.Length == 3, $"7 x 7 is {reply}, and there are still {asker.View.Members.Length} members");
+        checklist.Check(
+            "a client",
+            reply == 49 && asker.View.Members.Length == 3,
+            $"7 x 7 is {reply}, and there are still {asker.View.Members.Length} members");
     }
 
     private static async Task<GossipNode> StartAsync(string? seed)

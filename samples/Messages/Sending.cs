@@ -28,10 +28,14 @@ internal static class Sending
         using (kitchen.Messages.Handle<Order>(Take, new HandlerOptions { Ordering = MessageOrdering.BySender }))
         {
             var withTable = new SendOptions { Headers = new Dictionary<string, string> { ["table"] = "7" } };
-            var sends = Enumerable.Range(1, Orders).Select(number => shop.Messages.SendAsync(Target.Node(kitchen.Id), new Order(number, "tea"), withTable).AsTask());
+            var sends = Enumerable.Range(1, Orders)
+                .Select(number => shop.Messages.SendAsync(Target.Node(kitchen.Id), new Order(number, "tea"), withTable).AsTask());
             var results = await Task.WhenAll(sends);
             checklist.Check("handled", results.All(result => result.Succeeded), $"{results.Length} orders, each with its receipt");
-            checklist.Check("in order", taken.Select(order => order.Number).SequenceEqual(Enumerable.Range(1, Orders)), $"from {taken.First().Number} to {taken.Last().Number}");
+            checklist.Check(
+                "in order",
+                taken.Select(order => order.Number).SequenceEqual(Enumerable.Range(1, Orders)),
+                $"from {taken.First().Number} to {taken.Last().Number}");
 
             var both = await shop.Messages.SendAsync(Target.All, new Order(0, "the bill"));
             var outcomes = string.Join(", ", both.Targets.Select(target => target.Outcome));
@@ -41,7 +45,8 @@ internal static class Sending
         var nobody = (await shop.Messages.SendAsync(Target.Node(kitchen.Id), new Order(1, "tea"))).Targets[0];
         checklist.Check("no handler", nobody.Outcome == SendOutcome.NoHandler, $"the kitchen is closed: {nobody.Error}");
 
-        // A best-effort broadcast is not acknowledged. Members keep it for a while, so that a member that missed it, or joins later, can get it from another member.
+        // A best-effort broadcast is not acknowledged. Members keep it for a while, so that a member that missed it, or joins later,
+        // can get it from another member.
         var news = new string('!', 100_000);
         await shop.Messages.SendAsync(Target.All, new News(news), new SendOptions { Delivery = Delivery.BestEffort });
         checklist.Check("to all", await HeardAsync(kitchen) && await HeardAsync(guest), $"{news.Length} characters, too many for a datagram");

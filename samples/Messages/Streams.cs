@@ -115,9 +115,15 @@ internal static class Streams
             var answer = new MemoryStream();
             await stream.Input.CopyToAsync(answer); // this side's output is complete, but the other direction is still open
             checklist.Check("copied", new FileInfo(copy).Length == Size, $"{Size >> 20} MiB in {took.TotalSeconds:0.0} s");
-            checklist.Check("meanwhile", questions > 0 && slowest < promptly, $"{questions} questions were answered, the slowest in {slowest.TotalMilliseconds:0} ms");
+            checklist.Check(
+                "meanwhile",
+                questions > 0 && slowest < promptly,
+                $"{questions} questions were answered, the slowest in {slowest.TotalMilliseconds:0} ms");
             var hash = await HashAsync(original);
-            checklist.Check("half-closed", answer.ToArray().AsSpan().SequenceEqual(hash), $"the answer came after the last byte: SHA-256 {Convert.ToHexStringLower(hash)[..16]}…");
+            checklist.Check(
+                "half-closed",
+                answer.ToArray().AsSpan().SequenceEqual(hash),
+                $"the answer came after the last byte: SHA-256 {Convert.ToHexStringLower(hash)[..16]}…");
         }
     }
 

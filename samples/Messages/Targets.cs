@@ -31,7 +31,8 @@ internal static class Targets
             await sender.Messages.SendAsync(next, new Note("in turn"));
         }
 
-        checklist.Check("in turn", string.Join(' ', heard["in turn"].Order(StringComparer.Ordinal)) == "web1 web1 web2 web2", string.Join(' ', heard["in turn"]));
+        var receivers = string.Join(' ', heard["in turn"].Order(StringComparer.Ordinal));
+        checklist.Check("in turn", receivers == "web1 web1 web2 web2", string.Join(' ', heard["in turn"]));
 
         try
         {

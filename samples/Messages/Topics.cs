@@ -29,13 +29,19 @@ internal static class Topics
         await bob.Topics.SubscribeAsync<Order>("orders.*.created", (_, context, _) => Hear("bob", context));
         await eve.Topics.SubscribeAsync<Order>("orders.eu.>", (_, context, _) => Hear("eve", context));
         var acknowledged = await Task.WhenAll(nodes.Select(node => PublishAsync(node, "orders.eu.created")));
-        checklist.Check("acknowledged", acknowledged.All(result => result is { Succeeded: true, Targets.Length: 2 }) && heard.Count == 6, "a publication of any node reaches both subscribers");
+        checklist.Check(
+            "acknowledged",
+            acknowledged.All(result => result is { Succeeded: true, Targets.Length: 2 }) && heard.Count == 6,
+            "a publication of any node reaches both subscribers");
 
         heard.Clear();
         await PublishAsync(ann, "orders.us.created");
         await PublishAsync(ann, "orders.eu.shipped.late");
         var nobody = await PublishAsync(ann, "orders.us.shipped");
-        checklist.Check("wildcards", heard.SequenceEqual(["bob hears orders.us.created", "eve hears orders.eu.shipped.late"]) && nobody.IsEmpty, "each subscriber receives only its topics");
+        checklist.Check(
+            "wildcards",
+            heard.SequenceEqual(["bob hears orders.us.created", "eve hears orders.eu.shipped.late"]) && nobody.IsEmpty,
+            "each subscriber receives only its topics");
 
         // Each publication goes to exactly one subscriber in a queue group. The subscribers take turns.
         foreach (var (name, node) in new[] { ("ann", ann), ("bob", bob), ("eve", eve) })
@@ -55,7 +61,10 @@ internal static class Topics
             await ann.Topics.PublishAsync("jobs.print", new Job(job));
         }
 
-        var shares = done.Values.SelectMany(static workers => workers).CountBy(static worker => worker).OrderBy(static share => share.Key, StringComparer.Ordinal).ToArray();
+        var shares = done.Values.SelectMany(static workers => workers)
+            .CountBy(static worker => worker)
+            .OrderBy(static share => share.Key, StringComparer.Ordinal)
+            .ToArray();
         checklist.Check("queue group", done.Count == Jobs && done.Values.All(static workers => workers.Count == 1) && shares.Length == nodes.Length,
             $"{Jobs} jobs, each done once: {string.Join(", ", shares.Select(static share => $"{share.Key} {share.Value}"))}");
 
@@ -65,7 +74,10 @@ internal static class Topics
             await PublishAsync(ann, "news.today");
             var refused = await PublishAsync(ann, "news.tomorrow");
             await using var reader = inbox.GetAsyncEnumerator();
-            checklist.Check("inbox", await reader.MoveNextAsync() && reader.Current.Topic == "news.today" && refused.Targets[0].Outcome == SendOutcome.Refused, "one publication fits, and the second was refused");
+            checklist.Check(
+                "inbox",
+                await reader.MoveNextAsync() && reader.Current.Topic == "news.today" && refused.Targets[0].Outcome == SendOutcome.Refused,
+                "one publication fits, and the second was refused");
         }
 
         // After a restart, a subscriber has no subscriptions until it subscribes again.
@@ -77,13 +89,19 @@ internal static class Topics
         await again.Topics.SubscribeAsync<Order>("orders.eu.>", (_, context, _) => Hear("eve", context));
         heard.Clear();
         var after = await PublishAsync(ann, "orders.eu.paid");
-        checklist.Check("restart", between.IsEmpty && after.Succeeded && heard.SequenceEqual(["eve hears orders.eu.paid"]), "nothing before it subscribes again, and everything after it");
+        checklist.Check(
+            "restart",
+            between.IsEmpty && after.Succeeded && heard.SequenceEqual(["eve hears orders.eu.paid"]),
+            "nothing before it subscribes again, and everything after it");
 
         // A node that joins later learns of all subscriptions by itself, before its first publication.
         await using var late = await StartAsync(seed);
         heard.Clear();
         var found = await PublishAsync(late, "orders.eu.late");
-        checklist.Check("late joiner", found is { Succeeded: true, Targets.Length: 1 } && heard.SequenceEqual(["eve hears orders.eu.late"]), "a publication of a new node reaches its subscriber");
+        checklist.Check(
+            "late joiner",
+            found is { Succeeded: true, Targets.Length: 1 } && heard.SequenceEqual(["eve hears orders.eu.late"]),
+            "a publication of a new node reaches its subscriber");
 
         ValueTask Hear(string name, MessageContext context)
         {
