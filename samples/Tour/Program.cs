@@ -40,7 +40,7 @@ return await TourProgram.RunAsync<NodeSettings>(args, Usage, flag: "--interactiv
     // Leaving this block ends the three processes.
     await using var cluster = new Cluster();
     var succeeded = await steps.RunAsync(cluster, run);
-    run.Screen.Hint("Next: samples/Basic/Program.cs is a minimal program, and samples/Chat a whole application.");
+    run.Screen.Hint("Next: samples/Members/Basic.cs is a minimal program, and samples/Chat a whole application.");
     run.Screen.Hint("README.md lists the documentation. With --interactive the three nodes stay for your own tests.");
     if (succeeded && run.HasFlag)
     {
