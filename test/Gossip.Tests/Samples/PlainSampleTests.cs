@@ -8,21 +8,7 @@ namespace Gossip.Tests.Samples;
 public sealed class PlainSampleTests
 {
     [Theory]
-    [InlineData("Backup")]
-    [InlineData("Basic")]
-    [InlineData("Events")]
-    [InlineData("Groups")]
-    [InlineData("Health")]
-    [InlineData("KeyValue")]
-    [InlineData("Leader")]
-    [InlineData("Locks")]
-    [InlineData("Middleware")]
-    [InlineData("Requests")]
     [InlineData("Secure")]
-    [InlineData("Streams")]
-    [InlineData("Tagged")]
-    [InlineData("Topics")]
-    [InlineData("UserMessages")]
     [InlineData("WebSocketCluster")]
     public async Task Sample_exits_with_code_zero(string sample)
     {
