@@ -18,7 +18,7 @@ public static class MiddlewareExtensions
     /// key can claim any node id.
     /// </remarks>
     /// <param name="messages">The node's messaging API.</param>
-    /// <param name="type">The message type number.</param>
+    /// <param name="type">The number from <see cref="GossipMessaging.NumberOf{T}"/>. A publication has that number only if its type is registered.</param>
     /// <param name="isAllowed">
     /// The rule. It receives the message and the sending member. The member is null if the sender is a client, or is not in this node's view.
     /// </param>
@@ -32,7 +32,7 @@ public static class MiddlewareExtensions
         return messages.Use((context, next, cancellationToken) =>
             context.Type != type || context.Verb == MessageVerb.Stream || isAllowed(context, messages.Service.FindMember(context.Sender))
                 ? next(context, cancellationToken)
-                : throw new UnauthorizedAccessException($"Messages of type {type} are not allowed from {context.Sender}."));
+                : throw new UnauthorizedAccessException($"Messages of type {MessageTypeNames.Describe(type)} are not allowed from {context.Sender}."));
     }
 
     /// <summary>
@@ -40,7 +40,7 @@ public static class MiddlewareExtensions
     /// <see cref="Authorize(GossipMessaging, int, Func{MessageContext, ClusterMember?, bool})"/>.
     /// </summary>
     /// <param name="messages">The node's messaging API.</param>
-    /// <param name="type">The message type number.</param>
+    /// <param name="type">The number from <see cref="GossipMessaging.NumberOf{T}"/>. A publication has that number only if its type is registered.</param>
     /// <param name="tag">The tag, which is case-sensitive.</param>
     /// <returns>A registration that removes the rule when it is disposed.</returns>
     /// <exception cref="MessageTypeException">The number is out of range.</exception>
@@ -158,7 +158,9 @@ public static class MiddlewareExtensions
             catch (OperationCanceledException error) when (timeoutCts.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
             {
                 throw new TimeoutException(
-                    $"The handler of message type {context.Type} took longer than {limit}. Make the handler faster, or raise the limit of LimitTime.", error);
+                    $"The handler of message type {MessageTypeNames.Describe(context.Type)} took longer than {limit}. "
+                    + "Make the handler faster, or raise the limit of LimitTime.",
+                    error);
             }
         });
     }

@@ -89,9 +89,22 @@ public sealed class MessageTypeNamesTests
         Assert.Contains("answered null", (await Assert.ThrowsAsync<PayloadException>(() => AskAsync<int>("milk"))).Message, StringComparison.Ordinal);
 
         cluster["b"].Messages.RequireSenderTag(cluster["b"].Messages.NumberOf<Price>(), "admin");
-        await Assert.ThrowsAsync<RemoteHandlerException>(() => AskAsync<Offer>("tea"));
+        var refusal = await Assert.ThrowsAsync<RemoteHandlerException>(() => AskAsync<Offer>("tea"));
+        Assert.Contains($"{typeof(Price).FullName} are not allowed", refusal.Message, StringComparison.Ordinal);
 
         Task<T> AskAsync<T>(string item) => cluster.RunAsync(cluster["a"].Messages.RequestAsync<Price, T>(cluster.IdOf("b"), new Price(item), Token), Token);
+    }
+
+    [Fact]
+    public async Task Slow_handler_is_reported_by_name()
+    {
+        await using var cluster = await MemoryNodes.StartAsync("a", "b");
+        cluster["b"].Messages.LimitTime(TimeSpan.FromSeconds(1));
+        cluster["b"].Messages.Handle<Price>(static async (_, _, token) => await Task.Delay(Timeout.Infinite, token));
+
+        var result = await cluster.RunAsync(cluster["a"].Messages.SendAsync(Target.All, new Price("tea"), Token).AsTask(), Token);
+
+        Assert.Contains($"{typeof(Price).FullName} took longer", Assert.Single(result.Targets).Error, StringComparison.Ordinal);
     }
 
     [Fact]
