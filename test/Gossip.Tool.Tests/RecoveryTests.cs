@@ -169,6 +169,47 @@ public sealed class RecoveryTests
         Assert.StartsWith($"The table continues as {(await cluster.Second.GetTableStatusAsync(Token)).Incarnation}.", result.Output, StringComparison.Ordinal);
     }
 
+    /// <summary>The tool prints its result just before it hands over its votes. The pause outlasts the default detection of a silent member.</summary>
+    [Fact]
+    public async Task Survivor_that_pauses_during_the_handover_still_gets_the_votes()
+    {
+        await using var cluster = new ToolCluster();
+        await cluster.InitializeAsync();
+        await StoreColorAsync(cluster);
+        await cluster.Second.Table.ReadAllAsync(Token);
+        await cluster.KillFirstAsync();
+        string[] place = ["--cluster", cluster.Name, "--seed", cluster.Second.View.Local.Address.ToString()];
+        string[] patience = ["--timeout", "20s", "--option", "StopTimeout=1m"]; // a busy machine adds to the pause
+        Task? pause = null;
+
+        var run = new ToolRun(["table", "recover", "--yes", .. patience, .. place], beforeOutput: () => pause = BeginPause(cluster.Second, TimeSpan.FromSeconds(6)));
+        var result = await run.EndAsync();
+
+        Assert.True(result.ExitCode == ExitCode.Success, result.ToString());
+        Assert.NotNull(pause);
+        await pause;
+        Assert.True((await cluster.Second.GetTableStatusAsync(Token)).IsVoter);
+        Assert.Equal("blue", await cluster.Second.Store.GetAsync<string>("color", Token));
+    }
+
+    /// <summary>Blocks a node's gossip and its part in the table. Both are blocked when the call returns, and the task ends with the pause.</summary>
+    private static Task BeginPause(GossipNode node, TimeSpan time)
+    {
+        var blocked = new CountdownEvent(2);
+        Task pause = Task.WhenAll(
+            Task.Run(() => node.Runtime.Pump.CallAsync((_, _) => Block(), Token), Token),
+            Task.Run(() => node.TableOrNull!.Agreement.Pump.InvokeAsync((_, _) => Block(), Token), Token));
+        blocked.Wait(Token);
+        return pause;
+
+        bool Block()
+        {
+            blocked.Signal();
+            Thread.Sleep(time);
+            return true;
+        }
+    }
+
     /// <summary>Writes to the store, and waits until the second node has its copy.</summary>
     private static async Task StoreColorAsync(ToolCluster cluster)
     {

@@ -16,12 +16,13 @@ internal sealed record ToolResult(int ExitCode, string Output, string Error);
 internal sealed class ToolRun
 {
     private readonly Interrupts _interrupts = new();
-    private readonly Printed _output = new();
+    private readonly Printed _output;
     private readonly Printed _error = new();
     private readonly Task<int> _run;
 
-    public ToolRun(string[] arguments, string input = "", int? width = null, Stream? pipe = null)
+    public ToolRun(string[] arguments, string input = "", int? width = null, Stream? pipe = null, Action? beforeOutput = null)
     {
+        _output = new Printed(beforeOutput);
         var terminal = new Terminal(new StringReader(input), TextWriter.Synchronized(_output), TextWriter.Synchronized(_error), width)
         {
             OpenBinaryInput = pipe is null ? null : () => pipe,
@@ -71,13 +72,21 @@ internal sealed class ToolRun
     private static string Text(Printed writer) => writer.ToString();
 
     /// <summary>Text that a test can read while the command writes.</summary>
-    private sealed class Printed() : TextWriter(CultureInfo.InvariantCulture)
+    private sealed class Printed(Action? beforeFirst = null) : TextWriter(CultureInfo.InvariantCulture)
     {
         private readonly ConcurrentQueue<char> _text = new();
 
         public override Encoding Encoding => Encoding.Unicode;
 
-        public override void Write(char value) => _text.Enqueue(value);
+        public override void Write(char value)
+        {
+            if (_text.IsEmpty)
+            {
+                beforeFirst?.Invoke();
+            }
+
+            _text.Enqueue(value);
+        }
 
         public override string ToString() => new(_text.ToArray());
     }
