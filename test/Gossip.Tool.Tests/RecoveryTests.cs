@@ -171,7 +171,7 @@ public sealed class RecoveryTests
 
     /// <summary>The tool prints its result just before it hands over its votes. The pause outlasts the default detection of a silent member.</summary>
     [Fact]
-    public async Task Survivor_that_pauses_during_the_handover_still_gets_the_votes()
+    public async Task SilenceTimeout_lets_the_handover_wait_for_a_paused_survivor()
     {
         await using var cluster = new ToolCluster();
         await cluster.InitializeAsync();
@@ -179,7 +179,7 @@ public sealed class RecoveryTests
         await cluster.Second.Table.ReadAllAsync(Token);
         await cluster.KillFirstAsync();
         string[] place = ["--cluster", cluster.Name, "--seed", cluster.Second.View.Local.Address.ToString()];
-        string[] patience = ["--timeout", "20s", "--option", "StopTimeout=1m"]; // a busy machine adds to the pause
+        string[] patience = ["--timeout", "20s", "--option", "SilenceTimeout=30s", "--option", "StopTimeout=1m"];
         Task? pause = null;
 
         var run = new ToolRun(["table", "recover", "--yes", .. patience, .. place], beforeOutput: () => pause = BeginPause(cluster.Second, TimeSpan.FromSeconds(6)));

@@ -10,12 +10,6 @@ internal static class RecoverVerb
 {
     private const int RetryMilliseconds = 200;
 
-    /// <summary>
-    /// After a recovery, the tool's node has the only vote. If it took a paused survivor for dead, it would stop without a handover. This time outlasts the
-    /// wait for a handover with the default <see cref="GossipOptions.StopTimeout"/>.
-    /// </summary>
-    private static readonly TimeSpan VoterSilenceTimeout = TimeSpan.FromSeconds(10);
-
     public static Command Create()
     {
         var locksOption = TableVerb.LocksOption();
@@ -114,7 +108,6 @@ internal static class RecoverVerb
         void Configure(GossipOptions options)
         {
             options.Table!.Votes = true;
-            options.SilenceTimeout ??= VoterSilenceTimeout;
             if (client.View.Present.FirstOrDefault(static member => !member.IsLocal) is not { } found)
             {
                 return;

@@ -171,6 +171,7 @@ public sealed class BesideToolTests : IAsyncDisposable
         var start = new ProcessStartInfo("dotnet", [Tool, .. command.Split(' ')]) { WorkingDirectory = _disks.FullName };
         start.Environment["Gossip__EncryptionKeys__0"] = _key;
         start.Environment["Gossip__Profile"] = nameof(GossipProfile.Local);
+        start.Environment["Gossip__SilenceTimeout"] = $"{Awaiting.Silence}";
         start.Environment["Orleans__ClusterId"] = _cluster.Id;
         start.Environment["Orleans__ServiceId"] = _cluster.Id;
         start.Environment["Orleans__Endpoints__AdvertisedIPAddress"] = $"{silo.Address().Endpoint.Address}";
