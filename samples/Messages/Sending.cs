@@ -42,8 +42,8 @@ internal static class Sending
             checklist.Check("per target", !both.Succeeded && both.Targets.Count(target => target.Succeeded) == 1, outcomes);
         }
 
-        var nobody = (await shop.Messages.SendAsync(Target.Node(kitchen.Id), new Order(1, "tea"))).Targets[0];
-        checklist.Check("no handler", nobody.Outcome == SendOutcome.NoHandler, $"the kitchen is closed: {nobody.Error}");
+        var unhandled = (await shop.Messages.SendAsync(Target.Node(kitchen.Id), new Order(1, "tea"))).Targets[0];
+        checklist.Check("no handler", unhandled.Outcome == SendOutcome.NoHandler, $"the kitchen is closed: {unhandled.Error}");
 
         // A best-effort broadcast is not acknowledged. Members keep it for a while, so that a member that missed it, or joins later,
         // can get it from another member.

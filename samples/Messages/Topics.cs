@@ -37,10 +37,10 @@ internal static class Topics
         heard.Clear();
         await PublishAsync(ann, "orders.us.created");
         await PublishAsync(ann, "orders.eu.shipped.late");
-        var nobody = await PublishAsync(ann, "orders.us.shipped");
+        var unmatched = await PublishAsync(ann, "orders.us.shipped");
         checklist.Check(
             "wildcards",
-            heard.SequenceEqual(["bob hears orders.us.created", "eve hears orders.eu.shipped.late"]) && nobody.IsEmpty,
+            heard.SequenceEqual(["bob hears orders.us.created", "eve hears orders.eu.shipped.late"]) && unmatched.IsEmpty,
             "each subscriber receives only its topics");
 
         // Each publication goes to exactly one subscriber in a queue group. The subscribers take turns.
