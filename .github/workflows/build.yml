@@ -54,9 +54,7 @@ jobs:
       matrix:
         stages:
           - unit virtual
-          - simulations
           - sockets
-          - processes
           - silos scenes
           - releases
           - containers
@@ -99,7 +97,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: .ci/run unit virtual sockets pack
+      - run: .ci/run unit virtual sockets native
       - uses: actions/upload-artifact@v5
         if: failure()
         with:

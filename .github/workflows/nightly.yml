@@ -1,21 +1,30 @@
-# The stages that take too long for each change. Those with seeds play new ones, and each failure prints the command that repeats it.
+# All of `.ci/run full`, as parallel jobs. The stages with seeds play new ones, and each failure prints the command that repeats it.
 name: Nightly
 
 on:
   schedule:
     - cron: '43 2 * * *'
   workflow_dispatch:
+  workflow_call:
 
 permissions:
   contents: read
 
 jobs:
-  nightly:
+  build:
+    uses: ./.github/workflows/build.yml
+
+  further:
     strategy:
       fail-fast: false
       matrix:
         stages:
+          - simulations
           - seeds
+          - processes capacity
+          - soak
+          - history
+          - native platforms
           - twins
           - behaviour
           - procedures

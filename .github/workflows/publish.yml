@@ -35,9 +35,9 @@ jobs:
           fi
           echo "number=$number" >> "$GITHUB_OUTPUT"
 
-  build:
+  full:
     needs: version
-    uses: ./.github/workflows/build.yml
+    uses: ./.github/workflows/nightly.yml
 
   # On Linux x64, because only there the library's package gets native code.
   libraries:
@@ -85,7 +85,7 @@ jobs:
           if-no-files-found: error
 
   push:
-    needs: [build, libraries, tool]
+    needs: [full, libraries, tool]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     steps:

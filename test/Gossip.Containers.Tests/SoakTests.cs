@@ -26,6 +26,7 @@ public sealed class SoakTests(NodeImage image) : ContainerTest(image)
     }
 
     [Fact]
+    [Full]
     public async Task Random_faults_keep_one_table_history_and_bounded_memory()
     {
         var time = TimeOption.Read(Option, usual: TimeSpan.FromMinutes(1));

@@ -16,6 +16,7 @@ public sealed class StarvedTests(NodeImage image) : ContainerTest(image)
     private const double Share = 0.1;
 
     [Fact]
+    [Full]
     public async Task Starved_node_causes_no_false_death_and_hides_no_real_one()
     {
         var time = TimeOption.Read(Option, usual: TimeSpan.FromSeconds(30));

@@ -88,6 +88,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     /// The compiler warns about the one type that would be refused at run time, and neither about the library nor about its dependencies.
     /// </summary>
     [Fact]
+    [Full]
     public async Task Package_in_a_native_program_sends_an_object()
     {
         Skipping.Unless(Workshop.HasProgram("clang") || Workshop.HasProgram("gcc"), "The compiler of native AOT needs the linker of clang or gcc.");
@@ -106,10 +107,12 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
 
     /// <summary>The registration for a host reaches most of the library. Of the three small packages, the trimmer keeps and checks all code.</summary>
     [Fact]
+    [Full]
     public async Task Packages_in_a_trimmed_program_give_no_warning() =>
         Assert.DoesNotContain("warning IL", await PublishTrimmedAsync("Trimmed", "received 2 lamps, and stored 2 lamps"), StringComparison.Ordinal);
 
     [Fact]
+    [Full]
     public async Task Trimmed_program_writes_a_type_by_the_attributes_of_MessagePack() =>
         Assert.DoesNotContain("GOSSIP001", await PublishTrimmedAsync("TrimmedAttributes", "stored 2 of tea as 92A374656102"), StringComparison.Ordinal);
 
@@ -125,6 +128,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
 
     /// <summary>The agent is the portable tool, which other platforms get. The native one has no reflection, which only a real call can show.</summary>
     [Fact]
+    [Full]
     public async Task Native_and_portable_tool_talk_to_each_other()
     {
         Skipping.Unless(OperatingSystem.IsLinux() && (File.Exists("/usr/bin/clang") || File.Exists("/usr/bin/gcc")), "This test expects the native package that Linux makes with the linker of clang or gcc.");
@@ -166,6 +170,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
 
     /// <summary>Runs the script of the sample with the package instead of the project, as its first lines describe.</summary>
     [Fact]
+    [Full]
     public async Task Package_in_the_sample_script_answers_a_request()
     {
         await workshop.WithPackagesAsync();
@@ -177,6 +182,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     }
 
     [Fact]
+    [Full]
     public async Task Package_in_a_script_exchanges_values_without_types()
     {
         await workshop.WithPackagesAsync();
@@ -189,6 +195,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
 
     /// <summary>A script is compiled for native AOT, which turns the reflection of JSON off.</summary>
     [Fact]
+    [Full]
     public async Task Package_in_a_script_registers_a_type_or_names_the_missing_line()
     {
         await workshop.WithPackagesAsync();
@@ -204,6 +211,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
 
     /// <summary>The clone has the last commit, without history or tags.</summary>
     [Fact]
+    [Full]
     public async Task Project_reference_to_a_clone_sends_by_tag()
     {
         Skipping.Unless(Path.Exists(Path.Combine(Build.Checkout, ".git")), "These sources are not in a git repository, so nothing can be cloned.");
@@ -222,7 +230,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         var packages = Directory.GetFiles(workshop.Packages, "*.nupkg");
         Assert.Equal(14, packages.Count(static package => !ToolOfOnePlatform().IsMatch(package)));
         Assert.All(packages, CheckDescription);
-        Assert.Matches(@"^0\.7\.\d{10}(\.\d+)?$", workshop.Version);
+        Assert.Matches(@"^0\.8\.\d{10}(\.\d+)?$", workshop.Version);
         Assert.All(packages, package => Assert.EndsWith($".{workshop.Version}.nupkg", package, StringComparison.Ordinal));
     }
 

@@ -7,6 +7,7 @@ namespace Gossip.Packages.Tests;
 
 /// <summary>Runs programs that are published for <c>win-x64</c> under Wine, so that the code for Windows runs, with its rules for open files.</summary>
 [Long]
+[Full]
 public sealed class WineTests(Wine wine) : IClassFixture<Wine>
 {
     [Fact]

@@ -23,11 +23,12 @@ public sealed partial class WorkflowTests
     public void Workflows_test_only_through_the_stages_and_a_release_needs_all()
     {
         Assert.All(Directory.GetFiles(Folder), static workflow => Assert.DoesNotMatch("dotnet (test|run|build|format)", File.ReadAllText(workflow)));
-        Assert.Matches(@"(?s)build:\s+needs: version\s+uses: \S+/build\.yml.*push:\s+needs: \[build,", File.ReadAllText(Path.Combine(Folder, "publish.yml")));
+        Assert.Matches(@"(?s)full:\s+needs: version\s+uses: \S+/nightly\.yml.*push:\s+needs: \[full,", File.ReadAllText(Path.Combine(Folder, "publish.yml")));
+        Assert.Matches(@"uses: \S+/build\.yml", File.ReadAllText(Path.Combine(Folder, "nightly.yml")));
     }
 
     [Theory]
-    [InlineData("all_stages", "build.yml")]
+    [InlineData("change_stages", "build.yml")]
     [InlineData("further_stages", "build.yml", "nightly.yml")]
     public void Each_stage_runs_on_Linux(string list, params string[] workflows)
     {

@@ -27,6 +27,7 @@ public class ReleasedSamplesTests
     [InlineData("e6051433")]
     [InlineData("b48185ed")]
     [InlineData("5d15f8a9")]
+    [InlineData("89310ef3")]
     public async Task Samples_of_the_released_version_compile_with_this_library(string commit)
     {
         var files = await ReadAsync(commit);

@@ -32,6 +32,7 @@ public sealed class DrawnValueTests : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
+    [Full]
     public async Task Grains_of_three_versions_return_what_each_version_has_stored()
     {
         var silo05 = await ReleasedSource.BuildAsync("b48185ed", "Gossip.SiloProgram");

@@ -19,6 +19,7 @@ public sealed class MixedClusterTests
     private const string ReleasedWithNames = "e6051433"; // version 0.4
     private const string ReleasedWithForms = "b48185ed"; // version 0.5
     private const string ReleasedWithLifelines = "5d15f8a9"; // version 0.6
+    private const string LastReleased = "89310ef3"; // version 0.7
     private const string ReleasedTag = "released";
     private const string OurTag = "ours";
     private const int Voters = 3;
@@ -32,6 +33,7 @@ public sealed class MixedClusterTests
     private sealed record Answer(string Text);
 
     [Fact]
+    [Full]
     public async Task Released_and_current_nodes_share_messages_topics_and_the_table()
     {
         var assembly = await ReleasedSource.BuildAsync(Released);
@@ -58,11 +60,12 @@ public sealed class MixedClusterTests
     }
 
     [Theory]
-    [InlineData(ReleasedWithStore)]
-    [InlineData(ReleasedWithShares)]
-    [InlineData(ReleasedWithNames)]
-    [InlineData(ReleasedWithForms)]
-    [InlineData(ReleasedWithLifelines)]
+    [FullData(ReleasedWithStore)]
+    [FullData(ReleasedWithShares)]
+    [FullData(ReleasedWithNames)]
+    [FullData(ReleasedWithForms)]
+    [FullData(ReleasedWithLifelines)]
+    [InlineData(LastReleased)]
     public async Task Released_nodes_share_locks_and_the_store_and_are_replaced_one_by_one(string commit)
     {
         var (assembly, key) = (await ReleasedSource.BuildAsync(commit), GossipKeys.Generate());
@@ -103,12 +106,13 @@ public sealed class MixedClusterTests
     }
 
     [Theory]
-    [InlineData(Released, false)]
-    [InlineData(ReleasedWithStore, true)]
-    [InlineData(ReleasedWithShares, true)]
-    [InlineData(ReleasedWithNames, true)]
-    [InlineData(ReleasedWithForms, true)]
-    [InlineData(ReleasedWithLifelines, true)]
+    [FullData(Released, false)]
+    [FullData(ReleasedWithStore, true)]
+    [FullData(ReleasedWithShares, true)]
+    [FullData(ReleasedWithNames, true)]
+    [FullData(ReleasedWithForms, true)]
+    [FullData(ReleasedWithLifelines, true)]
+    [InlineData(LastReleased, true)]
     public async Task Released_client_that_has_only_joined_answers_in_the_format_it_announced(string commit, bool hasLanes)
     {
         var assembly = await ReleasedSource.BuildAsync(commit);
@@ -124,9 +128,10 @@ public sealed class MixedClusterTests
 
     /// <summary>Version 0.4 is the control: it reads the MessagePack, whose times are in UTC.</summary>
     [Theory]
-    [InlineData(ReleasedWithNames, DateTimeKind.Utc)]
-    [InlineData(ReleasedWithForms, DateTimeKind.Unspecified)]
-    [InlineData(ReleasedWithLifelines, DateTimeKind.Unspecified)]
+    [FullData(ReleasedWithNames, DateTimeKind.Utc)]
+    [FullData(ReleasedWithForms, DateTimeKind.Unspecified)]
+    [FullData(ReleasedWithLifelines, DateTimeKind.Unspecified)]
+    [InlineData(LastReleased, DateTimeKind.Unspecified)]
     public async Task Request_and_reply_keep_the_form_of_Orleans_from_0_5_on(string commit, DateTimeKind expected)
     {
         var assembly = await ReleasedSource.BuildAsync(commit);
@@ -142,6 +147,7 @@ public sealed class MixedClusterTests
     }
 
     [Fact]
+    [Full]
     public async Task Voters_evict_as_0_3_does_until_its_last_one_has_stopped()
     {
         await using var cluster = new LocalCluster();
@@ -171,9 +177,10 @@ public sealed class MixedClusterTests
 
     /// <summary>The first cluster is the control. They run side by side, because each mostly waits for its list.</summary>
     [Theory]
-    [InlineData(ReleasedWithNames)]
-    [InlineData(ReleasedWithForms)]
-    [InlineData(ReleasedWithLifelines)]
+    [FullData(ReleasedWithNames)]
+    [FullData(ReleasedWithForms)]
+    [FullData(ReleasedWithLifelines)]
+    [InlineData(LastReleased)]
     public async Task Released_and_current_listed_nodes_heal_together_with_their_store(string commit)
     {
         var old = await ReleasedSource.BuildAsync(commit);
@@ -198,6 +205,7 @@ public sealed class MixedClusterTests
     }
 
     [Fact]
+    [Full]
     public async Task Released_node_follows_the_fallback_from_UDP() =>
         await NetworkNamespace.RunAsync(typeof(MixedClusterTests), nameof(Behind_a_firewall), argument: await ReleasedSource.BuildAsync(Released));
 
