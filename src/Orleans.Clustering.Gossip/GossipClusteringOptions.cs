@@ -12,7 +12,7 @@ namespace Orleans.Clustering.Gossip;
 /// <remarks>
 /// Options are read from three sources, and later ones override earlier ones. First come the configuration section <c>Gossip</c> and any code that
 /// configures <see cref="GossipOptions"/> on the host. Next is the section <c>Orleans:Clustering</c>, unless it selects another provider. Last is
-/// the code that configures the silo or client.
+/// the code that configures the silo or client. Lists, such as the seeds and the keys, get the entries of all sources, in that order.
 /// </remarks>
 public sealed class GossipClusteringOptions : GossipOptions
 {
@@ -99,7 +99,7 @@ public sealed class GossipClusteringOptions : GossipOptions
     /// <summary>Beside another provider: the gossip port that the application has set, or 0. Other silos probably have it too.</summary>
     internal int ConfiguredPort { get; set; }
 
-    /// <summary>Whether the silo has voters only because a program for version 0.4 may need them; see <see cref="TableChoice.IsImplied"/>.</summary>
+    /// <summary>Whether the silo has voters only because a program for version 0.4 may need them; see <see cref="TableMode.IsImplied"/>.</summary>
     internal bool HasImpliedVoters { get; set; }
 
     /// <summary>An option for which it matters whether it was set. .NET's configuration binder reads each property without a key, and writes it back.</summary>

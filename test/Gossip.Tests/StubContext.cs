@@ -30,6 +30,8 @@ internal class StubContext : INodeContext, INodeHooks
 
     public virtual bool SpreadsFacts => true;
 
+    public JoinResult? LastFailedJoin => null;
+
     public ulong ClusterHash { get; init; } = 0xC1;
 
     public ITransport Transport => (ITransport)this;

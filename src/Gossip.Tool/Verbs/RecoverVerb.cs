@@ -10,6 +10,8 @@ internal static class RecoverVerb
 {
     private const int RetryMilliseconds = 200;
 
+    private const string RunAgain = "The recovery is not complete. Make sure that a surviving member runs and may vote, and then run this command again.";
+
     public static Command Create()
     {
         var locksOption = TableVerb.LocksOption();
@@ -30,7 +32,7 @@ internal static class RecoverVerb
         var client = isConfirmed ? await call.OwnNodes.GetNodeAsync(call.Token) : await call.JoinForTableAsync();
         if (await HasStoreAsync(call, client))
         {
-            return isConfirmed ? await RecoverAsync(call, isLocksOnly) : await SurveyAsync(call, isLocksOnly);
+            return isConfirmed ? await RecoverOrAdviseAsync(call, isLocksOnly) : await SurveyAsync(call, isLocksOnly);
         }
 
         if (isConfirmed)
@@ -145,6 +147,42 @@ internal static class RecoverVerb
         }
     }
 
+    /// <summary>The tool's node has the only vote of a successor until a member takes it over. So an end in between needs a second recovery.</summary>
+    private static async Task<int> RecoverOrAdviseAsync(Call call, bool isLocksOnly)
+    {
+        try
+        {
+            return await RecoverAsync(call, isLocksOnly);
+        }
+        catch (OperationCanceledException)
+        {
+            call.Output.Hint(RunAgain);
+            throw;
+        }
+    }
+
+    /// <summary>Stops the tool's node, and reads through a new one.</summary>
+    private static async Task DemandHandoverAsync(Call call, GossipNode node, bool isLocksOnly, string? failure)
+    {
+        await node.StopAsync(call.Token);
+        string? error;
+        try
+        {
+            await using var witness = call.OwnNodes.CreateForShellCommand(ownTimeout: null);
+            var errors = await TableVerb.ProbeAsync(call, await witness.GetConnectedNodeAsync(call.Token), isLocksOnly);
+            error = errors.Table ?? (failure is null ? errors.LockStore : null);
+        }
+        catch (ToolException e)
+        {
+            error = e.Message;
+        }
+
+        if (error is not null)
+        {
+            throw new ToolException(ExitCode.Unavailable, $"No member has taken over the votes of the tool's node. {RunAgain} {error} {failure}".TrimEnd());
+        }
+    }
+
     private static async Task<int> RecoverAsync(Call call, bool isLocksOnly)
     {
         var node = await StartVoterAsync(call);
@@ -180,16 +218,7 @@ internal static class RecoverVerb
                 lockStore is null ? null : $"The locks and the store continue as {lockStore.Successor}.",
             }.OfType<string>());
 
-        // The recovery lasts only if a member has taken over the votes of the tool's node.
-        await node.StopAsync(call.Token);
-        await using var witness = call.OwnNodes.CreateForShellCommand(ownTimeout: null);
-        var errors = await TableVerb.ProbeAsync(call, await witness.GetConnectedNodeAsync(call.Token), isLocksOnly);
-        if ((errors.Table ?? (failure is null ? errors.LockStore : null)) is { } error)
-        {
-            throw new ToolException(
-                ExitCode.Unavailable, $"No member has taken over the votes of the tool's node. Start a node that may vote. {error} {failure}".TrimEnd());
-        }
-
+        await DemandHandoverAsync(call, node, isLocksOnly, failure);
         return failure is null ? ExitCode.Success : throw new ToolException(ExitCode.Failed, failure);
     }
 

@@ -28,7 +28,7 @@ internal enum EngineEventKind
     /// <summary>Another process uses this node's identity at another address.</summary>
     IdentityConflict,
 
-    /// <summary>This node must give way to such a process. See <see cref="IdentityClaim"/>.</summary>
+    /// <summary>This node has started alone, and must yield to such a process. See <see cref="IdentityClaim"/>.</summary>
     IdentityLost,
 
     /// <summary>A new node was refused because the member table is full.</summary>

@@ -39,7 +39,7 @@ internal sealed class PacketHandler(
 
         var body = packet[PacketHeader.Size..];
         var isReadable = header.ClusterHash == context.Options.ClusterHash && context.Options.Versions.Contains(header.Version);
-        if (!isReadable || header.Sender.Id == context.Self.Id || context.Options.Claim.LostTo is not null)
+        if (!isReadable || header.Sender.Id == context.Self.Id || context.Options.Claim.IsLost)
         {
             // The sender belongs to another cluster, writes an unsupported version, or uses this node's id, or this node has lost that id. Join messages are
             // still handled, so that a refused node learns the reason.

@@ -31,8 +31,6 @@ internal sealed class GossipHealthCheck(
     /// <summary>The local health score (0 to 8) at or above which unanswered probes are probably this node's own fault.</summary>
     private const int DegradedHealthScore = 4;
 
-    private static readonly string[] KeySections = ["Gossip:EncryptionKeys", "Orleans:Clustering:EncryptionKeys"];
-
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         if (node.State != GossipNodeState.Running || node.RuntimeOrNull is not { } runtime)
@@ -56,6 +54,11 @@ internal sealed class GossipHealthCheck(
         if (ConfiguredKeys.FindProblem(node.Keys.Ring, ReadConfiguredKeys()) is { } problem)
         {
             result = new HealthCheckResult(status, $"{result.Description} {problem}", result.Exception, result.Data);
+        }
+
+        if (node.SlowFlush is { } flush)
+        {
+            result = new HealthCheckResult(status, $"{result.Description} {SlowFlushes.Describe(flush)}", result.Exception, result.Data);
         }
 
         if (node.Messages.HostLink.Unreached is [_, ..] silos)
@@ -92,7 +95,7 @@ internal sealed class GossipHealthCheck(
 
     private static string DescribeUnreached(IReadOnlyList<string> silos, NodeRuntime runtime) =>
         $"Messages do not reach these silos, which Orleans lists as active: {string.Join(", ", silos)}. "
-        + $"Check that they run gossip with the same key, and that their gossip port is open for TCP and UDP. {runtime.Seeds.LastFailure}".TrimEnd();
+        + $"Check that they run gossip with the same key, and that their gossip port is open for TCP and UDP. {runtime.Seeds.LastFailure?.Error?.Message}".TrimEnd();
 
     private static (TableRivalry? Rivalry, RegisterRole Role) FindRivalry(ClusterView view) =>
         (Rivalries.FindInside(view, NodeTable.Role) ?? Rivalries.FindOutside(view)) is { } tables
@@ -126,7 +129,7 @@ internal sealed class GossipHealthCheck(
 
     /// <summary>Reads the configuration as well as the options, because a reload does not change the node's options.</summary>
     private string[] ReadConfiguredKeys() => configuration is { } current
-        ? [.. node.Options.EncryptionKeys, .. KeySections.SelectMany(path => TextValue.SplitList(current.GetSection(path), commasOnly: true))]
+        ? [.. node.Options.EncryptionKeys, .. KeySource.Sections.SelectMany(path => TextValue.SplitList(current.GetSection(path), commasOnly: true))]
         : [.. node.Options.EncryptionKeys];
 
     private HealthCheckResult ReportNoQuorum(HealthCheckContext context, TableStatus status, string description, Dictionary<string, object> data) =>

@@ -211,6 +211,7 @@ public static class GossipServiceCollectionExtensions
             node.OtherNamesSeen = (peer, names) => split.OnOtherNames(node, peer, names);
         }
 
+        KeySource.Log(node, provider.GetService<IConfiguration>());
         provider.GetRequiredService<SiloHost>().Warn(node);
         node.Messages.Service.Hosted.Host = provider.GetService<IMessageHost>();
         foreach (var handler in provider.GetServices<ScopedHandler>().DistinctBy(static handler => handler.Identity))

@@ -279,7 +279,6 @@ public sealed partial class GossipNode
         runtime.Add(Messages.Service, Topics, Streams.Service, new LifelineService(_context, Messages.Service.Silos, Messages.HostLink.OnDeathNotice));
         _context.Attach(runtime);
         TablePresence? presence = null;
-        Claimant? claimant = null;
         if (_options.Table is { } table)
         {
             var list = runtime.AllNodes is { } seeds ? new NodeListReader(_context, seeds, _options.Machine?.PortCheck ?? Vacancies.ConnectAsync) : null;
@@ -306,11 +305,12 @@ public sealed partial class GossipNode
 
             if (settings.OffersVote || directory is not null)
             {
-                claimant = new CopyGuard(directory?.Own, place, TableOrNull.Agreement).CreateClaimant(hasFixedSeeds: !NodeSetup.AddressMayChange(_options));
+                var claim = new DirectoryClaim(directory?.Own, TableOrNull.Agreement);
+                runtime.OpenClaim(claim.ReadGrounds(place, hasFixedSeeds: !NodeSetup.AddressMayChange(_options)), claim.Yield);
             }
         }
 
-        await runtime.StartAsync(NodeSetup.GetInitialFacts(_options, runtime.Identity.Name, directory), claimant, cancellationToken).ConfigureAwait(false);
+        await runtime.StartAsync(NodeSetup.GetInitialFacts(_options, runtime.Identity.Name, directory), cancellationToken).ConfigureAwait(false);
         await (presence?.PublishAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         var bound = _options.WebOnly ? "the web only" : runtime.Transport.LocalEndpoint.ToString();
         GossipLog.Started(Logger, Instance, bound, plan.Advertised.ToString(), _options.ClusterName);

@@ -104,6 +104,9 @@ public sealed partial class GossipNode
     /// <summary>The error that keeps the node from writing to its data directory at present, or null.</summary>
     internal Exception? StoreError => TableOrNull?.Agreement.StoreError ?? CoordinationOrNull?.Host?.Agreement.StoreError;
 
+    /// <inheritdoc cref="SlowFlushes.Latest"/>
+    internal TimeSpan? SlowFlush => CoordinationOrNull?.Host?.Agreement.SlowFlush ?? TableOrNull?.Agreement.SlowFlush;
+
     private static InvalidOperationException CreateNoTableException() =>
         new("This node has no table, which the store and locks need. Set GossipOptions.Table, for example to a new TableOptions, before it starts. "
             + "With Orleans and AddGossip(), set Table.InitialNodes on all silos and clients to the number of silos that first start together, such as 3.");

@@ -82,7 +82,7 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         distributor.Serve(Keys, options.AllowKeyChanges);
         _explanations = new Explanations(_context, Messages.Service);
         _explanations.Serve();
-        _activities = new Activities(_context, Messages.Service, options.Profile);
+        _activities = new Activities(_context, Messages.Service, options.Profile, () => SlowFlush);
         _activities.Serve();
         _updates = new RemoteUpdates(_context, Messages.Service);
         _updates.Serve(options.AllowUpdates, options.MaxMetadataBytes);

@@ -4,7 +4,7 @@ using Gossip.Runtime;
 namespace Gossip.Operations;
 
 /// <summary>Asks members for their current activity, and answers their requests.</summary>
-internal sealed class Activities(NodeContext node, MessagingService messages, GossipProfile profile)
+internal sealed class Activities(NodeContext node, MessagingService messages, GossipProfile profile, Func<TimeSpan?> getSlowFlush)
 {
     /// <summary>The reserved message type number for an activity request.</summary>
     private const int ActivityMessageType = 33;
@@ -41,6 +41,7 @@ internal sealed class Activities(NodeContext node, MessagingService messages, Go
             RoundTrip = runtime.Probes.RoundTrip,
             Time = node.TimeProvider.GetUtcNow(),
             Profile = profile,
+            SlowFlush = getSlowFlush(),
         };
     }
 }

@@ -42,6 +42,9 @@ public sealed partial record NodeActivity
     /// <summary>The node's <see cref="GossipOptions.Profile"/>, or null if the node's library version does not report it.</summary>
     public GossipProfile? Profile { get; init; }
 
+    /// <summary>How long a flush to the node's data directory has taken, if one took a second or more within the last 20 s. Otherwise null.</summary>
+    public TimeSpan? SlowFlush { get; init; }
+
     [Field(7, IsOptional = true)]
     private NodeId ProbedId { get => Probed ?? default; init => Probed = value.IsNone ? null : value; }
 
@@ -58,6 +61,9 @@ public sealed partial record NodeActivity
     /// <summary>One more than the profile's number, because an absent field reads as 0.</summary>
     [Field(10)]
     private int ProfileNumber { get => (int?)Profile + 1 ?? 0; init => Profile = (GossipProfile)(value - 1) is var read && Enum.IsDefined(read) ? read : null; }
+
+    [Field(11)]
+    private ulong SlowFlushTicks { get => (ulong)(SlowFlush?.Ticks ?? 0); init => SlowFlush = value is > 0 and <= long.MaxValue ? new((long)value) : null; }
 
     internal byte[] Encode() => WireEncoding.Encode(this, Write);
 

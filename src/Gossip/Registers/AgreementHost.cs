@@ -14,6 +14,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 {
     private readonly INodeContext _node;
     private readonly AgreementEngine _engine;
+    private readonly DirectoryStore? _durableStore;
     private readonly StoreWriter _writer;
     private readonly AgreementLinks _links;
     private readonly NoticePublisher _publisher;
@@ -42,14 +43,16 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         _directory = new PeerDirectory(role.Facts);
         _links = new AgreementLinks(node, setup.Self, setup.Format, role);
         _engine = new AgreementEngine(setup, store.Recovered ?? new Acceptor(setup.Acceptor), outbox);
+        _durableStore = store as DirectoryStore;
         _writer = new StoreWriter(store, OnStoreConditionChanged, node.TimeProvider)
         {
-            Superseded = store is DirectoryStore durable ? new SupersededCopies(node, role, durable) : null,
+            Superseded = _durableStore is null ? null : new SupersededCopies(node, role, _durableStore),
+            Flushes = new SlowFlushes(node.TimeProvider, OnSlowFlush),
         };
         _publisher = new NoticePublisher(role.Facts, node, error => AgreementLog.NoticeRefused(node.Logger, role.Name, error), _stop.Token);
         Pump = new AgreementPump(_engine, outbox, ProcessOutbox, node.TimeProvider) { Name = role.Name, Failed = OnPumpFailed };
         Router = new AgreementRouter(setup.Self, Pump, _links, _writer, extension);
-        Calls = new RegisterCalls(role, _engine, setup, Pump, node.ThreadTime);
+        Calls = new RegisterCalls(role, _engine, setup, Pump, node);
         Succession = new SuccessionWaiters(Pump, ReadView);
         store.BackgroundFailed = () => Pump.Post((_, _) => _writer.Repair());
         metrics.Add(this);
@@ -93,6 +96,9 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     /// <summary>The error that keeps this node from writing to its store at present, or null.</summary>
     public Exception? StoreError { get; private set; }
 
+    /// <inheritdoc cref="SlowFlushes.Latest"/>
+    public TimeSpan? SlowFlush => _writer.Flushes?.Latest;
+
     /// <summary>The number of times that this node became the coordinator.</summary>
     public long Elections => _elections.Value;
 
@@ -102,6 +108,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 
     public void Start()
     {
+        _durableStore?.CountOpening();
         Pump.Start();
         OnViewChanged(_node.View);
     }
@@ -227,7 +234,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     private TableStatus CreateStatus(AgreementEngine engine, long now)
     {
         ReadView(engine, now);
-        return TableStatusReport.Create(engine, Setup, Role.Facts, _readView!, now);
+        return TableStatusReport.Create(engine, Setup, Role.Facts, _readView!, _node.LastFailedJoin, now);
     }
 
     private ValueTask<ClientResult> CallAsync(bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken token) =>
@@ -287,6 +294,8 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
             _mayStop?.TrySetResult();
         }
     }
+
+    private void OnSlowFlush(TimeSpan duration) => AgreementLog.FlushIsSlow(_node.Logger, SlowFlushes.Describe(duration), _durableStore?.Path);
 
     private void OnPumpFailed(Exception error)
     {

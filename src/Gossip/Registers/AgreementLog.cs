@@ -229,4 +229,7 @@ internal static partial class AgreementLog
         "The seeds must list all nodes, but lack this one ({Address}). It stops voting and writing, and loses its locks, until it is listed. Stop it, or have "
         + "the platform list it even while it is not ready (publishNotReadyAddresses on Kubernetes).")]
     public static partial void Unlisted(ILogger logger, string address);
+
+    [LoggerMessage(117, LogLevel.Warning, "{Problem} The directory is '{Directory}'.")]
+    public static partial void FlushIsSlow(ILogger logger, string problem, string? directory);
 }

@@ -1,14 +1,15 @@
 using Gossip.Agreement;
+using Gossip.Runtime;
 
 namespace Gossip.Registers;
 
 /// <summary>Passes reads, changes and turns to a register's engine, and completes each one when the engine's output has its ticket.</summary>
-internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, AgreementSetup setup, AgreementPump pump, TimeProvider threadTime)
+internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, AgreementSetup setup, AgreementPump pump, INodeContext node)
 {
     private readonly Dictionary<long, PendingCall> _calls = [];
     private readonly Dictionary<long, Action<ClientResult>> _changeCallbacks = [];
     private readonly Dictionary<long, TurnHandle> _turns = [];
-    private readonly ResumingCallers _callers = new(threadTime, pump.RunHere);
+    private readonly ResumingCallers _callers = new(node.ThreadTime, pump.RunHere);
     private long _lastTicket;
 
     /// <summary>Makes a call that <paramref name="begin"/> passes to the engine with the time and a ticket. Throws unless the call is done.</summary>
@@ -103,5 +104,5 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
     private string Diagnose(ClientResult result) => result.WasBusy
         ? "The voters are overloaded. More changes are waiting than they can commit in time, on this node or on all nodes together, "
             + "or too many results are stored for clients that may retry. The results of inactive clients are removed after a few minutes. Try again later."
-        : TableStatusReport.DescribeUnavailability(engine, setup, pump.Now);
+        : TableStatusReport.DescribeUnavailability(engine, setup, node.LastFailedJoin, pump.Now);
 }

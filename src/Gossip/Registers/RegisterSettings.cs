@@ -52,8 +52,10 @@ internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory,
         }
 
         await (DiskDelay?.Invoke(path, isOpening: true).WaitAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
+        var isTable = path == DataDirectory; // its store opens before the node knows whether it may run
         var store = await SharingViolation.RetryAsync(
-            () => DirectoryStore.Open(path, node.Self.Id, newStoreId, new ValueFormat(format), label: Label, openToken: openingId, policy: DamagePolicy),
+            () => DirectoryStore.Open(
+                path, node.Self.Id, newStoreId, new ValueFormat(format), label: Label, openToken: openingId, policy: DamagePolicy, defersCount: isTable),
             node.TimeProvider,
             cancellationToken).ConfigureAwait(false);
         store.WriteDelay = DiskDelay is { } delay ? () => delay(path, isOpening: false) : null;
@@ -67,7 +69,7 @@ internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory,
             AgreementLog.LogCut(node.Logger, role.Name, cut);
         }
 
-        if (!store.IsSafeFromPowerLoss && path == DataDirectory) // warn only once: other stores are inside this directory
+        if (!store.IsSafeFromPowerLoss && isTable) // warn only once: other stores are inside this directory
         {
             AgreementLog.DirectoryNotFlushed(node.Logger, path);
         }

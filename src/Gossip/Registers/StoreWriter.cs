@@ -46,6 +46,9 @@ internal sealed class StoreWriter(IAcceptorStore store, Action<DiskCondition> on
     /// <summary>Saves the copies that a write would drop. Null for a store in memory.</summary>
     public SupersededCopies? Superseded { get; init; }
 
+    /// <summary>Measures the writes that replies wait for.</summary>
+    public SlowFlushes? Flushes { get; init; }
+
     public Task Closing { get; private set; } = Task.CompletedTask;
 
     /// <summary>Whether so many replies wait for the disk that the acceptor should get no further requests.</summary>
@@ -149,7 +152,7 @@ internal sealed class StoreWriter(IAcceptorStore store, Action<DiskCondition> on
             await RetryAsync(async () =>
             {
                 await (Superseded?.SaveBeforeAsync(checkpoint) ?? Task.CompletedTask).ConfigureAwait(false);
-                await store.AppendAsync(records, () => checkpoint, CancellationToken.None).ConfigureAwait(false);
+                await AppendAsync(records, checkpoint).ConfigureAwait(false);
             }).ConfigureAwait(false);
         }
 
@@ -175,6 +178,19 @@ internal sealed class StoreWriter(IAcceptorStore store, Action<DiskCondition> on
             {
                 write.OnDurable();
             }
+        }
+    }
+
+    private async ValueTask AppendAsync(List<AcceptorRecord> records, CheckpointRecord checkpoint)
+    {
+        Flushes?.OnBegun();
+        try
+        {
+            await store.AppendAsync(records, () => checkpoint, CancellationToken.None).ConfigureAwait(false);
+        }
+        finally
+        {
+            Flushes?.OnEnded();
         }
     }
 

@@ -6,7 +6,7 @@ namespace Gossip.Registers;
 internal static class TableStatusReport
 {
     /// <summary>Creates the status. Must be called on the engine's processing loop (its pump).</summary>
-    public static TableStatus Create(AgreementEngine engine, AgreementSetup setup, RegisterFacts keys, ClusterView view, long now)
+    public static TableStatus Create(AgreementEngine engine, AgreementSetup setup, RegisterFacts keys, ClusterView view, JoinResult? failedJoin, long now)
     {
         var acceptors = engine.Configuration?.Acceptors ?? [];
         var hasProblem = acceptors.IsEmpty || acceptors.Any(voter => engine.DiagnoseVoter(voter, now).State != TableVoterState.Serving);
@@ -18,15 +18,34 @@ internal static class TableStatusReport
             IsVoter = engine.IsVoter,
             IsCoordinator = engine.IsLeading,
             KnownVersion = keys.HeightStep == 1 ? KnownVersion(engine, keys, view) : null, // otherwise gossip tells it only roughly
-            Diagnosis = hasProblem ? DescribeUnavailability(engine, setup, now) : engine.DescribeOwnTrouble(),
+            Diagnosis = hasProblem ? DescribeUnavailability(engine, setup, failedJoin, now) : engine.DescribeOwnTrouble(),
             IsWaitingForNodes = hasProblem && WaitsForNodes(engine, setup, now),
             IsUnheardOf = IsUnheardOf(engine, setup),
             IsPreparing = engine.AwaitsCopy,
         };
     }
 
-    /// <summary>Says why calls fail.</summary>
-    public static string DescribeUnavailability(AgreementEngine engine, AgreementSetup setup, long now)
+    /// <summary>Says why calls fail. To a node whose joins fail, the members look absent, so the reason for that comes first.</summary>
+    public static string DescribeUnavailability(AgreementEngine engine, AgreementSetup setup, JoinResult? failedJoin, long now)
+    {
+        var isAlone = !engine.Peers.Values.Any(static peer => peer.IsPresent);
+        if (failedJoin?.Error is not { } error || (!isAlone && engine.Configuration is not null))
+        {
+            return DescribeVoters(engine, setup, now);
+        }
+
+        var join = $"This node's last join has failed: {error.Message.TrimEnd('.')}.";
+        var isRefused = failedJoin.Failure is JoinFailure.KeyMismatch or JoinFailure.ClusterMismatch or JoinFailure.VersionMismatch or JoinFailure.TokenRefused;
+        if (!isRefused)
+        {
+            return $"{DescribeVoters(engine, setup, now)} {join}";
+        }
+
+        var isOnlyCause = isAlone && engine.Configuration is null;
+        return isOnlyCause ? $"This node knows no {setup.Name}, and no member. {join}" : $"{join} Mend that first. {DescribeVoters(engine, setup, now)}";
+    }
+
+    private static string DescribeVoters(AgreementEngine engine, AgreementSetup setup, long now)
     {
         const string addresses = "A client must reach the addresses that the members advertise. "
             + "Behind published ports or NAT, set AdvertiseAddress on each member to its published address and port. "

@@ -28,6 +28,9 @@ internal interface INodeContext
     /// <summary>Whether members receive what this node announces by gossip. False for a client.</summary>
     bool SpreadsFacts { get; }
 
+    /// <inheritdoc cref="SeedRetry.LastFailure"/>
+    JoinResult? LastFailedJoin { get; }
+
     ulong ClusterHash { get; }
 
     ITransport Transport { get; }

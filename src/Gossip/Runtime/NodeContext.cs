@@ -44,6 +44,8 @@ internal sealed class NodeContext : INodeContext
 
     public required bool SpreadsFacts { get; init; }
 
+    public JoinResult? LastFailedJoin => _runtime?.Seeds.LastFailure;
+
     public ulong ClusterHash => Runtime.Identity.ClusterHash;
 
     public ITransport Transport => Runtime.Transport;

@@ -62,7 +62,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     public SeedRetry Seeds { get; }
 
     /// <summary>Null for a node that cannot vote. Such a node waits alone while another process has its id.</summary>
-    public IdentityGuard? Guard { get; private set; }
+    public ClaimDriver? Claim { get; private set; }
 
     /// <summary>Called with the address and the names of a node of another cluster, after a refused join. Set before <see cref="StartAsync"/>.</summary>
     public Action<NodeEndpoint, ClusterNames>? OtherNamesSeen { get; set; }
@@ -101,15 +101,18 @@ internal sealed class NodeRuntime : IAsyncDisposable
     /// <summary>Plugs features in. Called before <see cref="StartAsync"/>.</summary>
     public void Add(params ReadOnlySpan<INodeService> services) => Services = Services.AddRange(services);
 
-    /// <summary>Starts the engine with the node's first tags and metadata, and begins to read the network.</summary>
-    public async Task StartAsync(IReadOnlyList<FactChange> facts, Claimant? claimant, CancellationToken cancellationToken)
+    /// <summary>Makes the node yield if another process has its id. Called before <see cref="StartAsync"/>.</summary>
+    /// <param name="grounds">What the node knows of its directory.</param>
+    /// <param name="yield">Called once if the node must not run. Gets the error.</param>
+    public void OpenClaim(ClaimGrounds grounds, Func<IdentityClaim, Exception> yield)
     {
-        if (claimant is not null)
-        {
-            _setup.Engine.Claim.Open(claimant.Store, claimant.Rank, SeededRandom.Mix(_setup.Engine.RandomSeed));
-            Guard = new IdentityGuard(_setup.Engine.Claim, claimant, Pump, Views, _setup.Engine.Timing, _time, _logger);
-        }
+        _setup.Engine.Claim.Open(grounds, SeededRandom.Mix(_setup.Engine.RandomSeed));
+        Claim = new ClaimDriver(_setup.Engine.Claim, yield, Pump, _setup.Engine.Timing, _time, _logger);
+    }
 
+    /// <summary>Starts the engine with the node's first tags and metadata, and begins to read the network.</summary>
+    public async Task StartAsync(IReadOnlyList<FactChange> facts, CancellationToken cancellationToken)
+    {
         await Seeds.PollProvidersAsync(cancellationToken).ConfigureAwait(false);
         Pump.Start();
         _transport.Start(new PacketSwitch(Pump, _transport, Identity, Views, _report, Services));
@@ -125,7 +128,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     /// <summary>Tries the seeds, starts the services, and keeps trying the seeds in the background.</summary>
     public async Task JoinSeedsAsync(bool seedsMustResolve, CancellationToken cancellationToken)
     {
-        var joining = Guard?.JoinAsync(Joiner, Seeds.All, cancellationToken) ?? Joiner.JoinAsync(Seeds.All, cancellationToken);
+        var joining = Claim?.JoinAsync(Joiner, Seeds.All, cancellationToken) ?? Joiner.JoinAsync(Seeds.All, cancellationToken);
         var results = await joining.ConfigureAwait(false);
         if (seedsMustResolve && results.Count > 0 && results.All(static result => result.Failure == JoinFailure.Unresolvable))
         {
@@ -254,7 +257,11 @@ internal sealed class NodeRuntime : IAsyncDisposable
             GossipLog.VersionChanged(_logger, engine.Version, Identity.Versions);
         }
 
-        Guard?.OnViewChanged(engine);
+        if (engine.Table.PresentCount > 1)
+        {
+            _setup.Engine.Claim.OnTakingPart();
+        }
+
         var view = ViewBuilder.Build(engine.Table, Views.Current.Version + 1);
         Views.Publish(view);
         _report.Members.OnViewChanged(view);
@@ -309,9 +316,9 @@ internal sealed class NodeRuntime : IAsyncDisposable
             case EngineEventKind.LeaveSettled:
                 _leaveSettled.TrySetResult();
                 break;
-            case EngineEventKind.IdentityLost when Guard?.OnLost() is { } error:
+            case EngineEventKind.IdentityLost when Claim?.Yield() is { } error:
                 Failure = error;
-                GossipLog.GaveWay(_logger, error.Message);
+                GossipLog.Yielded(_logger, error.Message);
                 _setup.OnFailed();
                 break;
             case EngineEventKind.GenerationOutdated:

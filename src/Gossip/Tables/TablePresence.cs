@@ -61,7 +61,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
         if (!_hasHadMajority && engine.IsQuorate)
         {
             _hasHadMajority = true;
-            _runtime.Guard?.OnMajority();
+            _runtime.Claim?.OnMajority();
         }
 
         var seeds = _runtime.Seeds.Endpoints;

@@ -18,7 +18,7 @@ internal static class BesideDefaults
             && (table.LeaseTime, table.OperationTimeout) == (Defaults.LeaseTime, Defaults.OperationTimeout)
             && !options.SeedsListAllNodes && services.GetService<IServiceProviderIsService>()?.IsService(typeof(SiloStore)) != true)
         {
-            options.HasImpliedVoters = services.GetRequiredService<TableChoice>().IsImplied && CanSeedsCreateTable(options, services);
+            options.HasImpliedVoters = services.GetRequiredService<TableMode>().IsImplied && CanSeedsCreateTable(options, services);
             if (!options.HasImpliedVoters)
             {
                 options.Table = null;

@@ -11,7 +11,7 @@ internal sealed class SiloSeeds(IServiceProvider services) : ISeedProvider
 
     public async ValueTask<IReadOnlyList<string>> GetSeedsAsync(CancellationToken cancellationToken)
     {
-        if (services.GetRequiredService<TableChoice>().Search is TableSearch.Open or TableSearch.FoundOurs)
+        if (services.GetRequiredService<TableInUse>().Search is TableSearch.Open or TableSearch.FoundOurs)
         {
             return []; // Orleans' membership waits for this node
         }

@@ -3,7 +3,7 @@ using Gossip;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Ties the gossip node to the lifetime of an Orleans client. Orleans begins that lifecycle when the client has connected to a gateway.</summary>
-internal sealed class ClientNode(GossipNode node, NodeStop stop, TableChoice table, ClientMembership membership, AddressWatch addresses)
+internal sealed class ClientNode(GossipNode node, NodeStop stop, TableMode table, ClientMembership membership, AddressWatch addresses)
     : ILifecycleParticipant<IClusterClientLifecycle>, ILifecycleObserver, IDisposable
 {
     private readonly NodeStart _start = new(node, () => node.StartAsync());

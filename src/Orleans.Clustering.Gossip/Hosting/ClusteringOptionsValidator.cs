@@ -9,7 +9,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>Validates the clustering options before the node opens a socket, and reports all problems at once. Each message says what to change.</summary>
 internal class ClusteringOptionsValidator(
-    IOptions<GossipClusteringOptions> options, IOptions<ClusterOptions> cluster, IEnumerable<IValidateOptions<GossipOptions>> validators, TableChoice table)
+    IOptions<GossipClusteringOptions> options, IOptions<ClusterOptions> cluster, IEnumerable<IValidateOptions<GossipOptions>> validators, TableInUse table)
         : IConfigurationValidator
 {
     /// <summary>The time that Orleans gives a silo to join by default.</summary>
@@ -82,7 +82,7 @@ internal sealed class SiloClusteringValidator(
     IOptions<EndpointOptions> endpoints,
     IOptions<ClusterMembershipOptions> membership,
     KubernetesPod pod,
-    TableChoice table)
+    TableInUse table)
     : ClusteringOptionsValidator(options, cluster, validators, table)
 {
     public const string NoMajorityBeside = $"{nameof(GossipClusteringOptions.StopWithoutMajorityAfter)} is set, "

@@ -32,14 +32,14 @@ public static class GossipClientBuilderExtensions
             static (provider, cancellationToken) => provider.GetRequiredService<GossipNode>().StopAsync(cancellationToken));
         services.AddSingleton<ClientNode>().AddSingleton<ClientMembership>().AddSingleton<MembershipCopies>();
         services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(static provider => provider.GetRequiredService<ClientNode>());
-        services.AddOptions<GossipClusteringOptions>().PostConfigure<IEnumerable<GossipApplicationPart>, TableChoice>(ChooseRole);
+        services.AddOptions<GossipClusteringOptions>().PostConfigure<IEnumerable<GossipApplicationPart>, TableMode>(ChooseRole);
         services.AddSingleton<IConfigurationValidator, ClusteringOptionsValidator>();
         return builder;
     }
 
     /// <inheritdoc cref="AddGossip(IClientBuilder)"/>
     /// <param name="builder">The client builder.</param>
-    /// <param name="configure">Sets options in code, which override all configuration.</param>
+    /// <param name="configure">Sets options in code, which override configuration. Lists, such as the keys, keep their configured entries first.</param>
     public static IClientBuilder AddGossip(this IClientBuilder builder, Action<GossipClusteringOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(configure);
@@ -68,7 +68,7 @@ public static class GossipClientBuilderExtensions
     public static IClientBuilder UseGossipClustering(this IClientBuilder builder)
     {
         var services = builder.AddGossip().Services;
-        TableChoice.Of(services).AddOurs<IGatewayListProvider, GossipGatewayListProvider>(isRequested: true);
+        TableCalls.Of(services).AddOurs<IGatewayListProvider, GossipGatewayListProvider>(isRequested: true);
 
         // First, so that the user's own value wins.
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<GatewayOptions>>(new ConfigureOptions<GatewayOptions>(ShortenGatewayRefreshPeriod)));
@@ -77,7 +77,7 @@ public static class GossipClientBuilderExtensions
 
     /// <inheritdoc cref="UseGossipClustering(IClientBuilder)"/>
     /// <param name="builder">The client builder.</param>
-    /// <param name="configure">Sets options in code, which override all configuration.</param>
+    /// <param name="configure">Sets options in code, which override configuration. Lists, such as the keys, keep their configured entries first.</param>
     public static IClientBuilder UseGossipClustering(this IClientBuilder builder, Action<GossipClusteringOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(configure);
@@ -95,10 +95,10 @@ public static class GossipClientBuilderExtensions
         return builder;
     }
 
-    private static void ChooseRole(GossipClusteringOptions options, IEnumerable<GossipApplicationPart> parts, TableChoice choice)
+    private static void ChooseRole(GossipClusteringOptions options, IEnumerable<GossipApplicationPart> parts, TableMode mode)
     {
         (options.ClientSeedsMustResolve, options.SeedsMustResolve) = (options.SeedsMustResolve, false);
-        options.Table ??= choice.IsBeside ? null : new TableOptions();
+        options.Table ??= mode.IsBeside ? null : new TableOptions();
         options.Client |= !parts.Any(static part => part.NeedsMember);
         if (!options.Client)
         {

@@ -20,7 +20,8 @@ internal static class GossipClusteringServices
             return;
         }
 
-        services.AddGossipNode().AddSingleton<NodeStop>().AddSingleton(new TableChoice(services));
+        services.AddGossipNode().AddSingleton<NodeStop>();
+        TableCalls.Register(services);
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService, NodeStop>(static provider => provider.GetRequiredService<NodeStop>())); // stops last
         services.Insert(0, ServiceDescriptor.Singleton<IGeneralizedCodec, GossipExceptionCodec>()); // Orleans uses the first codec that accepts a type
         services.AddSingleton(static provider => new GossipSilos(provider.GetRequiredService<GossipNode>(), provider));
@@ -67,7 +68,7 @@ internal static class GossipClusteringServices
     /// Applies the host's post-configuration of <see cref="GossipOptions"/> to the clustering options. The process has only one gossip node, so all
     /// configuration of <see cref="GossipOptions"/> is meant for it.
     /// </summary>
-    private sealed class PostConfigureFromHost(IEnumerable<IPostConfigureOptions<GossipOptions>> hostSetups, TableChoice table, IServiceProvider services)
+    private sealed class PostConfigureFromHost(IEnumerable<IPostConfigureOptions<GossipOptions>> hostSetups, TableMode table, IServiceProvider services)
         : IPostConfigureOptions<GossipClusteringOptions>
     {
         public void PostConfigure(string? name, GossipClusteringOptions options)

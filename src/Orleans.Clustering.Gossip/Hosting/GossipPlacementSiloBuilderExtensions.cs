@@ -33,7 +33,7 @@ public static class GossipPlacementSiloBuilderExtensions
         services.AddSingleton(Create<Placer>);
         services.Replace(ServiceDescriptor.Singleton(static provider => new PlacementDirectorResolver(new NarrowedDirectors(provider))));
         AddObservers(services);
-        services.AddSingleton(provider => new SiloSetup(services, provider)).AddSingleton<GrainClasses>();
+        services.AddSingleton(provider => new SiloServices(services, provider)).AddSingleton<GrainClasses>();
         services.AddSingleton<StateInspector>().AddSingleton<SiloManifests>();
         ShapePublisher.Register(services);
         AddressCaches.Register(services);

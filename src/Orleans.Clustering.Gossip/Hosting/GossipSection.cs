@@ -19,7 +19,7 @@ internal static partial class GossipSection
         GossipConfiguration.Bind(options.GetType(), section, static () => null, reader => GossipProviderBuilder.ReadOwnOptions(reader, options));
 
         // Validation would refuse the option, but a silo of 0.5 starts with this key.
-        if (options.StopWithoutMajorityAfter is not null && services.GetRequiredService<TableChoice>().IsBeside)
+        if (options.StopWithoutMajorityAfter is not null && services.GetRequiredService<TableMode>().IsBeside)
         {
             options.StopWithoutMajorityAfter = null;
             LogNoMajority(services.GetRequiredService<ILogger<GossipClusteringOptions>>());

@@ -20,8 +20,7 @@ internal static class HostNode
     private static void GiveToSilo(HostBuilderContext host, IServiceCollection services)
     {
         var hasSilo = services.Any(static service => service.ServiceType == typeof(Silo));
-        var hasSiloNode = services.Any(static service => service.ServiceType == typeof(SiloNode));
-        if (!hasSilo || hasSiloNode || Preview<GossipOptions>(host, services) is not { } options)
+        if (!hasSilo || SiloFeatures.AreAdded(services) || Preview<GossipOptions>(host, services) is not { } options)
         {
             return;
         }

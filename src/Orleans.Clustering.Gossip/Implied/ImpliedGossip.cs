@@ -6,7 +6,7 @@ using Orleans.Configuration;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Registers the services of a silo whose calls leave the table open; see <see cref="TableChoice.IsImplied"/>.</summary>
+/// <summary>Registers the services of a silo whose calls leave the table open; see <see cref="TableMode.IsImplied"/>.</summary>
 internal static class ImpliedGossip
 {
     /// <summary>The service key of the provider that was registered before the call.</summary>
@@ -14,13 +14,13 @@ internal static class ImpliedGossip
 
     public static void Register(IServiceCollection services)
     {
-        var choice = TableChoice.Of(services);
-        choice.IsImplied = true;
+        var calls = TableCalls.Of(services);
+        calls.IsImplied = true;
         services.PostConfigure<HealthCheckServiceOptions>(ImpliedVotersHealthCheck.WrapNodeCheck);
         var other = services.LastOrDefault(static service => !service.IsKeyedService && service.ServiceType == typeof(IMembershipTable));
         if (other is null)
         {
-            choice.AddOurs<IMembershipTable, GossipMembershipTable>(isRequested: false);
+            calls.AddOurs<IMembershipTable, GossipMembershipTable>(isRequested: false);
             return;
         }
 
@@ -37,14 +37,14 @@ internal static class ImpliedGossip
             return getOther();
         }
 
-        services.GetRequiredService<TableChoice>().Search = TableSearch.Open;
+        services.GetRequiredService<TableInUse>().Search = TableSearch.Open;
         return new InheritedTable(ActivatorUtilities.CreateInstance<TableFinder>(services, getOther));
     }
 
     /// <summary>Whether silos of 0.4 could form a cluster with these options. They took no seeds from Orleans.</summary>
     private static bool MayRunOnOurTable(IServiceProvider services)
     {
-        if (!services.GetRequiredService<TableChoice>().IsImplied)
+        if (!services.GetRequiredService<TableMode>().IsImplied)
         {
             return false;
         }

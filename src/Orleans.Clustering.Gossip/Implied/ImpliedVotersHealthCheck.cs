@@ -39,7 +39,7 @@ internal sealed class ImpliedVotersHealthCheck(IHealthCheck nodeCheck, GossipNod
     private static IHealthCheck Wrap(IHealthCheck nodeCheck, IServiceProvider services)
     {
         var options = services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value;
-        var applies = options is { HasImpliedVoters: true, Table: not null } && services.GetRequiredService<TableChoice>().IsBeside;
+        var applies = options is { HasImpliedVoters: true, Table: not null } && services.GetRequiredService<TableInUse>().IsBeside;
         return applies ? new ImpliedVotersHealthCheck(nodeCheck, services.GetRequiredService<GossipNode>()) : nodeCheck;
     }
 }

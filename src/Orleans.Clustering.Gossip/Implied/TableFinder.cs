@@ -10,7 +10,7 @@ internal sealed partial class TableFinder(
     Func<IMembershipTable> getOther,
     SiloNode silo,
     SplitGuard guard,
-    TableChoice choice,
+    TableInUse inUse,
     IOptions<GossipClusteringOptions> options,
     IServiceProvider services,
     ILogger<TableFinder> logger)
@@ -25,14 +25,14 @@ internal sealed partial class TableFinder(
         var otherRows = await ReadOtherAsync(other).ConfigureAwait(false);
         if (await RunsOnOursAsync(otherRows).ConfigureAwait(false))
         {
-            choice.Search = TableSearch.FoundOurs;
+            inUse.Search = TableSearch.FoundOurs;
             LogKeptOurs();
             var ours = ActivatorUtilities.CreateInstance<GossipMembershipTable>(services);
             await ours.InitializeMembershipTable(tryInitTableVersion: true).ConfigureAwait(false);
             return ours;
         }
 
-        choice.Search = TableSearch.FoundOther;
+        inUse.Search = TableSearch.FoundOther;
         if (options.Value.StopWithoutMajorityAfter is not null)
         {
             throw new OrleansConfigurationException(SiloClusteringValidator.NoMajorityBeside);

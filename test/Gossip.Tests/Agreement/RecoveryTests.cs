@@ -261,7 +261,7 @@ public sealed class RecoveryTests
 
         client.Engine.OnPeers(_cluster.Now, [client.Heard[0] with { Notice = null }]);
 
-        Assert.Contains("reaches no member", TableStatusReport.DescribeUnavailability(client.Engine, client.Setup, _cluster.Now), StringComparison.Ordinal);
+        Assert.Contains("reaches no member", TableStatusReport.DescribeUnavailability(client.Engine, client.Setup, failedJoin: null, _cluster.Now), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using Gossip.Agreement;
+
 namespace Gossip.World;
 
 /// <summary>Two processes with one identity: copied machines, a NodeId that is set twice, and a volume that moves, which only looks so.</summary>
@@ -87,6 +89,24 @@ internal static class Copies
         }
     }
 
+    /// <summary>The old machine reaches the other members, but not the new one. So nothing proves a copy, and each start fails after a minute.</summary>
+    public static async Task RefuseWithoutProofAsync(Deployment cluster)
+    {
+        var moved = cluster[2];
+        await cluster.StopAsync(moved);
+        var old = cluster.MoveDirectory(moved);
+        await cluster.StartAsync(moved);
+        await DemandVoteAsync(cluster, moved);
+        var openings = StoreDirectory.PeekIdentity(old.Disk!.Folder)!.OpenCount;
+        var cut = cluster.Faults.CutAsync([old.Machine], [moved.Machine], 90);
+
+        var process = cluster.StartTwin(old);
+        await cut;
+
+        await DemandRefusedAsync(cluster, process, old.Disk.Folder);
+        Demand(StoreDirectory.PeekIdentity(old.Disk.Folder)!.OpenCount == openings, "the refused start counts as an opening");
+    }
+
     /// <summary>A platform starts the new process of a node before it stops the old one.</summary>
     public static async Task SurgeAsync(Deployment cluster)
     {
@@ -99,6 +119,23 @@ internal static class Copies
         await cluster.StopAsync(old);
         cluster.Instances[2] = successor;
         await DemandVoteAsync(cluster, successor);
+    }
+
+    /// <summary>Each successor has an empty directory, and tries its seeds while its predecessor hands over its vote.</summary>
+    public static async Task SurgeBesideLeavingAsync(Deployment cluster)
+    {
+        for (var index = 0; index < cluster.Instances.Count; index++)
+        {
+            var old = cluster[index];
+            var nodeId = old.Node.Options.NodeId;
+            var successor = cluster.CreateMachine(hasDisk: true);
+            var stopping = cluster.StopAsync(old);
+            await cluster.World.PassAsync(cluster.World.Between(0.01, 0.1));
+            cluster.StartTwin(successor, nodeId);
+            await stopping;
+            cluster.Instances[index] = successor;
+            await DemandVoteAsync(cluster, successor);
+        }
     }
 
     /// <summary>Two new nodes with one NodeId start at the same moment, and list each other. One must run.</summary>
@@ -144,7 +181,7 @@ internal static class Copies
         await cluster.CrashAsync(copy);
     }
 
-    private static bool IsAliveForAll(Deployment cluster, Instance original) => cluster.Wanted.TrueForAll(member =>
+    public static bool IsAliveForAll(Deployment cluster, Instance original) => cluster.Wanted.TrueForAll(member =>
         member.Process is { IsRunning: true, Time.IsPaused: false } && member.Node.View.Find(original.Node.Id) is { State: MemberState.Alive } seen
         && seen.Instance == original.Node.Instance);
 

@@ -122,6 +122,16 @@ internal sealed class Deployment
         instance.Machine = ++_lastMachine;
     }
 
+    /// <summary>Gives an instance that is down a new machine, with a copy of its disk. Returns the old machine, which the platform no longer knows.</summary>
+    public Instance MoveDirectory(Instance instance)
+    {
+        var old = new Instance(instance.Machine, instance.Disk);
+        var copy = Copy(instance);
+        instance.Machine = copy.Machine;
+        instance.Disk = copy.Disk;
+        return old;
+    }
+
     public Instance CreateMachine(bool hasDisk) => new(++_lastMachine, hasDisk ? World.CreateDisk() : null);
 
     /// <summary>Starts an instance again, unless it runs or is not wanted.</summary>

@@ -34,6 +34,7 @@ internal sealed class Events(NodeWorld world, Deployment cluster)
         () => CutAsync(isOneLink: false),
         LoseRoutesAsync,
         () => Copies.CopyAmidEventsAsync(cluster, Any),
+        () => MovedDirectories.TryAsync(cluster, Any),
         () => Task.WhenAll(Firewalls.RejectAsync(cluster, Some), cluster.CrashAndStartAsync(cluster.Wanted.FindAll(_ => Maybe), isReplaced: Maybe)))();
 
     private async Task RestartAsync(Instance instance, bool isClean, bool isReplaced, double? seconds = null)

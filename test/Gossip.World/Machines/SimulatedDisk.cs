@@ -18,6 +18,9 @@ internal sealed class SimulatedDisk(SeededRandom random)
     /// <summary>How long an existing lock store takes to open, as a large one does.</summary>
     public TimeSpan OpeningTime { get; set; }
 
+    /// <summary>How much longer than usual each write takes.</summary>
+    public TimeSpan FlushTime { get; set; }
+
     public bool IsWriting => _writing.Count > 0;
 
     public async Task WaitAsync(string store, bool isOpening, TimeProvider time, CancellationToken crashed)
@@ -29,7 +32,7 @@ internal sealed class SimulatedDisk(SeededRandom random)
         }
 
         _writing.Add(store);
-        await Task.Delay(TimeSpan.FromMilliseconds(1 + random.Next(LongestWriteMilliseconds)), time, crashed);
+        await Task.Delay(FlushTime + TimeSpan.FromMilliseconds(1 + random.Next(LongestWriteMilliseconds)), time, crashed);
         _writing.Remove(store);
     }
 

@@ -43,12 +43,12 @@ public sealed class TableFinderTests : IAsyncDisposable
         await _cluster.StopAsync(await AddAsync(0, Of04));
 
         var after04 = await AddAsync(0, Tags);
-        Assert.True(after04.Get<TableChoice>().IsOurs);
+        Assert.True(after04.Get<TableInUse>().IsOurs);
 
         await _cluster.StopAsync(after04);
         await _cluster.StopAsync(await AddAsync(0, Of05));
         var after05 = await AddAsync(0, Tags);
-        Assert.True(after05.Get<TableChoice>().IsBeside);
+        Assert.True(after05.Get<TableInUse>().IsBeside);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class TableFinderTests : IAsyncDisposable
 
         var silo = await AddAsync(0, Tags);
 
-        Assert.True(silo.Get<TableChoice>().IsBeside);
+        Assert.True(silo.Get<TableInUse>().IsBeside);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class TableFinderTests : IAsyncDisposable
 
         var silo = await AddAsync(0, static builder => Tags(Founder(builder)));
 
-        Assert.True(silo.Get<TableChoice>().IsOurs);
+        Assert.True(silo.Get<TableInUse>().IsOurs);
 
         static ISiloBuilder Founder(ISiloBuilder builder) =>
             builder.Configure<GossipClusteringOptions>(static options => options.Table!.Founding = TableFounding.Single);
@@ -127,7 +127,7 @@ public sealed class TableFinderTests : IAsyncDisposable
     {
         var silo = await AddAsync(0, static builder => Tags(builder).Configure<GossipClusteringOptions>(static options => options.UseVersion04Rules = true));
 
-        Assert.True(silo.Get<TableChoice>().IsOurs);
+        Assert.True(silo.Get<TableInUse>().IsOurs);
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Gossip.Tool;
 
-/// <summary>Examines each member: its state, versions, clock, profile and UDP.</summary>
+/// <summary>Examines each member: its state, versions, clock, disk, profile and UDP.</summary>
 internal static class MemberCheck
 {
     /// <summary>The largest clock difference that is not reported as a problem. Synchronised clocks differ by less.</summary>
@@ -31,6 +31,7 @@ internal static class MemberCheck
         var successors = Replacements.Find(members, [.. deaths.OfType<Explanation>()]);
         return members.SelectMany(member => Examine(member, successors.GetValueOrDefault(member.Id), options))
             .Concat(answers.Select(CompareClocks))
+            .Concat(answers.Select(FindSlowDisk).OfType<Finding>())
             .Concat(CompareProfiles(answers, options.Profile))
             .Concat(datagramFindings.OfType<Finding>());
     }
@@ -96,6 +97,18 @@ internal static class MemberCheck
             : new(Subject(member), Verdict.Problem, string.Create(
                 CultureInfo.InvariantCulture,
                 $"Its clock is {difference.TotalSeconds:0.0} s {direction} that of this machine. Synchronise both with NTP, for example with chrony."));
+    }
+
+    private static Finding? FindSlowDisk(Answer answer)
+    {
+        if (answer.Activity?.SlowFlush is not { } flush)
+        {
+            return null;
+        }
+
+        return new(Subject(answer.Member), Verdict.Problem, string.Create(
+            CultureInfo.InvariantCulture,
+            $"A flush to its data directory has taken {flush.TotalSeconds:0.0} s. Give the directory a faster disk, or one with less other load."));
     }
 
     private static string Subject(ClusterMember member) => $"member {member.Id.DisplayName} at {MemberHelpers.Address(member)}";

@@ -33,20 +33,26 @@ internal sealed class DirectoryStore : IAcceptorStore
     private readonly CheckpointWriter _checkpoints;
     private readonly FlushMark _mark;
     private readonly long _minLogBytes;
+    private readonly Lock _identityGate = new(); // the start counts the opening, and the writer's thread may set the mark meanwhile
     private LogFile _log;
     private FileList? _files; // null in a directory of version 1
     private long _checkpointBytes;
     private CheckpointRecord _durable; // what the files lead to
     private bool _mustReplaceLog;
 
-    private DirectoryStore(StoreDirectory directory, RecordFormat format, StoreContents contents, long minLogBytes)
+    private DirectoryStore(StoreDirectory directory, RecordFormat format, StoreContents contents, long minLogBytes, bool defersCount)
     {
         (_directory, _format, _minLogBytes) = (directory, format, minLogBytes);
         (_checkpoints, _mark) = (new CheckpointWriter(directory, format), new FlushMark(directory));
         Id = directory.Identity.Store;
         (Recovered, _files, _checkpointBytes, var log, var sequence) = contents;
         _durable = Recovered?.CreateCheckpoint() ?? CheckpointRecord.Empty;
-        directory.IncrementOpenCount();
+        OpenCount = directory.Identity.OpenCount + 1;
+        if (!defersCount || OpenCount == 1) // the first count also says that the store was created
+        {
+            directory.IncrementOpenCount();
+        }
+
         _log = new LogFile(directory, directory.OpenLog(log.Number), log, sequence);
     }
 
@@ -78,7 +84,7 @@ internal sealed class DirectoryStore : IAcceptorStore
     public Func<Task>? WriteDelay { get; set; }
 
     /// <summary>The number of times that this store was opened, including this time.</summary>
-    public long OpenCount => _directory.Identity.OpenCount;
+    public long OpenCount { get; }
 
     /// <summary>Whether new files survive a power failure on this file system.</summary>
     public bool IsSafeFromPowerLoss => _directory.CanFlush;
@@ -103,6 +109,7 @@ internal sealed class DirectoryStore : IAcceptorStore
     /// <param name="frameBytes">See <see cref="RecordFormat.FrameBytes"/>.</param>
     /// <param name="beforeStep">See <see cref="StoreDirectory.BeforeStep"/>.</param>
     /// <param name="policy">What to do with a damaged store. One that replaces it has <paramref name="openToken"/> as its identity.</param>
+    /// <param name="defersCount">Whether the opening counts only with <see cref="CountOpening"/>.</param>
     /// <exception cref="TableStoreException">The directory cannot be used. The message names the cause and what to do.</exception>
     public static DirectoryStore Open(
         string path,
@@ -114,7 +121,8 @@ internal sealed class DirectoryStore : IAcceptorStore
         Guid? openToken = null,
         int frameBytes = RecordFormat.UsualFrameBytes,
         Action<DiskStep>? beforeStep = null,
-        DamagePolicy policy = DamagePolicy.Refuse)
+        DamagePolicy policy = DamagePolicy.Refuse,
+        bool defersCount = false)
     {
         var directory = StoreDirectory.Open(path, node, newId, openToken ?? newId, label, policy);
         DirectoryStore? store = null;
@@ -124,7 +132,7 @@ internal sealed class DirectoryStore : IAcceptorStore
             var format = new RecordFormat(values, frameBytes);
             var recovery = new StoreRecovery(directory, format, minLogBytes);
             var contents = recovery.Run(policy, openToken ?? newId);
-            store = new DirectoryStore(directory, format, contents, minLogBytes) { Path = path, Cut = recovery.Cut, Damage = recovery.Damage };
+            store = new DirectoryStore(directory, format, contents, minLogBytes, defersCount) { Path = path, Cut = recovery.Cut, Damage = recovery.Damage };
             store.FinishOpening();
             return store;
         }
@@ -138,6 +146,30 @@ internal sealed class DirectoryStore : IAcceptorStore
             }
 
             throw directory.Unwritable(e);
+        }
+    }
+
+    /// <summary>
+    /// Stores <see cref="OpenCount"/>. Call it before the node announces that number. A start that fails earlier has cast no vote, and must not make this
+    /// copy look newer than one that has.
+    /// </summary>
+    /// <exception cref="TableStoreException">The directory cannot be written, or another process has opened it.</exception>
+    public void CountOpening()
+    {
+        try
+        {
+            lock (_identityGate)
+            {
+                if (_directory.Identity.OpenCount < OpenCount)
+                {
+                    _directory.CheckOwner();
+                    _directory.IncrementOpenCount();
+                }
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw _directory.Unwritable(e);
         }
     }
 
@@ -218,15 +250,18 @@ internal sealed class DirectoryStore : IAcceptorStore
         void Stop() => _ = cancellationToken.IsCancellationRequested ? _checkpoints.CancelAsync() : null;
     }
 
-    /// <summary>Marks the store so that it is never opened again. Call it when another copy of the store has been in use.</summary>
+    /// <summary>Marks the store so that only an operator can open it again. Call it when another copy of the store has been in use.</summary>
     public void MarkOutdated()
     {
         try
         {
             _ = _checkpoints.CancelAsync();
             _ = _checkpoints.End();
-            _directory.CheckOwner();
-            _directory.MarkOutdated();
+            lock (_identityGate)
+            {
+                _directory.CheckOwner();
+                _directory.MarkOutdated();
+            }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

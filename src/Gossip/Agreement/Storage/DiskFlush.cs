@@ -84,7 +84,7 @@ internal static partial class DiskFlush
             var error = Marshal.GetLastPInvokeError();
             return CannotOpen.Contains(error)
                 ? false
-                : throw new IOException($"The directory '{path}' cannot be flushed: {Marshal.GetPInvokeErrorMessage(error)}");
+                : throw new IOException($"The directory '{path}' cannot be flushed: {Marshal.GetPInvokeErrorMessage(error)}", error);
         }
 
         using var directory = new SafeFileHandle(descriptor, ownsHandle: true);
@@ -148,4 +148,4 @@ internal static partial class DiskFlush
 }
 
 /// <summary>The platform reported that written data did not reach the disk.</summary>
-internal sealed class DiskFlushException(int error) : IOException($"A flush to the disk failed: {Marshal.GetPInvokeErrorMessage(error)}");
+internal sealed class DiskFlushException(int error) : IOException($"A flush to the disk failed: {Marshal.GetPInvokeErrorMessage(error)}", error);

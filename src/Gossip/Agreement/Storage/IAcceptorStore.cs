@@ -35,7 +35,7 @@ internal interface IAcceptorStore : IAsyncDisposable
     /// <exception cref="TableStoreException">The checkpoint failed. No record is lost.</exception>
     void Compact(CancellationToken cancellationToken);
 
-    /// <summary>Marks the store so that it is never opened again. Call it when another copy of the store has been in use.</summary>
+    /// <summary>Marks the store so that only an operator can open it again. Call it when another copy of the store has been in use.</summary>
     /// <exception cref="TableStoreException">The mark could not be written.</exception>
     void MarkOutdated();
 }

@@ -176,7 +176,7 @@ internal sealed class StoreDirectory : IDisposable
         }
     }
 
-    /// <summary>Marks the store so that it is never opened again. Call it when another copy of the store has been in use.</summary>
+    /// <summary>Marks the store so that only an operator can open it again. Call it when another copy of the store has been in use.</summary>
     public void MarkOutdated() => WriteIdentity(Identity with { IsOutdated = true });
 
     public void SetVersion(int version)
@@ -313,13 +313,16 @@ internal sealed class StoreDirectory : IDisposable
                 $"The data directory '{path}' belongs to node {identity.Node}, but this is node {node}. Give each node its own directory.");
         }
 
-        return identity.IsOutdated
-            ? throw new TableStoreException(
+        var isOverridden = OutdatedMark.TakeOverride(path);
+        if (identity.IsOutdated && !isOverridden)
+        {
+            throw new TableStoreException(
                 TableStoreFailure.Superseded,
-                $"The data directory '{path}' is outdated: another copy of it has been in use, and has recorded votes that this copy lacks. "
-                + "Move this directory away and start the node with an empty one. The node then gets the data from the other members. "
-                + $"{DataLoss.OfDirectory}.")
-            : identity;
+                $"The data directory '{path}' is outdated: another copy of it has been in use, and may have votes that this copy lacks. "
+                + OutdatedMark.DescribeRemedy(path));
+        }
+
+        return identity with { IsOutdated = false };
     }
 
     /// <summary>Reads a file, or returns null when there is none. Other errors are thrown, because they may be temporary.</summary>
@@ -337,9 +340,7 @@ internal sealed class StoreDirectory : IDisposable
 
     public static TableStoreException Unwritable(string path, Exception inner) => new(
         TableStoreFailure.Unwritable,
-        $"The data directory '{path}' cannot be used: {inner.Message.TrimEnd('.')}. "
-        + $"Free up disk space, repair the directory, or choose another one ({nameof(TableOptions)}.{nameof(TableOptions.DataDirectory)}). "
-        + $"{DataLoss.OfDirectory}.",
+        $"The data directory '{path}' cannot be used: {inner.Message.TrimEnd('.')}. {DiskAdvice.For(path, inner)} {DataLoss.OfDirectory}.",
         inner);
 
     private static TableStoreException Damaged(string path, string file, string problem, bool isOnlyLastWrite = false) => new(

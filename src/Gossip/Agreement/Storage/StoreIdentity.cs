@@ -7,7 +7,7 @@ namespace Gossip.Agreement;
 /// <param name="Store">The identity of the store, chosen at random when it was created.</param>
 /// <param name="Node">The node that created the store.</param>
 /// <param name="OpenCount">The number of times that the store has been opened. Of two copies of one store, the one with the lower number is outdated.</param>
-/// <param name="IsOutdated">Whether another copy of the store has been in use. If so, this copy must never vote again.</param>
+/// <param name="IsOutdated">Whether another copy of the store has been in use. If so, this copy must not vote; see <see cref="OutdatedMark"/>.</param>
 /// <param name="OpenToken">
 /// A random value that is written each time the store is opened. If a process later reads a different value, another process has taken over the store.
 /// </param>

@@ -9,7 +9,8 @@ internal static partial class LockLog
         510,
         LogLevel.Warning,
         "This node lost {Count} lock(s), among them '{Name}', because no majority of the voters confirmed its lease in time. "
-            + "Check the network and the voters. If this process was paused for that long, raise TableOptions.LeaseTime.")]
+            + "Look for slow disks in the voters' logs, and check the network to them. "
+            + "If this process was paused for that long, raise TableOptions.LeaseTime.")]
     public static partial void Lost(ILogger logger, int count, string name);
 
     [LoggerMessage(

@@ -8,30 +8,30 @@ namespace Gossip.Node;
 /// too, so it uses only the public API.
 /// </summary>
 /// <remarks>
-/// Up to version 0.6, a node took its first card, and Orleans the lowest address. Clients and firewalls may depend on both. So these stay, unless the
+/// Up to version 0.6, a node took its first interface, and Orleans the lowest address. Clients and firewalls may depend on both. So these stay, unless the
 /// application names an address, or no cluster can have worked with them.
 /// </remarks>
 internal sealed class AddressRule(GossipOptions options, MachineAddresses machine, IEnumerable<IPAddress> seeds)
 {
     private readonly List<IPAddress> _seeds = [.. seeds.Where(static seed => !IPAddress.IsLoopback(seed))];
 
-    /// <summary>The card that leads to the seeds, or null. A seed that is an address of this machine names its card best.</summary>
-    public Card? TowardsSeeds =>
-        _seeds.Select(machine.Find).FirstOrDefault(static card => card is not null)
-        ?? _seeds.Select(seed => machine.Find(machine.SourceFor(seed))).FirstOrDefault(static card => card is not null);
+    /// <summary>The interface that leads to the seeds, or null. A seed that is an address of this machine names its interface best.</summary>
+    public InterfaceAddress? TowardsSeeds =>
+        _seeds.Select(machine.Find).FirstOrDefault(static each => each is not null)
+        ?? _seeds.Select(seed => machine.Find(machine.SourceFor(seed))).FirstOrDefault(static each => each is not null);
 
-    public Card? FirstCard
+    public InterfaceAddress? FirstInterface
     {
         get
         {
             var prefersIpv4 = BindOf(options)?.AddressFamily == AddressFamily.InterNetwork;
-            return machine.Cards.OrderBy(card => prefersIpv4 && card.Address.AddressFamily != AddressFamily.InterNetwork).FirstOrDefault();
+            return machine.Interfaces.OrderBy(each => prefersIpv4 && each.Address.AddressFamily != AddressFamily.InterNetwork).FirstOrDefault();
         }
     }
 
-    /// <summary>The card that Orleans takes by itself.</summary>
-    private Card? LowestCard => machine.Cards.Where(static card => card.Address.AddressFamily == AddressFamily.InterNetwork)
-        .MinBy(static card => Convert.ToHexString(card.Address.GetAddressBytes()), StringComparer.Ordinal);
+    /// <summary>The interface that Orleans takes by itself.</summary>
+    private InterfaceAddress? LowestInterface => machine.Interfaces.Where(static each => each.Address.AddressFamily == AddressFamily.InterNetwork)
+        .MinBy(static each => Convert.ToHexString(each.Address.GetAddressBytes()), StringComparer.Ordinal);
 
     /// <summary>Such seeds create the table only if they advertise their listed addresses.</summary>
     private bool SeedsCreateTable => options is { SeedsListAllNodes: false, Table: { Votes: true, Founding: TableFounding.Seeds, InitialNodes: 0 } };
@@ -50,18 +50,18 @@ internal sealed class AddressRule(GossipOptions options, MachineAddresses machin
         return GossipAddress.TryParse(dialled, out var address) && !address.IsService ? address.Host : null;
     }
 
-    /// <summary>Gets the address. Null leaves the node its first card, and Orleans its own choice. Null also if no card is in the chosen network.</summary>
+    /// <summary>Gets the address. Null leaves the node its first interface, and Orleans its own choice. Null also if no interface is in the chosen network.</summary>
     /// <param name="givenToOrleans">The address that the application has given the node's silo, or null.</param>
     public IPAddress? Choose(IPAddress? givenToOrleans = null)
     {
         if (options.AdvertiseNetwork is { } text)
         {
             var isValid = IPNetwork.TryParse(text.Trim(), out var network);
-            return machine.Cards.FirstOrDefault(card => isValid && network.Contains(card.Address))?.Address;
+            return machine.Interfaces.FirstOrDefault(each => isValid && network.Contains(each.Address))?.Address;
         }
 
         var towardsSeeds = TowardsSeeds;
-        if (towardsSeeds != FirstCard)
+        if (towardsSeeds != FirstInterface)
         {
             if (towardsSeeds is not null && SeedsCreateTable && _seeds.Exists(towardsSeeds.IsNeighbourOf))
             {
@@ -74,7 +74,7 @@ internal sealed class AddressRule(GossipOptions options, MachineAddresses machin
             }
         }
 
-        return LowestCard is { IsHostBridge: true } ? FirstCard!.Address : null;
+        return LowestInterface is { IsHostBridge: true } ? FirstInterface!.Address : null;
     }
 
     private static IPAddress? BindOf(GossipOptions options) => IPEndPoint.TryParse(options.BindAddress ?? "", out var bind) ? bind.Address : null;

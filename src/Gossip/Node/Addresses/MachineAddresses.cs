@@ -4,11 +4,11 @@ using System.Net.Sockets;
 
 namespace Gossip.Node;
 
-/// <summary>An address of a network card.</summary>
+/// <summary>An address of a network interface.</summary>
 /// <param name="Address">The address.</param>
 /// <param name="PrefixLength">The length of the prefix that its direct neighbours share with it.</param>
-/// <param name="Name">The system's name for the card.</param>
-internal sealed record Card(IPAddress Address, int PrefixLength, string Name)
+/// <param name="Name">The system's name for the interface.</param>
+internal sealed record InterfaceAddress(IPAddress Address, int PrefixLength, string Name)
 {
     /// <summary>The length of the name that Docker gives the bridge of a user's network: <c>br-</c> and twelve digits.</summary>
     private const int DockerBridgeNameLength = 15;
@@ -16,7 +16,7 @@ internal sealed record Card(IPAddress Address, int PrefixLength, string Name)
     private static readonly string[] BridgePrefixes =
         ["docker", "podman", "cni", "virbr", "lxcbr", "lxdbr", "vEthernet (WSL", "vEthernet (Default Switch)", "vEthernet (nat)"];
 
-    /// <summary>Whether the card only leads to the machine's own containers or guests.</summary>
+    /// <summary>Whether the interface only leads to the machine's own containers or guests.</summary>
     public bool IsHostBridge =>
         Array.Exists(BridgePrefixes, prefix => Name.StartsWith(prefix, StringComparison.Ordinal))
         || (Name.StartsWith("br-", StringComparison.Ordinal) && Name.Length == DockerBridgeNameLength);
@@ -25,24 +25,24 @@ internal sealed record Card(IPAddress Address, int PrefixLength, string Name)
 }
 
 /// <summary>The addresses of a machine that others may be able to reach. The provider compiles this file too, so it uses only the public API.</summary>
-/// <param name="Cards">Those with a gateway come first, because the virtual cards of container engines and hypervisors have none.</param>
+/// <param name="Interfaces">Those with a gateway come first, because the virtual interfaces of container engines and hypervisors have none.</param>
 /// <param name="SourceFor">Gets the address from which the machine sends to another one, or null if it has no route there.</param>
-internal sealed record MachineAddresses(IReadOnlyList<Card> Cards, Func<IPAddress, IPAddress?> SourceFor)
+internal sealed record MachineAddresses(IReadOnlyList<InterfaceAddress> Interfaces, Func<IPAddress, IPAddress?> SourceFor)
 {
     public static MachineAddresses Read()
     {
-        var cards = NetworkInterface.GetAllNetworkInterfaces()
+        var interfaces = NetworkInterface.GetAllNetworkInterfaces()
             .Where(static nic => nic.OperationalStatus == OperationalStatus.Up && nic.NetworkInterfaceType != NetworkInterfaceType.Loopback)
             .Select(static nic => (nic.Name, Ip: nic.GetIPProperties()))
             .OrderByDescending(static nic => nic.Ip.GatewayAddresses.Any(static gateway => !IsUnspecified(gateway.Address)))
-            .SelectMany(static nic => nic.Ip.UnicastAddresses, static (nic, unicast) => new Card(unicast.Address, unicast.PrefixLength, nic.Name))
-            .Where(static card => IsReachable(card.Address));
-        return new MachineAddresses([.. cards], FindSource);
+            .SelectMany(static nic => nic.Ip.UnicastAddresses, static (nic, unicast) => new InterfaceAddress(unicast.Address, unicast.PrefixLength, nic.Name))
+            .Where(static each => IsReachable(each.Address));
+        return new MachineAddresses([.. interfaces], FindSource);
     }
 
     public static bool IsUnspecified(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
-    public Card? Find(IPAddress? address) => Cards.FirstOrDefault(card => card.Address.Equals(address));
+    public InterfaceAddress? Find(IPAddress? address) => Interfaces.FirstOrDefault(each => each.Address.Equals(address));
 
     private static bool IsReachable(IPAddress ip) =>
         !IPAddress.IsLoopback(ip)

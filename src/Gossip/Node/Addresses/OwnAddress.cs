@@ -65,7 +65,7 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
             return [chosen];
         }
 
-        List<IPAddress> all = [.. machine.Cards.Select(static card => card.Address)];
+        List<IPAddress> all = [.. machine.Interfaces.Select(static each => each.Address)];
         return options.AdvertiseNetwork is null ? all : throw new GossipAddressException(
             $"This machine has no address in AdvertiseNetwork '{options.AdvertiseNetwork}'. Its addresses are: {string.Join(", ", all)}. "
             + "Correct the option, or start the node after that network is up.");

@@ -153,7 +153,7 @@ internal static partial class GossipLog
     public static partial void KeysChanged(ILogger logger, NodeInstance member, KeyAction action, string keyId, GossipKeys keys);
 
     [LoggerMessage(49, LogLevel.Error, "The node stops. {Reason}")]
-    public static partial void GaveWay(ILogger logger, string reason);
+    public static partial void Yielded(ILogger logger, string reason);
 
     [LoggerMessage(51, LogLevel.Warning, "Member {Member} asked this node to change its keys ({Action} {KeyId}), which was refused: {Reason}")]
     public static partial void KeyChangeRefused(ILogger logger, NodeInstance member, KeyAction action, string keyId, string reason);
@@ -204,9 +204,9 @@ internal static partial class GossipLog
     [LoggerMessage(
         97,
         LogLevel.Warning,
-        "The process at {Address} has this node's identity. This node waits up to {Patience} for it to stop, and otherwise fails its start. "
+        "The process at {Address} has this node's identity. This node waits up to {Timeout} for it to stop, and otherwise fails its start. "
         + "Give each process its own NodeId, or leave it out.")]
-    public static partial void AwaitsTwin(ILogger logger, string address, TimeSpan patience);
+    public static partial void AwaitsDuplicate(ILogger logger, string address, TimeSpan timeout);
 
     [LoggerMessage(601, LogLevel.Warning, "A request from {Address} to the gossip endpoint was refused with status {Status}: {Reason}")]
     public static partial void RequestRefused(ILogger logger, string address, int status, string reason);

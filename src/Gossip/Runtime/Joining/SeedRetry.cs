@@ -52,8 +52,8 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     /// <summary>Called when <see cref="Endpoints"/> has changed.</summary>
     public Action? Resolved { get; set; }
 
-    /// <summary>Why a seed failed in the latest round of joins, or null. A refusal is preferred to silence, because it says more.</summary>
-    public string? LastFailure { get; private set; }
+    /// <summary>A seed that failed in the latest round of joins, or null. A refusal is preferred to silence, because it says more.</summary>
+    public JoinResult? LastFailure { get; private set; }
 
     /// <summary>All seeds, without duplicates.</summary>
     public IReadOnlyList<string> All => GetSeeds(includeGuessed: true);
@@ -151,7 +151,7 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     public void LogResults(IReadOnlyList<JoinResult> results, TimeSpan delay)
     {
         LastFailure = results.Where(result => !result.Succeeded && result.Failure != JoinFailure.Self && !IsGuess(result.Address))
-            .MinBy(static result => result.Failure is JoinFailure.Unreachable or JoinFailure.TimedOut)?.Error!.Message;
+            .MinBy(static result => result.Failure is JoinFailure.Unreachable or JoinFailure.TimedOut);
         foreach (var result in results.Where(static result => result.Succeeded))
         {
             GossipLog.Joined(logger, UntrustedText.Clean(result.Address));

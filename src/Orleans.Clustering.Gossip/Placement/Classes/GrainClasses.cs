@@ -4,7 +4,7 @@ using Microsoft.Extensions.Options;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Decides once for each grain class whether its grains migrate or are deactivated. Thread-safe.</summary>
-internal sealed class GrainClasses(SiloSetup setup, IOptions<GossipPlacementOptions> options)
+internal sealed class GrainClasses(SiloServices setup, IOptions<GossipPlacementOptions> options)
 {
     private readonly ConcurrentDictionary<Type, GrainClass> _known = new();
 

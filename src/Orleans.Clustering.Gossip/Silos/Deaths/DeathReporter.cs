@@ -12,7 +12,7 @@ namespace Orleans.Clustering.Gossip;
 /// judges that evidence, and the <see cref="VoteWriter"/> casts the vote.
 /// </summary>
 internal sealed partial class DeathReporter(
-    SiloNode silo, VoteWriter votes, TableChoice table, IServiceProvider services, IOptions<GossipClusteringOptions> options, ILogger<DeathReporter> logger)
+    SiloNode silo, VoteWriter votes, TableInUse table, IServiceProvider services, IOptions<GossipClusteringOptions> options, ILogger<DeathReporter> logger)
     : SiloTask
 {
     private Patience Patience => field ??= OrleansPatience.Of(options.Value, services);

@@ -10,8 +10,7 @@ namespace Orleans.Clustering.Gossip;
 /// Gives a silo the address of its pod, instead of the loopback defaults, if the silo calls <c>UseKubernetesHosting</c>. That call is recognised by the
 /// services that it adds, because this package does not reference Microsoft.Orleans.Hosting.Kubernetes.
 /// </summary>
-internal sealed class KubernetesPod(IEnumerable<IConfigureOptions<SiloOptions>> setups, TableChoice table)
-    : IPostConfigureOptions<EndpointOptions>, IPostConfigureOptions<GossipClusteringOptions>
+internal sealed class KubernetesPod(IEnumerable<IConfigureOptions<SiloOptions>> setups, TableMode table) : IPostConfigureOptions<GossipClusteringOptions>
 {
     /// <summary>The environment variable in which Orleans' Kubernetes hosting expects the pod's address.</summary>
     private const string AddressVariable = "POD_IP";
@@ -19,19 +18,13 @@ internal sealed class KubernetesPod(IEnumerable<IConfigureOptions<SiloOptions>> 
     /// <summary>Whether the silo uses Orleans' Kubernetes hosting. Beside another provider, the silo keeps the endpoints that it has without gossip.</summary>
     public bool IsHost { get; } = !table.IsBeside && setups.Any(static setup => setup.GetType().Namespace == "Orleans.Hosting.Kubernetes");
 
-    private static IPAddress? Address => IPAddress.TryParse(Environment.GetEnvironmentVariable(AddressVariable), out var address) ? address : null;
-
     /// <summary>
-    /// Sets the silo's address. The hosting package would do so too late, when Orleans has already picked an address of the machine, or loopback. An IPv6
+    /// The silo's address. The hosting package would set it too late, when Orleans has already picked an address of the machine, or loopback. An IPv6
     /// address is not used, because that package makes the silo listen only on IPv4.
     /// </summary>
-    public void PostConfigure(string? name, EndpointOptions options)
-    {
-        if (IsHost && options is { AdvertisedIPAddress: null } && Address is { AddressFamily: AddressFamily.InterNetwork } address)
-        {
-            options.AdvertisedIPAddress = address;
-        }
-    }
+    public static IPAddress? SiloAddress => Address is { AddressFamily: AddressFamily.InterNetwork } address ? address : null;
+
+    private static IPAddress? Address => IPAddress.TryParse(Environment.GetEnvironmentVariable(AddressVariable), out var address) ? address : null;
 
     /// <summary>Sets the node's address. A node that listens on all addresses advertises one that is not loopback, or fails to start.</summary>
     public void PostConfigure(string? name, GossipClusteringOptions options)
@@ -55,7 +48,7 @@ internal sealed class KubernetesPod(IEnumerable<IConfigureOptions<SiloOptions>> 
             Refuse($"Orleans' {nameof(silo.AdvertisedIPAddress)}", $"{ip}");
         }
 
-        if ((node.AdvertiseAddress ?? node.BindAddress) is { } address && LoopbackEndpoints.PortOnLoopback(address) is not null)
+        if ((node.AdvertiseAddress ?? node.BindAddress) is { } address && LoopbackPorts.PortOnLoopback(address) is not null)
         {
             Refuse(node.AdvertiseAddress is null ? nameof(node.BindAddress) : nameof(node.AdvertiseAddress), address);
         }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Net;
 using Gossip;
 using Gossip.Silos;
 using Microsoft.Extensions.DependencyInjection;
@@ -34,7 +35,7 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
     private readonly GossipClusteringOptions _options;
     private readonly NodeStart _start;
     private readonly NodeStop _stop;
-    private readonly TableChoice _table;
+    private readonly TableInUse _table;
     private readonly ILogger _logger;
     private volatile bool _isListed;
     private volatile bool _isStopping;
@@ -46,7 +47,7 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
         _options = options.Value;
         _services = services;
         _logger = logger;
-        _table = services.GetRequiredService<TableChoice>();
+        _table = services.GetRequiredService<TableInUse>();
         _start = new NodeStart(node, StartNodeAsync);
         var host = services.GetService<IHostApplicationLifetime>();
         Stopping = host?.ApplicationStopping ?? CancellationToken.None;
@@ -127,7 +128,8 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
             throw new GossipClusteringException(
                 $"Another silo runs at this silo's address, {Silo!.Endpoint}. Its gossip node is at {FindOtherSiloAtSameAddress()?.Address}. "
                 + "Give each silo its own address, with ConfigureEndpoints(advertisedIP, siloPort, gatewayPort) or in section Orleans:Endpoints. "
-                + $"If all machines have that address, as on Docker's bridge, set {nameof(GossipOptions.AdvertiseNetwork)} to the network that they share.");
+                + $"If all machines have that address, as on Docker's bridge, name none, and let {nameof(GossipOptions.AdvertiseNetwork)} choose the network "
+                + "that they share.");
         }
     }
 
@@ -161,27 +163,50 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
     private async Task StartNodeAsync()
     {
         Silo = _services.GetService<ILocalSiloDetails>()?.SiloAddress;
-        if (Silo is not null)
-        {
-            _options.Metadata[SiloMetadata.AddressKey] = SiloRow.KeyOf(Silo);
-            _options.Metadata[SiloMetadata.PausedKey] = SiloMetadata.Starting; // until HandlerLifecycle deletes it
-            _services.GetRequiredService<SharedAddress>().Complete(_options, Silo.Endpoint.Address);
-            var addresses = _services.GetRequiredService<AddressWatch>();
-            addresses.ChecksSiloPorts = !_table.IsBeside;
-            addresses.Start();
-        }
-
-        if (Silo is not null && _table.ReplacesAnother)
-        {
-            await _services.GetRequiredService<SplitGuard>().CheckReplacedAsync(Silo, Stopping).ConfigureAwait(false);
-        }
-
+        var setup = Silo is null ? null : await PrepareAsync(Silo).ConfigureAwait(false);
         if (!CanBeFound && _options.Table is { InitialNodes: > 1 })
         {
             LogUsedEarly();
         }
 
         await Node.StartAsync(Stopping).ConfigureAwait(false);
+        if (setup?.IsCutOffFrom(Node.View.Local.Address) == true)
+        {
+            await Node.StopAsync(Stopping).ConfigureAwait(false);
+            throw new GossipClusteringException(
+                $"This silo would advertise {setup.Silo}, which no other machine reaches, while its gossip node is at {Node.View.Local.Address}. "
+                + "The machine had no IPv4 address when Orleans chose one. Start the silo after the network is up, with systemd after "
+                + "network-online.target. Or name its address in Orleans:Endpoints:AdvertisedIPAddress.");
+        }
+    }
+
+    private async Task<SiloSetup> PrepareAsync(SiloAddress silo)
+    {
+        var setup = _services.GetRequiredService<SiloSetup>();
+        SetupLog.Write(_services.GetRequiredService<ILoggerFactory>().CreateLogger(SetupLog.Category), setup);
+        if (setup.IsSiloUnreachable)
+        {
+            throw new GossipClusteringException(
+                $"This silo would advertise {setup.Silo}, but a PostConfigure of EndpointOptions makes it listen elsewhere. "
+                + "Set AdvertisedIPAddress there too, or set the listening endpoints with Configure.");
+        }
+
+        _options.Metadata[SiloMetadata.AddressKey] = SiloRow.KeyOf(silo);
+        _options.Metadata[SiloMetadata.PausedKey] = SiloMetadata.Starting; // until HandlerLifecycle deletes it
+        if (setup.Node is { } address)
+        {
+            _options.AdvertiseAddress = new IPEndPoint(address, 0).ToString(); // with the bound port
+        }
+
+        var addresses = _services.GetRequiredService<AddressWatch>();
+        addresses.ChecksSiloPorts = !_table.IsBeside;
+        addresses.Start();
+        if (setup.Mode.ReplacesAnother)
+        {
+            await _services.GetRequiredService<SplitGuard>().CheckReplacedAsync(silo, Stopping).ConfigureAwait(false);
+        }
+
+        return setup;
     }
 
     [LoggerMessage(EventId = 71, Level = LogLevel.Warning,

@@ -198,6 +198,31 @@ public sealed partial class DirectoryStoreTests : IDisposable
         Assert.Equal(TableStoreFailure.Superseded, Assert.Throws<TableStoreException>(() => Open()).Failure);
     }
 
+    [Fact]
+    public async Task Operator_lifts_the_mark_once_and_finds_the_data()
+    {
+        var written = await WriteAsync(1);
+        await MarkAsync();
+        var advice = Assert.Throws<TableStoreException>(() => Open()).Message;
+        var file = Path.Combine(_path, "use-anyway");
+        Assert.Contains($"'{file}'", advice, StringComparison.Ordinal);
+
+        await File.WriteAllTextAsync(file, "", TestContext.Current.CancellationToken);
+        await using (var store = Open())
+        {
+            Assert.Equal(written.PromisedBallot, Restore(store).PromisedBallot);
+        }
+
+        await MarkAsync();
+        Assert.Equal(TableStoreFailure.Superseded, Assert.Throws<TableStoreException>(() => Open()).Failure);
+
+        async Task MarkAsync()
+        {
+            await using var store = Open();
+            store.MarkOutdated();
+        }
+    }
+
     /// <summary>The device that is always full stands for the file that cannot be written.</summary>
     [Theory]
     [InlineData("identity.tmp")]

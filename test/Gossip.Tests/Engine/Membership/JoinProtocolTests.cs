@@ -183,8 +183,8 @@ public class JoinProtocolTests
         var newcomer = Joining(TestNodes.Options('a') with { Endpoint = TestNodes.Endpoint('z'), Claim = ClaimOf(newcomerRank) }); // even the generation is the same
 
         Assert.Equal(newcomerRank > hostRank ? JoinStatus.NotReady : JoinStatus.DuplicateId, Join(newcomer, host));
-        Assert.Equal(loser == "host", host.Options.Claim.LostTo is not null);
-        Assert.Equal(loser == "newcomer", newcomer.Options.Claim.LostTo is not null);
+        Assert.Equal(loser == "host", host.Options.Claim.IsLost);
+        Assert.Equal(loser == "newcomer", newcomer.Options.Claim.IsLost);
     }
 
     [Fact]
@@ -194,7 +194,7 @@ public class JoinProtocolTests
         var client = Joining(TestNodes.Options('a') with { Self = TestNodes.Instance('a', 9), Traits = MemberTraits.Client | MemberTraits.StreamOnly });
 
         Assert.Equal(JoinStatus.DuplicateId, Join(client, host));
-        Assert.Null(host.Options.Claim.LostTo);
+        Assert.False(host.Options.Claim.IsLost);
     }
 
     [Fact]
@@ -212,7 +212,7 @@ public class JoinProtocolTests
         var claim = new IdentityClaim();
         if (rank is { } open)
         {
-            claim.Open(Guid.AllBitsSet, (byte)open, random: ulong.MaxValue / (ulong)open);
+            claim.Open(new ClaimGrounds(Guid.AllBitsSet, (byte)open), random: ulong.MaxValue / (ulong)open);
         }
 
         return claim;

@@ -13,8 +13,8 @@ public sealed class AddressRuleTests
     /// <summary>A network that a router behind the back card leads to.</summary>
     private const string BehindBack = "10.10.0.";
 
-    private static readonly Card[] Cards = [CardOf(Front), CardOf(Back)];
-    private static readonly MachineAddresses Machine = new(Cards, SourceFor);
+    private static readonly InterfaceAddress[] Interfaces = [InterfaceOf(Front), InterfaceOf(Back)];
+    private static readonly MachineAddresses Machine = new(Interfaces, SourceFor);
 
     [Theory]
     [InlineData("10.9.0.4", 0, Back)] // these seeds create the table, which they could not do from the front
@@ -42,7 +42,7 @@ public sealed class AddressRuleTests
     [InlineData("eth1", null)]
     public void Orleans_does_not_take_the_bridge_of_a_machine(string name, string? expected)
     {
-        var machine = Machine with { Cards = [CardOf(Front), CardOf("10.0.0.1") with { Name = name }] };
+        var machine = Machine with { Interfaces = [InterfaceOf(Front), InterfaceOf("10.0.0.1") with { Name = name }] };
 
         Assert.Equal(expected, new AddressRule(Options("silos.example", initialNodes: 3), machine, []).Choose()?.ToString());
     }
@@ -72,11 +72,11 @@ public sealed class AddressRuleTests
     [InlineData("srv+_gossip._tcp.example", null)]
     public void Host_is_read_from_any_port(string address, string? host) => Assert.Equal(host, AddressRule.HostOf(address));
 
-    private static Card CardOf(string address) => new(IPAddress.Parse(address), PrefixLength: 24, Name: "eth");
+    private static InterfaceAddress InterfaceOf(string address) => new(IPAddress.Parse(address), PrefixLength: 24, Name: "eth");
 
     private static IPAddress SourceFor(IPAddress target) => $"{target}".StartsWith(BehindBack, StringComparison.Ordinal)
         ? IPAddress.Parse(Back)
-        : (Array.Find(Cards, card => card.IsNeighbourOf(target)) ?? Cards[0]).Address;
+        : (Array.Find(Interfaces, card => card.IsNeighbourOf(target)) ?? Interfaces[0]).Address;
 
     private static GossipOptions Options(string seed, int initialNodes) =>
         new() { BindAddress = "0.0.0.0:11511", Seeds = { seed }, Table = new TableOptions { InitialNodes = initialNodes } };

@@ -2,66 +2,146 @@ using Gossip.Primitives;
 
 namespace Gossip.Engine;
 
-/// <summary>Another running process with this node's id, as its join request or reply describes it.</summary>
-/// <param name="Endpoint">Its address.</param>
-/// <param name="Store">Its <see cref="IdentityClaim.Store"/>.</param>
-/// <param name="Precedence">Its <see cref="IdentityClaim.Precedence"/>.</param>
-internal readonly record struct Twin(NodeEndpoint Endpoint, Guid Store, ulong Precedence);
-
 /// <summary>
-/// Decides which of two processes with one node id may run. An open claim is lost to a twin whose claim is closed, or is open with a higher
-/// precedence. Both twins see the same two numbers, so they cannot both lose. Pure. It outlasts the node's generations.
+/// Decides whether a node may use its id, if another process has it too. Pure. It outlasts the node's generations. docs/internals/identity.md has its table.
 /// </summary>
+/// <remarks>Both processes compare the same two precedences, so they cannot both yield.</remarks>
 internal sealed class IdentityClaim
 {
+    /// <summary>Outlasts the stop of a predecessor, and the time that older members need to find a crash, because they do not probe on a refusal.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+
+    /// <summary>The precedence of a process that never yields: it has taken part in a cluster, cannot vote, or has a version without claims.</summary>
+    private const ulong Unbeatable = 0;
+
+    private const ulong Lowest = 1;
+
     /// <summary>The bits of a precedence that only break a tie.</summary>
     private const int RandomBits = 56;
 
-    /// <summary>The id of the table's store in the node's data directory, or empty.</summary>
-    public Guid Store { get; private set; }
+    private ClaimGrounds _grounds;
+    private ulong _openPrecedence;
 
-    /// <summary>Zero for a process that does not give way: one that has taken part in a cluster, that cannot vote, or whose version knows no claims.</summary>
-    public ulong Precedence { get; private set; }
+    public ClaimState State { get; private set; } = ClaimState.Held;
 
-    public bool IsOpen => Precedence != 0;
+    /// <summary>The process that has outranked this one. Null if none has, or if only other members have reported one.</summary>
+    public DuplicateNode? Winner { get; private set; }
 
-    public Twin? LostTo { get; private set; }
+    /// <summary>Whether a duplicate node could still outrank this one.</summary>
+    public bool IsOpen => State is ClaimState.Joining or ClaimState.Alone;
 
-    /// <param name="store">See <see cref="Store"/>.</param>
-    /// <param name="rank">The higher rank wins.</param>
+    /// <summary>Whether the node must neither join nor answer other nodes.</summary>
+    public bool IsLost => State is ClaimState.Outranked or ClaimState.Yielded;
+
+    /// <summary>Whether the winner runs on a copy of this node's data directory, or on its original.</summary>
+    public bool IsLostToCopy => Winner is { } winner && IsCopy(winner.Store);
+
+    /// <summary>What this node says in its join requests.</summary>
+    public ClaimStatement Statement => new(_grounds.Store, State == ClaimState.Held ? Unbeatable : _openPrecedence);
+
+    /// <summary>Opens the claim of a starting node that may vote.</summary>
+    /// <param name="grounds">What the node knows of its directory.</param>
     /// <param name="random">Decides between equal ranks.</param>
-    public void Open(Guid store, byte rank, ulong random)
+    public void Open(ClaimGrounds grounds, ulong random)
     {
-        Store = store;
-        Precedence = ((ulong)rank << RandomBits) | (random >> (64 - RandomBits)) | 1;
+        _grounds = grounds;
+        _openPrecedence = ((ulong)grounds.Rank << RandomBits) | (random >> (64 - RandomBits)) | 1;
+        State = ClaimState.Joining;
     }
 
-    /// <summary>Returns whether this meeting has lost the claim.</summary>
-    public bool OnTwin(Twin twin)
+    /// <summary>Gets the answer to a duplicate node. A leaving node lets its successor pass, but no copy of its directory, because it may still vote.</summary>
+    public ClaimStatement AnswerTo(Guid otherStore, bool isLeaving)
     {
-        if (!IsOpen || LostTo is not null)
-        {
-            return false;
-        }
-
-        var isOutranked = twin.Precedence == 0 || twin.Precedence > Precedence;
-        if (isOutranked)
-        {
-            LostTo = twin;
-        }
-
-        return isOutranked;
+        var letsPass = State == ClaimState.Held && isLeaving && !IsCopy(otherStore);
+        return letsPass ? Statement with { Precedence = Lowest } : Statement;
     }
 
-    /// <summary>Forgets a loss, because the twin may have stopped since.</summary>
-    public void Reopen() => LostTo = null;
-
-    /// <summary>Keeps the id for good, unless it is lost.</summary>
-    public void Close()
+    /// <summary>Handles a meeting with a process that has this node's id.</summary>
+    public void OnDuplicate(DuplicateNode duplicate)
     {
-        if (LostTo is null)
+        var isOutranked = duplicate.Precedence == Unbeatable || duplicate.Precedence > _openPrecedence;
+        if (IsOpen && isOutranked)
         {
-            Precedence = 0;
+            Winner = duplicate;
+            State = State == ClaimState.Joining ? ClaimState.Outranked : ClaimState.Yielded;
         }
+    }
+
+    /// <summary>Decides how the start goes on, after each seed has answered or failed.</summary>
+    public ClaimStep OnSeedsTried(SeedRound round)
+    {
+        var step = State == ClaimState.Outranked ? ChooseWhenOutranked(round) : ChooseWhenJoining(round);
+        if (step == ClaimStep.Run)
+        {
+            State = round.HasMembers ? ClaimState.Held : ClaimState.Alone;
+        }
+        else if (step == ClaimStep.Yield || round.Waited > Timeout)
+        {
+            State = ClaimState.Yielded;
+            return ClaimStep.Yield;
+        }
+
+        return step;
+    }
+
+    /// <summary>Forgets the winner, because it may have stopped since.</summary>
+    public void OnWaited()
+    {
+        if (State == ClaimState.Outranked)
+        {
+            Winner = null;
+            State = ClaimState.Joining;
+        }
+    }
+
+    /// <summary>The node has met a member, or is a majority by itself. It may vote from now on, so it can no longer stop without harm.</summary>
+    public void OnTakingPart()
+    {
+        if (State == ClaimState.Alone)
+        {
+            State = ClaimState.Held;
+        }
+    }
+
+    private bool IsCopy(Guid store) => store != Guid.Empty && store == _grounds.Store;
+
+    /// <summary>A node that members have already accepted would stay in their views while it waits.</summary>
+    private ClaimStep ChooseWhenOutranked(SeedRound round) => _grounds.IsNew && !round.IsAccepted ? ClaimStep.AwaitStop : ClaimStep.Yield;
+
+    /// <summary>Members refuse the id just after a crash too. They then probe the earlier process, and accept the next attempt.</summary>
+    private ClaimStep ChooseWhenJoining(SeedRound round)
+    {
+        if (_grounds.MayBeCopy && round.AwaitsSeeds)
+        {
+            return ClaimStep.AwaitOriginal;
+        }
+
+        return round.IsRefused ? ClaimStep.Retry : ClaimStep.Run;
     }
 }
+
+/// <summary>Another running process with this node's id, as its join request or reply describes it.</summary>
+/// <param name="Endpoint">Its address.</param>
+/// <param name="Store">See <see cref="ClaimStatement.Store"/>.</param>
+/// <param name="Precedence">See <see cref="ClaimStatement.Precedence"/>.</param>
+internal readonly record struct DuplicateNode(NodeEndpoint Endpoint, Guid Store, ulong Precedence);
+
+/// <summary>What a join message says of its sender's claim.</summary>
+/// <param name="Store">The id of the table's store in the node's data directory, or empty.</param>
+/// <param name="Precedence">The higher number wins, and zero wins against all others.</param>
+internal readonly record struct ClaimStatement(Guid Store, ulong Precedence);
+
+/// <summary>What a starting node knows of its data directory.</summary>
+/// <param name="Store">See <see cref="ClaimStatement.Store"/>.</param>
+/// <param name="Rank">How much of the place where the directory was last used is this node's: none, the machine's name or the address, or both.</param>
+/// <param name="MayBeCopy">Whether the directory comes from another machine, which may be about to start at one of the seeds.</param>
+/// <param name="IsNew">Whether the node has no stored data. It may then be the successor of a process that is about to stop.</param>
+internal readonly record struct ClaimGrounds(Guid Store, byte Rank, bool MayBeCopy = false, bool IsNew = false);
+
+/// <summary>The results of a starting node's joins so far.</summary>
+/// <param name="Waited">The time since the first attempt.</param>
+/// <param name="IsRefused">Whether a seed has refused the id.</param>
+/// <param name="AwaitsSeeds">Whether no seed has accepted the node, some cannot be reached, and the timeout of a join has not passed.</param>
+/// <param name="IsAccepted">Whether the node lists any other member.</param>
+/// <param name="HasMembers">Whether one of them is present.</param>
+internal readonly record struct SeedRound(TimeSpan Waited, bool IsRefused, bool AwaitsSeeds, bool IsAccepted, bool HasMembers);

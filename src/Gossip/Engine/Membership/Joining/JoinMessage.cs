@@ -31,11 +31,11 @@ internal readonly ref partial struct JoinMessage
     [Field(7)]
     public ulong Generation { get; private init; }
 
-    /// <inheritdoc cref="IdentityClaim.Store"/>
+    /// <inheritdoc cref="ClaimStatement.Store"/>
     [Field(40, IsOptional = true)]
     public Guid Store { get; private init; }
 
-    /// <inheritdoc cref="IdentityClaim.Precedence"/>
+    /// <inheritdoc cref="ClaimStatement.Precedence"/>
     [Field(41)]
     public ulong Precedence { get; private init; }
 
@@ -70,7 +70,7 @@ internal readonly ref partial struct JoinMessage
         string applicationVersion,
         in MemberStatement? self,
         ClusterNames? names = null,
-        IdentityClaim? claim = null)
+        ClaimStatement claim = default)
     {
         var message = new JoinMessage
         {
@@ -82,8 +82,8 @@ internal readonly ref partial struct JoinMessage
             ApplicationVersion = applicationVersion,
             EncodedStatement = self is { } statement ? WireEncoding.Encode(statement, MemberStatement.Write) : null,
             EncodedNames = names?.Encode(),
-            Store = claim?.Store ?? default,
-            Precedence = claim?.Precedence ?? 0,
+            Store = claim.Store,
+            Precedence = claim.Precedence,
         };
         Write(ref writer, (int)kind, message);
     }

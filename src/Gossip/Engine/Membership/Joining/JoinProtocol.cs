@@ -50,7 +50,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
     /// <summary>Asks the node at an endpoint to accept this node. An event with the same token reports the result.</summary>
     public void Join(in NodeEndpoint endpoint, long token)
     {
-        if (Claim.LostTo is not null)
+        if (Claim.IsLost)
         {
             Complete(token, endpoint, JoinStatus.DuplicateId, default);
             return;
@@ -75,7 +75,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             context.Options.ApplicationVersion,
             CreateOwnStatement(),
             context.Options.Names,
-            Claim);
+            Claim.Statement);
         if (!mayMerge)
         {
             context.Guard.WriteMark(ref writer);
@@ -143,6 +143,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.ClientSeen) { Subject = header.Sender, Features = statement.Features });
         }
 
+        var isLeaving = context.Self.State is MemberState.Leaving or MemberState.Left;
         var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);
         JoinMessage.Write(
             ref writer,
@@ -154,7 +155,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             context.Options.ApplicationVersion,
             described,
             status == JoinStatus.ClusterMismatch && request.Names is not null ? context.Options.Names : null, // no more bytes than the request had
-            status == JoinStatus.DuplicateId ? Claim : null);
+            status == JoinStatus.DuplicateId ? Claim.AnswerTo(request.Store, isLeaving) : default);
         context.Packets.Reply(ref writer, source, null);
     }
 
@@ -186,11 +187,11 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
                 return false;
             }
 
-            if (!context.Options.IsClient && FindLivingTwinOf(statement) is { } twin)
+            if (!context.Options.IsClient && FindLivingHolderOf(statement) is { } holder)
             {
-                detector.OnContested(twin);
+                detector.OnContested(holder);
                 status = JoinStatus.NotReady;
-                reason = $"the node there has the identity of the member at {twin.Endpoint}. It is accepted if that member has ended";
+                reason = $"the node there has the identity of the member at {holder.Endpoint}. It is accepted if that member has ended";
             }
             else
             {
@@ -202,10 +203,10 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         if (status == JoinStatus.DuplicateId)
         {
             OnRefusedAsDuplicate(reply, header, pending.Endpoint);
-            if (header.Sender.Id == context.Self.Id && Claim is { IsOpen: true, LostTo: null })
+            if (header.Sender.Id == context.Self.Id && Claim.IsOpen)
             {
                 status = JoinStatus.NotReady;
-                reason = "the process there has this node's identity, and gives way";
+                reason = "the process there has this node's identity, and yields";
             }
         }
 
@@ -235,7 +236,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
     {
         if (header.Sender.Id == context.Self.Id)
         {
-            OnTwin(reply, header.Sender, host);
+            OnDuplicateMet(reply, header.Sender, host);
             return;
         }
 
@@ -246,22 +247,32 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         }
     }
 
-    private void OnTwin(in JoinMessage message, NodeInstance twin, in NodeEndpoint endpoint)
+    private void OnDuplicateMet(in JoinMessage message, NodeInstance duplicate, in NodeEndpoint endpoint)
     {
-        if (Claim.OnTwin(new Twin(endpoint, message.Store, message.Precedence)))
+        if (!Claim.IsOpen)
+        {
+            return;
+        }
+
+        Claim.OnDuplicate(new DuplicateNode(endpoint, message.Store, message.Precedence));
+        if (Claim.State == ClaimState.Yielded)
         {
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityLost));
+        }
+
+        if (Claim.IsLost)
+        {
             Stop(); // no other seed may accept this node now
         }
-        else if (Claim is { IsOpen: true, LostTo: null } && twin == context.Self.Instance)
+        else if (duplicate == context.Self.Instance)
         {
-            // Both have started in one millisecond. Members that have accepted the twin could not tell this node from it.
-            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.GenerationOutdated) { Generation = twin.Generation, Endpoint = endpoint });
+            // Both have started in one millisecond. Members that have accepted the other process could not tell this node from it.
+            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.GenerationOutdated) { Generation = duplicate.Generation, Endpoint = endpoint });
         }
     }
 
     /// <summary>Finds a member that is alive at another address under the same id. The subject is then a second process, and no restart.</summary>
-    private Member? FindLivingTwinOf(in MemberStatement statement) =>
+    private Member? FindLivingHolderOf(in MemberStatement statement) =>
         context.Table.TryFind(statement.Subject.Id, out var known)
         && known.State == MemberState.Alive
         && known.Endpoint != statement.Endpoint
@@ -297,7 +308,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             return isSelf ? JoinStatus.Self : JoinStatus.DuplicateId;
         }
 
-        if (Claim.LostTo is not null)
+        if (Claim.IsLost)
         {
             return JoinStatus.NotReady;
         }
@@ -319,7 +330,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             return JoinStatus.StaleGeneration;
         }
 
-        return FindLivingTwinOf(statement) is null ? JoinStatus.Accepted : JoinStatus.DuplicateId;
+        return FindLivingHolderOf(statement) is null ? JoinStatus.Accepted : JoinStatus.DuplicateId;
     }
 
     /// <summary>Reserves a slot in the member table until the newcomer presents itself or the join times out. Returns false if no slot is free.</summary>
@@ -358,13 +369,13 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityConflict) { Subject = duplicate.Subject, Endpoint = duplicate.Endpoint });
             if (!duplicate.IsClient) // a client holds no id, because members do not list it
             {
-                OnTwin(request, duplicate.Subject, duplicate.Endpoint);
+                OnDuplicateMet(request, duplicate.Subject, duplicate.Endpoint);
             }
 
             return null;
         }
 
-        var holder = FindLivingTwinOf(duplicate)!;
+        var holder = FindLivingHolderOf(duplicate)!;
         var writer = context.Packets.BeginDatagram();
         duplicate.Write(ref writer);
         context.Packets.SendTo(ref writer, holder);

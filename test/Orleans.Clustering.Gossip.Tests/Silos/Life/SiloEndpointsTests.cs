@@ -10,7 +10,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests which endpoints the silos of one machine use.</summary>
 [Real]
-public sealed class LoopbackEndpointsTests
+public sealed class SiloEndpointsTests
 {
     [Fact]
     public void Silos_without_endpoints_take_different_loopback_ports()

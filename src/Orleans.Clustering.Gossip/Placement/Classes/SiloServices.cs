@@ -7,7 +7,7 @@ using Orleans.Runtime.Placement.Filtering;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Finds the application's code that the silo's services attach to a grain class. Each method describes its first find, or returns null.</summary>
-internal sealed class SiloSetup(IServiceCollection registrations, IServiceProvider services)
+internal sealed class SiloServices(IServiceCollection registrations, IServiceProvider services)
 {
     /// <summary>Such a service begins and ends with the activation, and may save when it is disposed.</summary>
     public string? FindScopedDependency(Type grainClass)

@@ -1,0 +1,30 @@
+using Gossip.Primitives;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Hosting;
+
+/// <summary>Logs where the key that encrypts comes from. A second host in a process inherits the keys of the first from the environment.</summary>
+internal static partial class KeySource
+{
+    public static readonly string[] Sections = ["Gossip:EncryptionKeys", "Orleans:Clustering:EncryptionKeys"];
+
+    public static void Log(GossipNode node, IConfiguration? configuration)
+    {
+        if (node.Options.EncryptionKeys is [var first, ..] keys)
+        {
+            var source = Describe(first, configuration);
+            LogSource(node.Logger, node.Keys.Primary, keys.Count, source);
+        }
+    }
+
+    private static string Describe(string key, IConfiguration? configuration)
+    {
+        var section = Array.Find(
+            Sections, path => configuration is not null && TextValue.SplitList(configuration.GetSection(path), commasOnly: true).Contains(key));
+        return section is null ? "code" : $"{section} in the host's configuration, whose keys come before those that code adds";
+    }
+
+    [LoggerMessage(55, LogLevel.Information, "This node encrypts with key {Key}, the first of {Count} in EncryptionKeys. It comes from {Source}.")]
+    private static partial void LogSource(ILogger logger, string? key, int count, string source);
+}

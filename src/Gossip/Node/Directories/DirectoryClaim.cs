@@ -1,0 +1,60 @@
+using Gossip.Agreement;
+using Gossip.Engine;
+using Gossip.Primitives;
+using Gossip.Registers;
+
+namespace Gossip.Node;
+
+/// <summary>Connects an <see cref="IdentityClaim"/> to the data directory: the grounds come from its note, and a loss to a copy marks it.</summary>
+/// <param name="directory">The node's directory, or null.</param>
+/// <param name="table">The node's part of the table. It has not started.</param>
+internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost table)
+{
+    /// <param name="place">Where the node runs now.</param>
+    /// <param name="hasFixedSeeds">Whether the seeds are machines. A container often has a new name, and must not wait.</param>
+    public ClaimGrounds ReadGrounds(NodePlace place, bool hasFixedSeeds)
+    {
+        var store = directory is null ? Guid.Empty : table.Setup.Acceptor.Store;
+        var isNew = directory?.HasTable != true;
+        if (directory?.Note is not { Machine.Length: > 0 } lastUse) // the directory is new, or of an earlier release
+        {
+            return new ClaimGrounds(store, Rank: 0, MayBeCopy: false, isNew);
+        }
+
+        var isOnSameMachine = lastUse.Machine == place.Machine;
+        var isAtSameAddress = lastUse.Advertised == place.Advertised;
+        var rank = (isOnSameMachine ? 1 : 0) + (isAtSameAddress ? 1 : 0);
+        return new ClaimGrounds(store, (byte)rank, MayBeCopy: hasFixedSeeds && !isOnSameMachine, isNew);
+    }
+
+    /// <summary>Gets the error of a node that must not run. A directory whose copy runs is marked, because it lacks that copy's votes.</summary>
+    public GossipException Yield(IdentityClaim claim)
+    {
+        var other = claim.Winner is { } winner ? $"The process at {winner.Endpoint}" : "Another running process";
+        if (directory is null)
+        {
+            return new GossipJoinException(
+                JoinFailure.DuplicateId,
+                $"{other} has this node's identity, so this node does not run. Give each process its own {nameof(GossipOptions.NodeId)}, or leave it out. "
+                + "Two processes that advertise the same address also have the same identity.");
+        }
+
+        if (!claim.IsLostToCopy)
+        {
+            return new GossipJoinException(
+                JoinFailure.DuplicateId,
+                $"{other} has the identity that is stored in this node's data directory '{directory.Path}', so this node does not run. "
+                + "The directory may be a copy. An identity can also come from the address at which a directory was first used. "
+                + $"Give one of the two processes an empty directory, and a {nameof(GossipOptions.NodeId)} of its own. {DataLoss.OfDirectory}.");
+        }
+
+        table.MarkOutdated();
+        return new TableStoreException(
+            TableStoreFailure.Superseded,
+            $"{other} runs on a copy of this node's data directory '{directory.Path}', or on its original. Two copies must never vote, so this node does "
+            + $"not run, and its directory is marked as outdated. {OutdatedMark.DescribeRemedy(directory.Path)}");
+    }
+}
+
+/// <summary>Where a node runs. A copy of a machine has another address, and mostly another name.</summary>
+internal sealed record NodePlace(string Machine, string Advertised);

@@ -1,0 +1,73 @@
+using System.Globalization;
+using Gossip.Primitives;
+
+namespace Gossip.Registers;
+
+/// <summary>Remembers that a write to a store has taken long. One thread measures, and any thread may ask.</summary>
+/// <param name="time">The clock.</param>
+/// <param name="warn">Called for a slow write, at most once in <see cref="Memory"/>.</param>
+internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
+{
+    /// <summary>The time from which etcd warns of a slow fdatasync too.</summary>
+    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a slow write counts after its end. A readiness probe comes every 10 s by default.</summary>
+    public static readonly TimeSpan Memory = TimeSpan.FromSeconds(20);
+
+    private readonly Lock _gate = new();
+    private long? _runningSince;
+    private long? _warnedAt;
+    private (long EndedAt, TimeSpan Duration)? _lastSlow;
+
+    /// <summary>The time that the running write has taken so far, if that is long, or else that of a recent slow write. Otherwise null.</summary>
+    public TimeSpan? Latest
+    {
+        get
+        {
+            lock (_gate)
+            {
+                if (_runningSince is { } start && time.Since(start) is var running && running >= Limit)
+                {
+                    return running;
+                }
+
+                return _lastSlow is { } last && time.Since(last.EndedAt) < Memory ? last.Duration : null;
+            }
+        }
+    }
+
+    public static string Describe(TimeSpan duration) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"A flush to this node's data directory has taken {duration.TotalSeconds:0.0} s. Writes and locks wait for the disks of a majority of the voters. "
+        + $"Unless this process was paused, give the directory a faster disk, or one with less other load.");
+
+    public void OnBegun()
+    {
+        lock (_gate)
+        {
+            _runningSince = time.GetTicks();
+        }
+    }
+
+    public void OnEnded()
+    {
+        TimeSpan duration;
+        lock (_gate)
+        {
+            duration = time.Since(_runningSince!.Value);
+            _runningSince = null;
+            if (duration < Limit)
+            {
+                return;
+            }
+
+            _lastSlow = (time.GetTicks(), duration);
+        }
+
+        if (_warnedAt is not { } warnedAt || time.Since(warnedAt) >= Memory)
+        {
+            _warnedAt = time.GetTicks();
+            warn(duration);
+        }
+    }
+}

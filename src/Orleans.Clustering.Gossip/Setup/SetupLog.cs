@@ -1,0 +1,44 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Tells the operator where a silo's addresses differ from what Orleans or the seeds suggest.</summary>
+internal static partial class SetupLog
+{
+    /// <summary>The category is that of version 0.7, because filters and alerts may name it.</summary>
+    public const string Category = "Orleans.Clustering.Gossip.SharedAddress";
+
+    public static void Write(ILogger logger, SiloSetup setup)
+    {
+        if (setup is { MovedFrom: { } usual, Source: AddressSource.Interfaces })
+        {
+            LogMoved(logger, setup.Silo, usual);
+        }
+        else if (setup.MovedFrom is { } replaced)
+        {
+            LogFollowsNode(logger, setup.Silo, replaced);
+        }
+
+        if (setup.Detour is var (towardsSeeds, node))
+        {
+            var network = new IPNetwork(towardsSeeds.Address, towardsSeeds.PrefixLength);
+            LogDetour(logger, setup.Silo, node, towardsSeeds.Address, network);
+        }
+    }
+
+    [LoggerMessage(EventId = 96, Level = LogLevel.Information,
+        Message = "This silo advertises {Silo}, and its gossip node {Node}. The seeds are reached from {Address}. "
+            + "To use that address for both, set Gossip:AdvertiseNetwork to {Network}.")]
+    private static partial void LogDetour(ILogger logger, IPAddress silo, IPAddress? node, IPAddress address, IPNetwork network);
+
+    [LoggerMessage(EventId = 98, Level = LogLevel.Warning,
+        Message = "This silo uses the address {Silo}, where Orleans alone would take {Usual}. Orleans' ports check no key, so close them to strangers "
+            + "with a firewall. To choose the address yourself, set Gossip:AdvertiseNetwork, or Orleans:Endpoints:AdvertisedIPAddress.")]
+    private static partial void LogMoved(ILogger logger, IPAddress silo, IPAddress usual);
+
+    [LoggerMessage(EventId = 99, Level = LogLevel.Information,
+        Message = "This silo uses the address {Silo}, as its gossip options say. Orleans alone would take {Usual}. "
+            + "To give the silo another address than its node, set Orleans:Endpoints:AdvertisedIPAddress.")]
+    private static partial void LogFollowsNode(ILogger logger, IPAddress silo, IPAddress usual);
+}

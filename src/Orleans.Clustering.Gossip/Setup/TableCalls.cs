@@ -1,0 +1,45 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Notes the builder's calls that choose a membership table. They come in any order, so only the built container has their <see cref="TableMode"/>.</summary>
+internal sealed class TableCalls(IServiceCollection services)
+{
+    private ServiceDescriptor? _ours;
+    private bool _isRequested;
+
+    /// <inheritdoc cref="TableMode.IsImplied"/>
+    public bool IsImplied { get; set; }
+
+    public static TableCalls Of(IServiceCollection services) =>
+        (TableCalls)services.First(static service => service.ServiceType == typeof(TableCalls)).ImplementationInstance!;
+
+    public static void Register(IServiceCollection services)
+    {
+        var calls = new TableCalls(services);
+        services.AddSingleton(calls);
+        services.AddSingleton(_ => calls.Resolve());
+        services.AddSingleton<TableInUse>();
+    }
+
+    /// <summary>Registers the provider of this package, once.</summary>
+    /// <param name="isRequested">Whether the application asked for it. Otherwise it is a default, of which a later provider leaves nothing.</param>
+    public void AddOurs<TService, TOurs>(bool isRequested)
+        where TService : class
+        where TOurs : class, TService
+    {
+        _isRequested |= isRequested;
+        if (_ours is null)
+        {
+            services.AddSingleton<TOurs>().Add(_ours = ServiceDescriptor.Singleton<TService>(static provider => provider.GetRequiredService<TOurs>()));
+        }
+    }
+
+    /// <summary>Orleans uses the provider that was registered last.</summary>
+    private TableMode Resolve()
+    {
+        var providers = services.Where(service => !service.IsKeyedService && service.ServiceType == _ours?.ServiceType).ToList();
+        var isOurs = _ours is not null && providers.LastOrDefault() == _ours;
+        return new TableMode(isOurs, IsBeside: !_isRequested && !isOurs, ReplacesAnother: isOurs && providers.Count > 1, IsImplied);
+    }
+}

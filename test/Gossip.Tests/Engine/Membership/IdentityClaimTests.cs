@@ -1,0 +1,99 @@
+using Gossip.Engine;
+using Xunit;
+
+namespace Gossip.Tests.Engine.Membership;
+
+/// <summary>The rows of the table in docs/internals/identity.md.</summary>
+public sealed class IdentityClaimTests
+{
+    private static readonly Guid Store = Guid.AllBitsSet;
+    private static readonly Guid OtherStore = new("00000000-0000-0000-0000-000000000001");
+    private static readonly DuplicateNode RunningCopy = new(TestNodes.Endpoint('z'), Store, Precedence: 0);
+    private static readonly SeedRound Quiet = new(TimeSpan.Zero, IsRefused: false, AwaitsSeeds: false, IsAccepted: false, HasMembers: false);
+
+    [Fact]
+    public void Accepted_node_holds_its_id_against_any_duplicate()
+    {
+        var claim = Open();
+
+        Assert.Equal(ClaimStep.Run, claim.OnSeedsTried(Quiet with { IsAccepted = true, HasMembers = true }));
+        claim.OnDuplicate(RunningCopy);
+
+        Assert.Equal((ClaimState.Held, 0UL), (claim.State, claim.Statement.Precedence));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Node_that_started_alone_yields_until_it_takes_part(bool takesPart)
+    {
+        var claim = Open();
+        Assert.Equal((ClaimStep.Run, ClaimState.Alone), (claim.OnSeedsTried(Quiet), claim.State));
+
+        if (takesPart)
+        {
+            claim.OnTakingPart();
+        }
+
+        claim.OnDuplicate(RunningCopy);
+        Assert.Equal(takesPart ? ClaimState.Held : ClaimState.Yielded, claim.State);
+    }
+
+    [Fact]
+    public void Refusal_by_members_is_retried_until_the_timeout()
+    {
+        var claim = Open();
+
+        Assert.Equal(ClaimStep.Retry, claim.OnSeedsTried(Quiet with { IsRefused = true, Waited = IdentityClaim.Timeout }));
+        Assert.Equal(ClaimStep.Yield, claim.OnSeedsTried(Quiet with { IsRefused = true, Waited = IdentityClaim.Timeout * 2 }));
+        Assert.False(claim.IsLostToCopy);
+    }
+
+    [Fact]
+    public void Only_a_directory_from_another_machine_awaits_silent_seeds()
+    {
+        Assert.Equal(ClaimStep.AwaitOriginal, Open(mayBeCopy: true).OnSeedsTried(Quiet with { AwaitsSeeds = true }));
+        Assert.Equal(ClaimStep.Run, Open().OnSeedsTried(Quiet with { AwaitsSeeds = true }));
+    }
+
+    [Theory]
+    [InlineData(true, false, true)]
+    [InlineData(true, true, false)]
+    [InlineData(false, false, false)]
+    public void Outranked_node_waits_only_without_data_and_members(bool isNew, bool isAccepted, bool waits)
+    {
+        var claim = Open(isNew: isNew);
+        claim.OnDuplicate(RunningCopy);
+        Assert.Equal(ClaimState.Outranked, claim.State);
+
+        Assert.Equal(waits ? ClaimStep.AwaitStop : ClaimStep.Yield, claim.OnSeedsTried(Quiet with { IsAccepted = isAccepted }));
+        claim.OnWaited();
+
+        Assert.Equal(waits ? ClaimState.Joining : ClaimState.Yielded, claim.State);
+        Assert.Equal(!waits, claim.IsLostToCopy);
+    }
+
+    [Theory]
+    [InlineData(true, false, true)]
+    [InlineData(true, true, false)]
+    [InlineData(false, false, false)]
+    public void Leaving_node_lets_a_successor_pass_but_no_copy(bool isLeaving, bool isCopy, bool passes)
+    {
+        var holder = Open();
+        holder.OnSeedsTried(Quiet with { IsAccepted = true, HasMembers = true });
+        var newcomer = new IdentityClaim();
+        newcomer.Open(new ClaimGrounds(isCopy ? Store : OtherStore, Rank: 0), random: 0);
+
+        var answer = holder.AnswerTo(newcomer.Statement.Store, isLeaving);
+        newcomer.OnDuplicate(new DuplicateNode(TestNodes.Endpoint('a'), answer.Store, answer.Precedence));
+
+        Assert.Equal(passes, newcomer.IsOpen);
+    }
+
+    private static IdentityClaim Open(bool mayBeCopy = false, bool isNew = false)
+    {
+        var claim = new IdentityClaim();
+        claim.Open(new ClaimGrounds(Store, Rank: 2, mayBeCopy, isNew), random: 7);
+        return claim;
+    }
+}

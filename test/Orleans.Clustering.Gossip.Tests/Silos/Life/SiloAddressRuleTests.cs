@@ -1,0 +1,131 @@
+extern alias provider;
+
+using System.Net;
+using System.Net.Sockets;
+using Gossip;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+using Xunit;
+
+namespace Orleans.Clustering.Gossip.Tests;
+
+/// <summary>The machine has a public interface with the default route, Docker's bridge with a lower address, and an IPv6 address.</summary>
+public sealed class SiloAddressRuleTests
+{
+    private const string Public = "203.0.113.11";
+    private const string Bridge = "172.17.0.1";
+    private const string Ipv6 = "fd00:9::11";
+
+    private static readonly TableMode Ours = new(IsOurs: true, IsBeside: false, ReplacesAnother: false, IsImplied: false);
+    private static readonly PlayedMachine Machine = new((Public, "eth0"), (Ipv6, "eth0"), (Bridge, "docker0"));
+    private static readonly GivenEndpoints Nothing = new(null, [], IsAnySet: false);
+
+    [Theory]
+    [InlineData("0.0.0.0", null)]
+    [InlineData("::", Ipv6)]
+    [InlineData(Public, null)]
+    public void Orleans_gets_the_IPv6_address_of_its_node_only_if_it_listens_there(string listener, string? expected)
+    {
+        var rule = new SiloAddressRule(new(null, [IPAddress.Parse(listener)]), Machine);
+
+        Assert.Equal(expected, rule.Choose(new GossipOptions { BindAddress = $"[{Ipv6}]:11511" }).Address?.ToString());
+    }
+
+    [Theory]
+    [InlineData("203.0.113.0/24", "0.0.0.0", Public)]
+    [InlineData("203.0.113.0/24", Public, Public)]
+    [InlineData("203.0.113.0/24", Bridge, null)]
+    [InlineData("fd00:9::/64", "0.0.0.0", null)]
+    public void Orleans_gets_the_address_in_the_network_only_if_it_listens_there(string network, string listener, string? expected)
+    {
+        var rule = new SiloAddressRule(new(null, [IPAddress.Parse(listener)]), Machine);
+
+        Assert.Equal(expected, rule.Choose(OnAllAddresses(network)).Address?.ToString());
+    }
+
+    [Fact]
+    public void Network_wins_over_the_address_that_Orleans_has_chosen_in_ConfigureEndpoints()
+    {
+        var rule = new SiloAddressRule(new(IPAddress.Parse(Bridge), [], IsFromConfigureEndpoints: true), Machine);
+
+        Assert.False(rule.IsNamed);
+        Assert.Equal(new(AddressSource.Network, IPAddress.Parse(Public)), rule.Choose(OnAllAddresses("203.0.113.0/24")));
+        Assert.Equal(new(AddressSource.Application), rule.Choose(OnAllAddresses(network: null)));
+    }
+
+    [Theory]
+    [InlineData(Bridge, false)]
+    [InlineData(Public, true)]
+    public void Address_that_the_application_has_named_stays(string address, bool isFromConfigureEndpoints) =>
+        Assert.True(new SiloAddressRule(new(IPAddress.Parse(address), [], IsFromConfigureEndpoints: isFromConfigureEndpoints), Machine).IsNamed);
+
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void Last_setup_that_sets_the_address_is_its_author(bool isNamedLater, bool expected)
+    {
+        var silo = new Builder(new ServiceCollection(), new ConfigurationBuilder().Build());
+        silo.ConfigureEndpoints(IPAddress.Parse(Bridge), siloPort: 1, gatewayPort: 2);
+        silo.Configure<EndpointOptions>(options => options.AdvertisedIPAddress = isNamedLater ? IPAddress.Parse(Bridge) : options.AdvertisedIPAddress);
+        using var services = silo.Services.BuildServiceProvider();
+
+        var given = GivenEndpoints.Read(new EndpointOptions(), services.GetServices<IConfigureOptions<EndpointOptions>>());
+
+        Assert.Equal(expected, given.IsFromConfigureEndpoints);
+    }
+
+    [Fact]
+    public void Move_from_the_bridge_is_logged_with_both_addresses()
+    {
+        var node = OnAllAddresses(network: null);
+        var choice = new SiloAddressRule(Nothing, Machine).Choose(node);
+        var log = new global::Gossip.Tests.Security.LogLines();
+
+        SetupLog.Write(log.CreateLogger(SetupLog.Category), SiloSetup.Resolve(Ours, choice, new(choice.Address, []), node, Machine));
+
+        Assert.Equal(1, log.Count($"uses the address {Public}, where Orleans alone would take {Bridge}"));
+    }
+
+    [Fact]
+    public void Listener_that_is_set_after_the_choice_is_noticed()
+    {
+        var node = new GossipOptions { BindAddress = $"[{Ipv6}]:11511" };
+        var choice = new SiloAddressRule(Nothing, Machine).Choose(node);
+
+        Assert.True(SiloSetup.Resolve(Ours, choice, new(choice.Address, [IPAddress.Any]), node, Machine).IsSiloUnreachable);
+        Assert.False(SiloSetup.Resolve(Ours, choice, new(choice.Address, [IPAddress.IPv6Any]), node, Machine).IsSiloUnreachable);
+    }
+
+    [Theory]
+    [InlineData(false, Public, true)]
+    [InlineData(false, "127.0.0.1", false)]
+    [InlineData(true, Public, false)]
+    public void Silo_is_cut_off_only_if_it_has_got_loopback_by_accident(bool isNamed, string nodeAddress, bool expected)
+    {
+        var offline = new PlayedMachine();
+        var node = OnAllAddresses(network: null);
+        var choice = new SiloAddressRule(isNamed ? new(IPAddress.Loopback, []) : Nothing, offline).Choose(node);
+
+        var setup = SiloSetup.Resolve(Ours, choice, new(IPAddress.Loopback, []), node, offline);
+
+        Assert.Equal(expected, setup.IsCutOffFrom(new IPEndPoint(IPAddress.Parse(nodeAddress), 11511)));
+    }
+
+    private static GossipOptions OnAllAddresses(string? network) => new() { BindAddress = "0.0.0.0:11511", AdvertiseNetwork = network };
+
+    private sealed record Builder(IServiceCollection Services, IConfiguration Configuration) : ISiloBuilder;
+
+    private sealed class PlayedMachine(params (string Address, string Name)[] interfaces) : ISiloMachine
+    {
+        public provider::Gossip.Node.MachineAddresses Addresses { get; } =
+            new([.. interfaces.Select(static each => new provider::Gossip.Node.InterfaceAddress(IPAddress.Parse(each.Address), 24, each.Name))], static _ => null);
+
+        public IPAddress? FindOrleansDefault(AddressFamily family) => interfaces.Length == 0 ? null : IPAddress.Parse(Bridge);
+
+        public IReadOnlyList<IPAddress> FindSeeds(GossipOptions node) => [];
+
+        public IReadOnlyList<IPAddress> Resolve(string? host) => host is null ? [] : [IPAddress.Parse(host)];
+    }
+}
