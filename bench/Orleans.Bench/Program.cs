@@ -59,8 +59,8 @@ switch (args)
             messages ROUNDS  a message to five silos beside a grain service, in several shapes; needs root
             waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service
             overload         successes and heaps at one, two and ten times a handler's capacity, beside a grain service
-            rollout [ROUNDS [default] [distributed] [loading]]
-                             a rolling update with DrainOnStop beside plain Orleans, for each grain directory and for grains that load
+            rollout [ROUNDS [default] [migrating] [distributed]]
+                             a rolling update with DrainOnStop beside plain Orleans, by default, with ShouldMigrate, and with that and the distributed directory
             placement [ROUNDS]
                              calls to new and to active grains, with and without AddGossipPlacement
             deaths [KILLS]   the time until all other silos see a killed one as dead (target 16)

@@ -7,18 +7,19 @@ public sealed class GossipPlacementOptions
     public int MaxMovesPerSecond { get; set; } = 1000;
 
     /// <summary>
-    /// Whether the silo migrates grains before it stops, so that they need not read their state again. That takes at most the first half of the host's
-    /// <c>ShutdownTimeout</c>, after <c>ApplicationStopping</c>. Grains that save when they are deactivated do not wait for it. Default: false.
+    /// Whether the silo drains before it stops, if it has grains that ask for a migration (see <see cref="ShouldMigrate"/>). That takes at most the first half
+    /// of the host's <c>ShutdownTimeout</c>, before any hosted service stops. Without such grains, the stop is Orleans' own. Default: false.
     /// </summary>
     public bool DrainOnStop { get; set; }
 
     /// <summary>
     /// Chooses what a drain does with the grains of a class: true migrates them, and false deactivates them. With null, they migrate only if the class
-    /// implements <see cref="IGrainMigrationParticipant"/>, or is nothing but its stored state. A state that would not arrive whole is never sent, and
-    /// <c>[Immovable]</c> grains always stay. The function is called once for each class. Default: none.
+    /// implements <see cref="IGrainMigrationParticipant"/>. A state that would not arrive whole is never sent, and <c>[Immovable]</c> grains always stay.
+    /// The function is called once for each class. Default: none.
     /// </summary>
     /// <remarks>
-    /// A migrated grain is activated without a call, so it has no <see cref="RequestContext"/>. Its old instance may be disposed only afterwards.
+    /// A migration carries the persistent state with its unsaved changes, and does not read the storage again. Fields and timers start anew. The grain is
+    /// activated without a call, so it has no <see cref="RequestContext"/>. Its old instance may be disposed only afterwards.
     /// </remarks>
     public Func<Type, bool?>? ShouldMigrate { get; set; }
 

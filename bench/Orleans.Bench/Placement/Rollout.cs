@@ -12,12 +12,13 @@ namespace Orleans.Bench.Placement;
 /// <summary>Measures a rolling update under a client's calls, with <c>DrainOnStop</c> and with plain Orleans.</summary>
 internal static class Rollout
 {
-    public static readonly string[] Rows = ["default", Distributed, Loading];
+    public static readonly string[] Rows = [Default, "migrating", Distributed];
 
+    /// <summary>No class asks for a migration. In the other rows, <c>ShouldMigrate</c> does.</summary>
+    private const string Default = "default";
+
+    /// <summary>With the distributed grain directory.</summary>
     private const string Distributed = "distributed";
-
-    /// <summary>Grains that load while they activate, with the default directory.</summary>
-    private const string Loading = "loading";
 
     private const int Silos = 3;
 
@@ -57,12 +58,13 @@ internal static class Rollout
             UsesDistributedDirectory = row == Distributed,
             AddsGossip = drains,
             AddsPlacement = drains,
+            Migrates = row != Default,
         });
         await using var cluster = new RedisCluster(table);
         await cluster.StartAsync(settings[..Silos], cancellationToken);
         using var client = BuildClient(settings[0].ClusterId, table);
         await client.StartAsync(cancellationToken);
-        var caller = new SteadyCalls(client.Services.GetRequiredService<IGrainFactory>(), row == Loading ? typeof(LoadingGrain) : typeof(StoredGrain));
+        var caller = new SteadyCalls(client.Services.GetRequiredService<IGrainFactory>(), typeof(StoredGrain));
         await caller.WriteAllAsync(cancellationToken);
         var readsBefore = await storage.CountReadsAsync();
         if (readsBefore < SteadyCalls.Grains)

@@ -1,5 +1,3 @@
-using Orleans.Storage;
-
 namespace Orleans.Bench.Placement;
 
 /// <summary>A grain that keeps a number in the grain storage.</summary>
@@ -33,25 +31,4 @@ public sealed class StoredGrain([PersistentState("number")] IPersistentState<Sto
 
     /// <inheritdoc/>
     public Task<int> GetAsync() => Task.FromResult(stored.State.Value);
-}
-
-/// <summary>Reads its number itself while it activates, so a drain does not migrate it.</summary>
-public sealed class LoadingGrain(IGrainStorage storage) : Grain, IStoredGrain
-{
-    private const string Name = "number";
-
-    private readonly GrainState<StoredNumber> _stored = new(new StoredNumber());
-
-    /// <inheritdoc/>
-    public override Task OnActivateAsync(CancellationToken cancellationToken) => storage.ReadStateAsync(Name, this.GetGrainId(), _stored);
-
-    /// <inheritdoc/>
-    public Task SetAsync(int number)
-    {
-        _stored.State!.Value = number;
-        return storage.WriteStateAsync(Name, this.GetGrainId(), _stored);
-    }
-
-    /// <inheritdoc/>
-    public Task<int> GetAsync() => Task.FromResult(_stored.State!.Value);
 }

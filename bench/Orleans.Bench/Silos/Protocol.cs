@@ -37,6 +37,9 @@ internal sealed record SiloSettings(
     /// <summary>Whether the silo calls <c>AddGossipPlacement</c>, with <c>DrainOnStop</c>.</summary>
     public bool AddsPlacement { get; init; }
 
+    /// <summary>Whether <c>ShouldMigrate</c> asks for the migration of all grains.</summary>
+    public bool Migrates { get; init; }
+
     /// <summary>The address of the Redis server that keeps the state of grains, or null.</summary>
     public string? Storage { get; init; }
 

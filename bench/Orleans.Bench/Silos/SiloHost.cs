@@ -79,7 +79,11 @@ internal static class SiloHost
             options => options.Classes.RemoveWhere(type => settings.MissingClasses.Contains(type.Name, StringComparer.Ordinal)));
         if (settings.AddsPlacement)
         {
-            silo.AddGossipPlacement(static options => options.DrainOnStop = true);
+            silo.AddGossipPlacement(options =>
+            {
+                options.DrainOnStop = true;
+                options.ShouldMigrate = settings.Migrates ? static _ => true : null;
+            });
         }
 
         if (settings.Storage is { } storage)

@@ -33,15 +33,16 @@ public static class GossipPlacementSiloBuilderExtensions
         services.AddSingleton(Create<Placer>);
         services.Replace(ServiceDescriptor.Singleton(static provider => new PlacementDirectorResolver(new NarrowedDirectors(provider))));
         AddObservers(services);
-        services.AddSingleton(provider => new SiloServices(services, provider)).AddSingleton<GrainClasses>();
+        services.AddSingleton<GrainClasses>();
         services.AddSingleton<StateInspector>().AddSingleton<SiloManifests>();
         ShapePublisher.Register(services);
         AddressCaches.Register(services);
         services.AddSingleton(static provider => new MovePace(RequireRate(provider), TimeProvider.System));
         services.AddSingleton(Create<Destinations>).AddSingleton<MovePlanner>().AddSingleton(Create<AddressRecall>).AddSingleton(Create<GrainMover>);
-        services.AddSingleton<DrainSurvey>().AddSingleton<SavingGrains>().AddSingleton<RepartitionerPause>();
+        services.AddSingleton(Create<StoppingSilos>).AddSingleton<DrainOnStop>().AddSingleton<RepartitionerPause>();
         services.AddParticipant<SiloDrain>().AddParticipant<MisplacedGrains>().AddParticipant<SiloOrderDesk>();
-        services.AddParticipant<StrayGrains>().AddParticipant<RebalancerPause>().AddParticipant<DrainOnStop>();
+        services.AddParticipant<StrayGrains>().AddParticipant<RebalancerPause>().AddParticipant<SiloStop>();
+        services.AddHostedService(static provider => provider.GetRequiredService<SiloStop>());
         return builder;
     }
 

@@ -14,7 +14,6 @@ internal interface ILedger : IGrainWithStringKey
 [RandomPlacement]
 internal abstract class Ledger : Grain
 {
-    // In OnActivateAsync, this line would keep a drain from migrating the grain.
     protected Ledger() => Console.WriteLine($"{ShopProtocol.Activated}{this.GetPrimaryKeyString()}");
 }
 

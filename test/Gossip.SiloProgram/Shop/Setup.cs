@@ -61,10 +61,22 @@ internal static class Setup
         }),
 #if !RELEASED
         Call.TagAndHandler => silo.AddGossip(static options => options.Tags.Add(ShopProtocol.Tag)).AddGossipHandler<Prices>(),
-        Call.GossipPlacement => silo.AddGossipPlacement(options => silo.Configuration.Bind("Placement", options)),
+        Call.GossipPlacement => silo.AddGossipPlacement(options => ConfigurePlacement(options, silo.Configuration)),
 #endif
         _ => throw new ArgumentOutOfRangeException(nameof(call), call, "A silo has no such call."),
     };
+
+#if !RELEASED
+    private static void ConfigurePlacement(Orleans.Clustering.Gossip.GossipPlacementOptions options, IConfiguration configuration)
+    {
+        configuration.Bind("Placement", options);
+#if !PAST
+        // These ledgers are nothing but their state, so only the check of that state keeps some of them from migrating.
+        Type[] asking = [typeof(Counter), typeof(PlainLedger), typeof(NoSerializerLedger), typeof(PrivateMemberLedger), typeof(NestedMemberLedger), typeof(SubclassMemberLedger)];
+        options.ShouldMigrate = grainClass => asking.Contains(grainClass) ? true : null;
+#endif
+    }
+#endif
 
     private static IClientBuilder Add(IClientBuilder client, Call call, string database) => call switch
     {

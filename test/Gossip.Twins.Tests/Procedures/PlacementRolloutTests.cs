@@ -70,7 +70,7 @@ public sealed class PlacementRolloutTests(ITestOutputHelper output)
     {
         var logs = await ReplaceAllAsync(cluster, released);
         Assert.All(logs[..^1], static log => Assert.Matches(HasMoved, log));
-        Assert.Contains("This silo stops without a drain, because it has found no grain", logs[^1], StringComparison.Ordinal);
+        Assert.DoesNotMatch(HasMoved, logs[^1]);
     }
 
     /// <summary>Returns the logs of the processes that have stopped.</summary>

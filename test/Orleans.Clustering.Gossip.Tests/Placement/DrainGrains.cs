@@ -1,9 +1,5 @@
 using System.Collections.Concurrent;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
-using Orleans.Concurrency;
 using Orleans.Placement;
-using Orleans.Runtime.Placement;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
@@ -24,9 +20,6 @@ public sealed class LifeLog
         Saves.Enqueue(reason.ReasonCode);
         return SavesEnd;
     }
-
-    public void SaveAtEnd(IGrainBase grain) =>
-        grain.GrainContext.ObservableLifecycle.Subscribe("save", GrainLifecycleStage.Activate, static _ => Task.CompletedTask, _ => SavesEnd);
 }
 
 public sealed class LoadingTally(LifeLog log) : Tally
@@ -43,13 +36,8 @@ public class SavingTally(LifeLog log) : Tally
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken) => log.SaveAsync(reason);
 }
 
-public sealed class SubclassTally(LifeLog log) : SavingTally(log);
-
 [Immovable]
 public sealed class FixedSavingTally(LifeLog log) : SavingTally(log);
-
-[StatelessWorker(1)]
-public sealed class SavingWorkerTally(LifeLog log) : SavingTally(log);
 
 [RequireTag("gpu")]
 public sealed class GpuSavingTally(LifeLog log) : SavingTally(log);
@@ -65,93 +53,17 @@ public class AskingSavingTally(LifeLog log) : SavingTally(log), IGrainMigrationP
     }
 }
 
-public sealed class DisposableTally : Tally, IAsyncDisposable
+public sealed class TwoStoragesTally([PersistentState("sum")] IPersistentState<Note> old, [PersistentState("sum", "second")] IPersistentState<Note> current)
+    : AskingTally
 {
-    public ValueTask DisposeAsync() => default;
+    public List<object> States => [old, current];
 }
 
-public sealed class RereadingTally : Tally
+/// <summary>Its facet has the name that Orleans gives the state of its base class.</summary>
+public sealed class NamesakeTally([PersistentState("state")] IPersistentState<Note> note) : AskingTally
 {
-    protected override async Task ReadStateAsync()
-    {
-        await base.ReadStateAsync();
-        State.Count = 0;
-    }
+    public IPersistentState<Note> Note => note;
 }
-
-public sealed class ParticipatingTally : Tally, ILifecycleParticipant<IGrainLifecycle>
-{
-    public void Participate(IGrainLifecycle lifecycle)
-    {
-    }
-}
-
-public sealed class SubscribingTally : Tally
-{
-    public SubscribingTally() => GrainContext.ObservableLifecycle.Subscribe("load", GrainLifecycleStage.SetupState, static _ => Task.CompletedTask);
-}
-
-public sealed class HelpedTally : Tally
-{
-    public HelpedTally(LifeLog log) => log.SaveAtEnd(this);
-}
-
-public sealed class ComponentTally : Tally
-{
-    public ComponentTally() => Component = new Component(GrainContext);
-
-    public Component Component { get; }
-}
-
-public sealed record Component(IGrainContext Context);
-
-public sealed class UnitOfWork;
-
-public sealed class ScopedTally(UnitOfWork work) : Tally
-{
-    public UnitOfWork Work => work;
-}
-
-public sealed class InjectedTally(
-    ILogger<InjectedTally> logger,
-    ILoggerFactory loggers,
-    IGrainFactory factory,
-    IGrainContext context,
-    IServiceScopeFactory scopes,
-    IEnumerable<LifeLog> logs,
-    [FromKeyedServices("main")] LifeLog log) : Tally
-{
-    public List<object> Services { get; } = [logger, loggers.CreateLogger("own"), factory, context.GrainId, scopes, logs, log.Saves, new Note()];
-}
-
-[GenerateSerializer]
-public sealed class AnySilo : PlacementStrategy;
-
-public sealed class AnySiloAttribute() : PlacementAttribute(new AnySilo());
-
-public sealed class AnySiloDirector : IPlacementDirector
-{
-    public Task<SiloAddress> OnAddActivation(PlacementStrategy strategy, PlacementTarget target, IPlacementContext context)
-    {
-        var silos = context.GetCompatibleSilos(target);
-        return Task.FromResult(IPlacementDirector.GetPlacementHint(target.RequestContextData, silos) ?? silos[0]);
-    }
-}
-
-[AnySilo]
-public sealed class DirectedTally : Tally;
-
-public sealed class NoFilter() : PlacementFilterStrategy(0);
-
-public sealed class NoFilterAttribute() : PlacementFilterAttribute(new NoFilter());
-
-public sealed class NoFilterDirector : IPlacementFilterDirector
-{
-    public IEnumerable<SiloAddress> Filter(PlacementFilterStrategy filterStrategy, PlacementTarget target, IEnumerable<SiloAddress> silos) => silos;
-}
-
-[NoFilter]
-public sealed class FilteredTally : Tally;
 
 [GenerateSerializer]
 public class Note
@@ -181,7 +93,7 @@ public interface INotesGrain : IGrainWithStringKey
     Task KeepAsync(string text, string? secret = null);
 }
 
-public class NotesTally([PersistentState("notes")] IPersistentState<Dictionary<string, List<Note>>> notes) : Tally, INotesGrain
+public class NotesTally([PersistentState("notes")] IPersistentState<Dictionary<string, List<Note>>> notes) : AskingTally, INotesGrain
 {
     public Task KeepAsync(string text, string? secret = null)
     {

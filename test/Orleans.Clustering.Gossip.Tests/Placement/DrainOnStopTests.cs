@@ -1,4 +1,5 @@
 using Gossip.Tests.Transport;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
 
@@ -51,85 +52,113 @@ public sealed class DrainOnStopTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Grains_that_must_save_all_begin_at_once_and_end_before_others_migrate()
+    public async Task Grains_that_do_not_ask_begin_to_save_at_once_beside_a_slow_drain()
     {
-        await StartAsync(static _ => { });
+        await StartAsync(static options => options.MaxMovesPerSecond = 1);
         await _cluster.FillAsync<PlainTally>(1, 500);
         await _cluster.FillAsync<SavingTally>(1, 400);
         await _cluster.FillAsync<FixedSavingTally>(1, 10);
-        await _cluster.FindAsync(_cluster.New<SavingWorkerTally>(10, caller: 1));
-
-        await ExpectSavesDuringTheDrainAsync(420);
-    }
-
-    [Fact]
-    public async Task Grains_that_ask_and_must_save_are_deactivated_if_they_migrate_too_slowly()
-    {
-        await StartAsync(static options => (options.MaxMovesPerSecond, options.ConfirmationTimeout) = (1, TimeSpan.FromSeconds(5)));
-        await _cluster.FillAsync<PlainTally>(1, 500);
-        await _cluster.FillAsync<AskingSavingTally>(1, 400);
-
-        await ExpectSavesDuringTheDrainAsync(400);
-    }
-
-    [Fact]
-    public async Task Grains_that_ask_and_must_save_do_not_wait_if_they_are_too_many()
-    {
-        await StartAsync(static options => (options.MaxMovesPerSecond, options.ConfirmationTimeout) = (1, TimeSpan.FromMinutes(10)));
-        await _cluster.FillAsync<AskingSavingTally>(1, 1100);
+        _cluster.Life.SavesEnd = _savesEnd.Task;
         var silo = _cluster[1];
+        var drain = silo.Get<SiloDrain>();
 
         var stopping = _cluster.StopAsync(1);
-        await Awaiting.UntilAsync(() => _cluster.Life.Saves.Count(static reason => reason == DeactivationReasonCode.ShuttingDown) == 100
-            && silo.Get<SiloDrain>().Job is not null);
+        await Awaiting.UntilAsync(() => _cluster.Life.Saves.Count == 400 && drain.Job is not null);
 
+        Assert.True(drain.Job!.IsRunning);
         Assert.Equal(SiloStatus.Active, silo.Get<ISiloStatusOracle>().CurrentStatus);
-        await silo.Get<SiloDrain>().CancelAsync(Token);
+        _savesEnd.SetResult();
+        await drain.CancelAsync(Token);
         await stopping.WaitAsync(Token);
+        Assert.Equal(410, _cluster.Life.Saves.Count);
     }
 
     [Fact]
-    public async Task Silo_with_nothing_to_migrate_stops_without_a_drain()
+    public async Task Silo_without_grains_that_ask_stops_without_a_drain()
     {
         await StartAsync(static _ => { });
-        await Task.WhenAll(_cluster.FillAsync<SavingTally>(1, 5), _cluster.FillAsync<LoadingTally>(1, 5), _cluster.FillAsync<JsonTally>(1, 5));
+        await Task.WhenAll(_cluster.FillAsync<SavingTally>(1, 5), _cluster.FillAsync<LoadingTally>(1, 5));
+        var silent = await _cluster.FillAsync<SilentTally>(1, 5);
         var drain = _cluster[1].Get<SiloDrain>();
 
         await _cluster.StopAsync(1).WaitAsync(Token);
 
         Assert.Null(drain.Job);
         Assert.Equal(5, _cluster.Life.Saves.Count);
+        Assert.Equal([0], await _cluster.FindAsync(silent, expectedCount: 1));
     }
 
     [Fact]
-    public async Task Silo_stops_without_a_drain_if_a_grain_that_must_save_cannot_leave()
+    public async Task Grain_that_cannot_leave_saves_once_in_the_stop_of_Orleans()
     {
         await StartAsync(static _ => { });
         await _cluster.TagAsync(1, "gpu");
-        await Task.WhenAll(_cluster.FillAsync<GpuSavingTally>(1, 1), _cluster.FillAsync<PlainTally>(1, 5));
-        var drain = _cluster[1].Get<SiloDrain>();
+        await _cluster.FillAsync<GpuSavingTally>(1, 1);
+        var asking = await _cluster.FillAsync<PlainTally>(1, 5);
 
         await _cluster.StopAsync(1).WaitAsync(Token);
 
-        Assert.Null(drain.Job);
         Assert.Single(_cluster.Life.Saves);
+        Assert.Equal([0], await _cluster.FindAsync(asking, expectedCount: 2));
     }
 
-    private async Task ExpectSavesDuringTheDrainAsync(int saves)
+    [Fact]
+    public async Task Drain_ends_before_any_hosted_service_stops()
     {
+        var remaining = -1;
+        await _cluster.StartAsync(2, silo => silo.AddGossipPlacement(static options => options.DrainOnStop = true).Services.AddHostedService(services =>
+            new StopHook(() =>
+            {
+                remaining = services.GetRequiredService<LocalGrains>().All.Count(static grain => grain.Instance is Tally);
+                return Task.CompletedTask;
+            })));
+        await _cluster.FillAsync<PlainTally>(1, 20);
+
+        await _cluster.StopAsync(1).WaitAsync(Token);
+
+        Assert.Equal(0, remaining);
+    }
+
+    [Fact]
+    public async Task Stopping_silo_takes_no_migration_although_it_has_nothing_to_drain()
+    {
+        var isHeld = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await _cluster.StartAsync(1);
+        await _cluster.StartAsync(1, silo => silo.Services.AddHostedService(_ => new StopHook(() =>
+        {
+            isHeld.SetResult();
+            return _savesEnd.Task;
+        })));
+        await _cluster.FillAsync<PlainTally>(0, 20);
+        var stopped = _cluster[1].Address();
+        var stopping = _cluster.StopAsync(1);
+        await isHeld.Task.WaitAsync(Token);
+        Assert.Equal(SiloStatus.Active, _cluster[0].Membership().GetSiloStatus(stopped));
+
+        var result = await _cluster.DrainAsync(0);
+
+        Assert.Equal((0, StayReason.NoOtherSilo), (result.Moved, Assert.Single(result.Stayed).Reason));
+        _savesEnd.SetResult();
+        await stopping.WaitAsync(Token);
+    }
+
+    [Fact]
+    public async Task Stop_waits_for_the_migrations_that_are_on_their_way()
+    {
+        await _cluster.StartAsync(2);
+        await _cluster.FillAsync<AskingSavingTally>(0, 20);
         _cluster.Life.SavesEnd = _savesEnd.Task;
-        var silo = _cluster[1];
-        var drain = silo.Get<SiloDrain>();
+        var drain = _cluster.DrainAsync(0);
+        await Awaiting.UntilAsync(() => _cluster.Life.Saves.Count == 20);
+        var stopped = _cluster[1].Address();
 
         var stopping = _cluster.StopAsync(1);
-        await Awaiting.UntilAsync(() => _cluster.Life.Saves.Count == saves && drain.Job is not null);
-
-        Assert.True(drain.Job!.IsRunning);
-        Assert.Equal(500, silo.Get<LocalGrains>().All.Count(static grain => grain.Instance is PlainTally));
-        Assert.Equal(SiloStatus.Active, silo.Get<ISiloStatusOracle>().CurrentStatus);
+        await Awaiting.UntilAsync(() => _cluster[0].Get<StoppingSilos>().Contains(stopped));
+        await Task.Delay(TimeSpan.FromMilliseconds(500), TimeProvider.System, Token); // time for a stop that would not wait
         _savesEnd.SetResult();
-        await drain.CancelAsync(Token);
-        await stopping.WaitAsync(Token);
+        await Task.WhenAll(drain, stopping).WaitAsync(Token);
+
+        Assert.Equal(20, _cluster.Life.Saves.Count(static reason => reason != DeactivationReasonCode.Migrating));
     }
 
 #pragma warning disable ORLEANSEXP003 // Orleans' default directory deactivates the grains whose entries a stopping silo has
@@ -139,4 +168,12 @@ public sealed class DrainOnStopTests : IAsyncDisposable
         .AddGossipPlacement(static options => options.DrainOnStop = true)
         .AddGossipPlacement(configure));
 #pragma warning restore ORLEANSEXP003
+
+    /// <summary>Is registered after the silo, and so stops before it.</summary>
+    private sealed class StopHook(Func<Task> onStop) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => onStop();
+    }
 }

@@ -3,7 +3,6 @@ using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.Metadata;
-using Orleans.Placement;
 using Orleans.Runtime.Placement;
 using Orleans.Serialization;
 using Xunit;
@@ -21,39 +20,73 @@ public sealed class DrainRuleTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
-    public async Task Only_grains_that_ask_or_are_nothing_but_their_state_migrate()
+    public async Task Only_grains_that_ask_migrate()
     {
-        await _cluster.StartAsync(2, silo => silo.AddPlacementDirector<AnySilo, AnySiloDirector>().Services
-            .AddScoped<UnitOfWork>().AddKeyedSingleton("main", _cluster.Life).AddPlacementFilter<NoFilter, NoFilterDirector>(ServiceLifetime.Singleton));
-        var migrating = await FillAsync(typeof(PlainTally), typeof(DefaultTally), typeof(LocalTally), typeof(InjectedTally), typeof(AskingSavingTally));
-        var others = await FillAsync(
-            typeof(LoadingTally), typeof(SavingTally), typeof(SubclassTally), typeof(DisposableTally), typeof(RereadingTally), typeof(ParticipatingTally),
-            typeof(SubscribingTally), typeof(HelpedTally), typeof(ComponentTally), typeof(ScopedTally), typeof(DirectedTally), typeof(FilteredTally));
+        await _cluster.StartAsync(2);
+        var migrating = await FillAsync(typeof(PlainTally), typeof(DefaultTally), typeof(LocalTally), typeof(AskingSavingTally));
+        var others = await FillAsync(typeof(SilentTally), typeof(LoadingTally), typeof(SavingTally));
 
         var result = await _cluster.DrainAsync(1);
 
-        Assert.Equal(
-            [
-                "ComponentTally LifecycleCode: its constructor calls Component..ctor",
-                "DirectedTally OwnPlacement: AnySiloDirector places it",
-                "DisposableTally LifecycleCode: its class is disposable",
-                "FilteredTally OwnPlacement: NoFilter places it",
-                "HelpedTally LifecycleCode: its constructor calls LifeLog.SaveAtEnd",
-                "LoadingTally LifecycleCode: its class has an OnActivateAsync",
-                "ParticipatingTally LifecycleCode: its class takes part in the grain's lifecycle",
-                "RereadingTally LifecycleCode: its class overrides ReadStateAsync",
-                "SavingTally LifecycleCode: its class has an OnDeactivateAsync",
-                "ScopedTally LifecycleCode: its parameter 'work' is no singleton, and so ends with the activation",
-                "SubclassTally LifecycleCode: its class has an OnDeactivateAsync",
-                "SubscribingTally LifecycleCode: its constructor calls IGrainContext.get_ObservableLifecycle",
-            ],
-            result.Deactivated.Select(static each => $"{each.GrainClass} {each.Cause}: {each.Explanation}"));
-        Assert.StartsWith("5 moved, 12 deactivated; 1 of ComponentTally deactivated, such as ", $"{result}", StringComparison.Ordinal);
+        Assert.Equal(["LoadingTally NotRequested", "SavingTally NotRequested", "SilentTally NotRequested"], CausesOf(result));
+        Assert.StartsWith("4 moved, 3 deactivated; 1 of LoadingTally deactivated, such as ", $"{result}", StringComparison.Ordinal);
         Assert.Equal($"{result}", $"{_cluster[0].Get<Serializer>().Deserialize<MigrationReport>(_cluster[0].Get<Serializer>().SerializeToArray(result))}");
         Assert.Equal("drained", _cluster.StateOf(1));
         Assert.Equal([0], await _cluster.FindAsync(migrating, expectedCount: 2));
         Assert.Equal([0], await _cluster.FindAsync(others, expectedCount: 1));
-        Assert.Equal([DeactivationReasonCode.ShuttingDown, DeactivationReasonCode.ShuttingDown, DeactivationReasonCode.Migrating], _cluster.Life.Saves.Order());
+        Assert.Equal([DeactivationReasonCode.ShuttingDown, DeactivationReasonCode.Migrating], _cluster.Life.Saves.Order());
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(true)]
+    public async Task Grain_of_Orleans_with_data_in_memory_stays_unless_the_option_asks(bool? isAsked)
+    {
+        await StartAsync(_ => isAsked);
+        RequestContext.Set(IPlacementDirector.PlacementHintKey, _cluster[1].Address());
+        var queue = _cluster[0].Get<IGrainFactory>().GetGrain<global::Orleans.Providers.IMemoryStreamQueueGrain>(Guid.Empty);
+        await queue.Enqueue(new global::Orleans.Providers.MemoryMessageData { Payload = new byte[] { 7 } });
+
+        var result = await _cluster.DrainAsync(1);
+
+        Assert.Equal(isAsked is true ? (1, 0) : (0, 1), (result.Moved, result.Stayed.Count));
+        Assert.Single(await queue.Dequeue(10));
+    }
+
+    [Fact]
+    public async Task Two_states_with_one_name_are_never_sent()
+    {
+        await StartAsync(static _ => null, silo => silo.Services.AddKeyedSingleton<Storage.IGrainStorage>("second", _cluster.Storage));
+        var grains = await FillAsync(typeof(TwoStoragesTally), typeof(NamesakeTally));
+
+        Assert.Equal(["NamesakeTally State", "TwoStoragesTally State"], CausesOf(await _cluster.DrainAsync(1)));
+        Assert.Equal([0], await _cluster.FindAsync(grains, expectedCount: 1));
+    }
+
+    [Fact]
+    public async Task Grain_whose_transfer_fails_does_not_count_as_moved()
+    {
+        await _cluster.StartAsync(2, static silo => silo.AddIncomingGrainCallFilter(static call =>
+            call.MethodName == "AcceptMigratingGrains" ? throw new InvalidOperationException("No room.") : call.Invoke()));
+        var grains = await _cluster.FillAsync<PlainTally>(1, 20);
+
+        var result = await _cluster.DrainAsync(1);
+
+        Assert.Equal(0, result.Moved);
+        Assert.Equal(["PlainTally MigrationFailed"], CausesOf(result));
+        Assert.Equal([0], await _cluster.FindAsync(grains, expectedCount: 1));
+    }
+
+    [Fact]
+    public async Task Drain_that_throws_is_logged_as_failed()
+    {
+        await _cluster.StartAsync(1);
+        var broken = Enumerable.Range(0, 1).Select<int, LocalGrain>(static _ => throw new OperationCanceledException("Not by the drain."));
+
+        var job = await _cluster[0].Get<SiloDrain>().StartAsync(new MoveRun(_cluster[0].Get<GrainMover>(), broken), Token);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => job.Result);
+        Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("The drain of this silo has failed", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -78,12 +111,10 @@ public sealed class DrainRuleTests : IAsyncDisposable
         Assert.Equal([0], await _cluster.FindAsync(others, expectedCount: 1));
     }
 
-    [Theory]
-    [InlineData(null)]
-    [InlineData(true)]
-    public async Task State_that_would_not_arrive_whole_is_never_sent(bool? isAsked)
+    [Fact]
+    public async Task State_that_would_not_arrive_whole_is_never_sent()
     {
-        await StartAsync(_ => isAsked, static silo => silo.Configure<SiloMessagingOptions>(static options => options.MaxMessageBodySize = 1 << 20));
+        await StartAsync(static _ => true, static silo => silo.Configure<SiloMessagingOptions>(static options => options.MaxMessageBodySize = 1 << 20));
         var notes = await _cluster.FillAsync<NotesTally>(1, 3);
         await notes[0].AsReference<INotesGrain>().KeepAsync("whole");
         await notes[1].AsReference<INotesGrain>().KeepAsync("with a private member in a subclass", "secret");
@@ -98,7 +129,7 @@ public sealed class DrainRuleTests : IAsyncDisposable
         Assert.Contains("ClassicJsonGrain State", CausesOf(result));
         Assert.Equal([0], await _cluster.FindAsync(notes[..1], expectedCount: 2));
         Assert.Equal([0], await _cluster.FindAsync([.. notes[1..], .. late], expectedCount: 1));
-        Assert.Equal([0], await _cluster.FindAsync(withJsonFacet, expectedCount: isAsked is true ? 2 : 1));
+        Assert.Equal([0], await _cluster.FindAsync(withJsonFacet, expectedCount: 2));
         await classic.KeepAsync("Its State must not be null.");
         Assert.DoesNotContain(_cluster.Hosts.Warnings.Lines, static line => line.Contains("ehydrat", StringComparison.Ordinal));
     }
@@ -209,11 +240,11 @@ public sealed class DrainRuleTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Cordon_alone_deactivates_no_stray_but_a_missing_tag_does()
+    public async Task Cordon_alone_moves_only_strays_that_ask_but_a_missing_tag_moves_all()
     {
         await _cluster.StartAsync(2);
         await Task.WhenAll(_cluster.TagAsync(0, "gpu"), _cluster.TagAsync(1, "gpu"));
-        var strays = await FillAsync(typeof(SavingTally), typeof(PlainTally), typeof(GpuSavingTally));
+        var strays = await FillAsync(typeof(SavingTally), typeof(SilentTally), typeof(PlainTally), typeof(GpuSavingTally));
         await _cluster[1].Get<GossipNode>().SetMetadataAsync("orleans.cordon", "cordoned", Token); // without the order, so the caller keeps the addresses
         await _cluster[1].Get<GossipNode>().RemoveTagAsync("gpu", Token);
         await Awaiting.UntilAsync(() => _cluster[0].Get<GossipSilos>().TagsOf(_cluster[1].Address()).IsEmpty);
@@ -222,9 +253,9 @@ public sealed class DrainRuleTests : IAsyncDisposable
         await Task.WhenAll(first.Select(static grain => grain.Deactivated));
 
         Assert.Equal([1], await _cluster.FindAsync(strays, expectedCount: 1));
-        await Awaiting.UntilAsync(async () => await _cluster.FindAsync(strays[1..]) is [0]);
+        await Awaiting.UntilAsync(async () => await _cluster.FindAsync(strays[2..]) is [0]);
 
-        Assert.Equal([1], await _cluster.FindAsync(strays[..1], expectedCount: 2));
+        Assert.Equal([1], await _cluster.FindAsync(strays[..2], expectedCount: 2));
     }
 
     [Fact]

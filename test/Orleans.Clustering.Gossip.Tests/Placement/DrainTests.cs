@@ -67,9 +67,9 @@ public sealed class DrainTests : IAsyncDisposable
         var result = await _cluster.DrainAsync(1);
 
         Assert.Equal(
-            ["LossyTally 1 Immovable", "PlainTally 1 Busy", "TransactionTally 1 Immovable", "VersionedTally 1 NoOtherSilo"],
+            ["PlainTally 1 Busy", "TransactionTally 1 Immovable", "VersionedTally 1 NoOtherSilo"],
             result.Stayed.Select(static each => $"{each.GrainClass} {each.Count} {each.Reason}"));
-        Assert.Contains("PartlyNumbered.Note", result.Stayed[0].Explanation, StringComparison.Ordinal);
+        Assert.Contains("PartlyNumbered.Note", Assert.Single(result.Deactivated).Explanation, StringComparison.Ordinal);
         Assert.True(await items.MoveNextAsync());
         Assert.Equal([0], await _cluster.FindAsync(withJson));
         Assert.True(_cluster.Storage.Reads > reads, "State that Orleans cannot send must be read again.");

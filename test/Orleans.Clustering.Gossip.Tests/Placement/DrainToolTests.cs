@@ -63,7 +63,7 @@ public sealed class DrainToolTests : IAsyncDisposable
 
         var text = await RunAsync($"silos drain {AddressOf(1)} --time-limit 5m");
 
-        Assert.Matches(@"is drained: 3 moved, 2 deactivated.\nCLASS +COUNT +EXAMPLE +WHY DEACTIVATED\nLoadingTally +2 .*OnActivateAsync\n$", text);
+        Assert.Matches(@"is drained: 3 moved, 2 deactivated.\nCLASS +COUNT +EXAMPLE +WHY DEACTIVATED\nLoadingTally +2 .*does not ask for a migration\n$", text);
     }
 
     [Fact]

@@ -53,13 +53,28 @@ public abstract class Tally : Grain<TallyState>, ITallyGrain
     }
 }
 
-[RandomPlacement]
-public sealed class PlainTally : Tally;
+public abstract class AskingTally : Tally, IGrainMigrationParticipant
+{
+    public void OnDehydrate(IDehydrationContext dehydrationContext)
+    {
+    }
 
-public sealed class DefaultTally : Tally;
+    public void OnRehydrate(IRehydrationContext rehydrationContext)
+    {
+    }
+}
+
+/// <summary>Has nothing but its stored state, and does not ask for a migration.</summary>
+[RandomPlacement]
+public sealed class SilentTally : Tally;
+
+[RandomPlacement]
+public sealed class PlainTally : AskingTally;
+
+public sealed class DefaultTally : AskingTally;
 
 [PreferLocalPlacement]
-public sealed class LocalTally : Tally;
+public sealed class LocalTally : AskingTally;
 
 [StatelessWorker]
 public sealed class WorkerTally : Tally;
@@ -83,9 +98,13 @@ public sealed class PartlyNumbered
 }
 #pragma warning restore ORLEANS0004
 
-public sealed class LossyTally([PersistentState("notes")] IPersistentState<List<PartlyNumbered>> notes) : Tally
+public sealed class LossyTally([PersistentState("notes")] IPersistentState<List<PartlyNumbered>> notes) : AskingTally
 {
-    public IPersistentState<List<PartlyNumbered>> Notes => notes;
+    public override Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        notes.State = [new PartlyNumbered { Note = "only in JSON" }];
+        return Task.CompletedTask;
+    }
 }
 
 public sealed class JsonOnly
@@ -93,7 +112,7 @@ public sealed class JsonOnly
     public string? Note { get; set; }
 }
 
-public sealed class JsonTally([PersistentState("note")] IPersistentState<JsonOnly> note) : Tally
+public sealed class JsonTally([PersistentState("note")] IPersistentState<JsonOnly> note) : AskingTally
 {
     public IPersistentState<JsonOnly> Note => note;
 }
@@ -109,19 +128,19 @@ public sealed class ChildTally : Tally
 [Version(2)]
 public interface IVersionedGrain : IGrainWithStringKey;
 
-public sealed class VersionedTally : Tally, IVersionedGrain;
+public sealed class VersionedTally : AskingTally, IVersionedGrain;
 
 [RequireTag("gpu")]
-public sealed class GpuTally : Tally;
+public sealed class GpuTally : AskingTally;
 
 [RequireTagFrom<RegionTally>]
-public sealed class RegionTally : Tally, IGrainTagRule
+public sealed class RegionTally : AskingTally, IGrainTagRule
 {
     public static string? TagOf(GrainId grain, IReadOnlyDictionary<string, object> requestContext) => $"region-{grain.Key.ToString().Split('/')[0]}";
 }
 
 [RequireTagFrom<TenantRule>]
-public sealed class TenantTally : Tally;
+public sealed class TenantTally : AskingTally;
 
 public sealed class TenantRule : IGrainTagRule
 {

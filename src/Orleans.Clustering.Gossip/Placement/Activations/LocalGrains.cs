@@ -13,9 +13,7 @@ internal sealed class LocalGrains : IActivationWorkingSetObserver
     public event EventHandler<LocalGrain>? Activated;
 
     /// <summary>The active grains. Stateless workers are left out, because they never move.</summary>
-    public IEnumerable<LocalGrain> All => AllWithWorkers.Where(static grain => !grain.IsWorker);
-
-    public IEnumerable<LocalGrain> AllWithWorkers => _grains.Select(static entry => entry.Value).Where(static grain => grain.IsActive);
+    public IEnumerable<LocalGrain> All => _grains.Select(static entry => entry.Value).Where(static grain => grain.IsActive && !grain.IsWorker);
 
     /// <summary>Finds a grain, also while it activates or deactivates.</summary>
     public LocalGrain? Find(IGrainContext context) => _grains.TryGetValue(context, out var grain) ? grain : null;

@@ -16,9 +16,33 @@ internal static class ClassParts
 
     public static bool IsPersistentState(ParameterInfo parameter) => parameter.IsDefined(typeof(PersistentStateAttribute), inherit: true);
 
-    /// <summary>Whether Orleans fills a parameter by its attribute, and not from the container.</summary>
-    public static bool IsFacet(ParameterInfo parameter) =>
-        parameter.CustomAttributes.Any(static attribute => attribute.AttributeType.IsAssignableTo(typeof(IFacetMetadata)));
+    /// <summary>Orleans' own classes implement the interface for its rebalancer. The application has not asked for that.</summary>
+    public static bool AsksForMigration(Type type) =>
+        FindImplementer(type, typeof(IGrainMigrationParticipant), nameof(IGrainMigrationParticipant.OnDehydrate)) is { } author && !TypeOrigin.IsOrleans(author);
+
+    /// <summary>Whether a class has an <c>OnActivateAsync</c>, or takes part in the grain's lifecycle. Such code may call other grains.</summary>
+    public static bool HasActivationCode(Type type)
+    {
+        Type?[] authors =
+        [
+            FindImplementer(type, typeof(IGrainBase), nameof(IGrainBase.OnActivateAsync)),
+            FindImplementer(type, typeof(ILifecycleParticipant<IGrainLifecycle>), nameof(ILifecycleParticipant<>.Participate)),
+        ];
+        return authors.Any(static author => author is not null && !TypeOrigin.IsPlatform(author));
+    }
+
+    /// <summary>Finds the type that has the body of an interface's method. Null if the class lacks the interface.</summary>
+    private static Type? FindImplementer(Type type, Type contract, string method)
+    {
+        if (!type.IsAssignableTo(contract))
+        {
+            return null;
+        }
+
+        var map = type.GetInterfaceMap(contract);
+        var index = Array.FindIndex(map.InterfaceMethods, each => each.Name == method);
+        return map.TargetMethods[index].DeclaringType;
+    }
 
     private static IEnumerable<Type> LevelsOf(Type type)
     {

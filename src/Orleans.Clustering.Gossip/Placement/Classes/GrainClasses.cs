@@ -3,69 +3,39 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Decides once for each grain class whether its grains migrate or are deactivated. Thread-safe.</summary>
-internal sealed class GrainClasses(SiloServices setup, IOptions<GossipPlacementOptions> options)
+/// <summary>
+/// The rule of a drain: a grain migrates only if its class implements <see cref="IGrainMigrationParticipant"/>, or if
+/// <see cref="GossipPlacementOptions.ShouldMigrate"/> says so. No inspection could know what else a move would harm. Thread-safe.
+/// </summary>
+internal sealed class GrainClasses(IOptions<GossipPlacementOptions> options)
 {
+    private static readonly MoveOutcome.Deactivated Refused = new(DeactivationCause.Option, "ShouldMigrate says so");
+    private static readonly MoveOutcome.Deactivated NotRequested = new(DeactivationCause.NotRequested, "its class does not ask for a migration");
+
     private readonly ConcurrentDictionary<Type, GrainClass> _known = new();
 
-    public GrainClass Of(LocalGrain grain) => _known.GetOrAdd(grain.Instance.GetType(), static (_, it) => it.self.TryExamine(it.grain), (self: this, grain));
+    public GrainClass Of(LocalGrain grain) => _known.GetOrAdd(grain.Instance.GetType(), static (type, self) => self.Decide(type), this);
 
-    /// <summary>Whether a grain migrates, and gains from that: it has a persistent state, or its class asks.</summary>
-    public bool CarriesAnything(LocalGrain grain) => Of(grain) switch
+    private GrainClass Decide(Type type)
     {
-        { Migrates: false } => false,
-        { WayOut: WayOut.MigratesAsAsked } => true,
-        _ => HeldState.HasAny(grain),
-    };
+        var cause = FindWhyDeactivated(type);
+        return new GrainClass(cause, ImmovableClasses.FindReason(type, asks: cause is null), ClassParts.HasActivationCode(type));
+    }
 
-    private GrainClass TryExamine(LocalGrain grain)
+    private MoveOutcome.Deactivated? FindWhyDeactivated(Type type)
     {
-        var type = grain.Instance.GetType();
-        string? whyImmovable = null;
         try
         {
-            whyImmovable = ImmovableClasses.FindReason(type);
-            return Examine(grain, whyImmovable);
+            return options.Value.ShouldMigrate?.Invoke(type) switch
+            {
+                true => null,
+                false => Refused,
+                null => ClassParts.AsksForMigration(type) ? null : NotRequested,
+            };
         }
         catch (Exception e)
         {
-            var cause = new MoveOutcome.Deactivated(DeactivationCause.MigrationFailed, $"ShouldMigrate or the check of its class has thrown: {e.Message}");
-            return new GrainClass(WayOut.Deactivates, cause, whyImmovable, RunsCodeAtStart: true, MustSave: true);
+            return new(DeactivationCause.MigrationFailed, $"ShouldMigrate has thrown: {e.Message}");
         }
-    }
-
-    private GrainClass Examine(LocalGrain grain, string? whyImmovable)
-    {
-        var type = grain.Instance.GetType();
-        var startCode = LifecycleCode.FindForActivation(type);
-        var endCode = LifecycleCode.FindForDeactivation(type) ?? setup.FindScopedDependency(type) ?? setup.FindHook(grain);
-        var (wayOut, cause) = Choose(grain, startCode ?? endCode);
-        return new GrainClass(wayOut, cause, whyImmovable, RunsCodeAtStart: startCode is not null, MustSave: endCode is not null);
-    }
-
-    private (WayOut Way, MoveOutcome.Deactivated? Cause) Choose(LocalGrain grain, string? lifecycleCode)
-    {
-        var isChosen = options.Value.ShouldMigrate?.Invoke(grain.Instance.GetType());
-        if (isChosen is false)
-        {
-            return (WayOut.Deactivates, new(DeactivationCause.Option, "ShouldMigrate says so"));
-        }
-
-        if (isChosen is true || grain.Instance is IGrainMigrationParticipant)
-        {
-            return (WayOut.MigratesAsAsked, null);
-        }
-
-        if (lifecycleCode is not null)
-        {
-            return (WayOut.Deactivates, new(DeactivationCause.LifecycleCode, lifecycleCode));
-        }
-
-        if (setup.FindOwnPlacement(grain) is { } placement)
-        {
-            return (WayOut.Deactivates, new(DeactivationCause.OwnPlacement, placement));
-        }
-
-        return (WayOut.MigratesAsState, null);
     }
 }

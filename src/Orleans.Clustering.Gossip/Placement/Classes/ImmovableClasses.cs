@@ -1,5 +1,4 @@
 using System.Reflection;
-using Gossip;
 using Orleans.Core;
 using Orleans.Placement;
 using Orleans.Storage;
@@ -11,7 +10,9 @@ internal static class ImmovableClasses
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    public static string? FindReason(Type type)
+    /// <param name="type">The class.</param>
+    /// <param name="asks">Whether the application wants its grains to migrate.</param>
+    public static string? FindReason(Type type, bool asks)
     {
         if (type.IsDefined(typeof(ImmovableAttribute), inherit: true))
         {
@@ -30,10 +31,10 @@ internal static class ImmovableClasses
             return "a move could abort its transactions";
         }
 
-        // A storage with JSON keeps such a member. After a move it would be empty, and the grain's next write would erase it.
-        var states = held.Where(static each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IStorage<>));
-        var lost = states.Select(MessageHostLink.FindMemberWithoutId).FirstOrDefault(static member => member is not null);
-        return lost is null ? null : $"a move would lose {lost} of its state. Give that member [Id], or [field: NonSerialized]";
+        // Such as the queues of memory streams, and the table of reminders in memory.
+        var carriesData = TypeOrigin.IsOrleans(type) && type.IsAssignableTo(typeof(IGrainMigrationParticipant));
+        var hasStorage = held.Exists(static each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IStorage<>));
+        return carriesData && !hasStorage && !asks ? "a deactivation would lose its data. ShouldMigrate can ask for its migration" : null;
     }
 
     /// <summary>Gets the types of a grain's fields and of its constructors' parameters, with their interfaces.</summary>
@@ -41,10 +42,6 @@ internal static class ImmovableClasses
     {
         var held = ClassParts.ParametersOf(type).Select(static parameter => parameter.ParameterType).ToList();
         held.AddRange(ClassParts.OwnLevelsOf(type).SelectMany(static level => level.GetFields(Declared)).Select(static field => field.FieldType));
-        if (ClassParts.InheritedStateOf(type) is { } state)
-        {
-            held.Add(typeof(IStorage<>).MakeGenericType(state));
-        }
 
         return [.. held.SelectMany(static each => each.GetInterfaces().Append(each))];
     }

@@ -17,9 +17,6 @@ internal static class TypeOrigin
     /// <summary>Whether a type is of any of Orleans' packages. The name is not enough, because other authors' packages also begin with "Orleans".</summary>
     public static bool IsOrleans(Type type) => ProductOf(type) == ProductOf(typeof(Grain));
 
-    /// <summary>Whether a type is of the packages for logging, options and the like.</summary>
-    public static bool IsMicrosoftExtension(Type type) => type.Assembly.FullName!.StartsWith("Microsoft.Extensions.", StringComparison.Ordinal);
-
     public static bool IsOrleansOrOurs(Type type) => IsOrleans(type) || type.Assembly == typeof(TypeOrigin).Assembly;
 
     private static string? ProductOf(Type type) => type.Assembly.GetCustomAttribute<AssemblyProductAttribute>()?.Product;

@@ -32,6 +32,9 @@ internal sealed class AddressCaches(IServiceProvider provider)
         });
     }
 
+    /// <summary>Whether Orleans' usual caches are in use, and have no address of a grain.</summary>
+    public bool Lack(GrainId grain) => !_caches.IsEmpty && !_caches.Any(cache => cache.LookUp(grain, out _, out _));
+
     public void Forget(SiloAddress silo)
     {
         foreach (var cache in _caches)

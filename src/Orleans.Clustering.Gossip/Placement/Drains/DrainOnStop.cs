@@ -1,62 +1,44 @@
 using Gossip;
 using Gossip.Silos;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>
-/// Migrates the grains of a stopping silo while it is still active, if <see cref="GossipPlacementOptions.DrainOnStop"/> is set. Grains that must save
-/// are deactivated first, and all others are left to Orleans' stop.
-/// </summary>
+/// <summary>Drains a stopping silo while it is still active, if it has grains that ask for a migration. Orleans' stop gets those that remain.</summary>
 internal sealed partial class DrainOnStop(
-    GossipNode node,
-    SiloDrain drain,
-    DrainSurvey survey,
-    SavingGrains saving,
-    LocalGrains grains,
-    GrainClasses classes,
-    GrainMover mover,
-    IServiceProvider services,
-    ILogger<DrainOnStop> logger) : ILifecycleParticipant<ISiloLifecycle>
+    GossipNode node, SiloDrain drain, LocalGrains grains, GrainClasses classes, MovePlanner planner, GrainMover mover, ILogger<DrainOnStop> logger)
 {
     /// <summary>The time for calls that are already on their way to an old address. An active silo forwards them, and a stopping one may not.</summary>
     private static readonly TimeSpan LastCalls = TimeSpan.FromMilliseconds(500);
 
-    private long? _hostStoppingAt;
+    /// <summary>Orleans' own stop deactivates this many grains at once.</summary>
+    private static readonly int AtOnce = Environment.ProcessorCount * 512;
 
-    public void Participate(ISiloLifecycle lifecycle)
+    private readonly MoveTally _tally = new();
+
+    private IEnumerable<LocalGrain> Asking => grains.All.Where(grain => classes.Of(grain).Migrates);
+
+    /// <summary>Never throws.</summary>
+    /// <param name="time">How long the stop waits for the migrations.</param>
+    /// <param name="outOfTime">Fires when the host's whole time for the stop is over.</param>
+    public async Task RunAsync(TimeSpan time, CancellationToken outOfTime)
     {
-        if (services.GetRequiredService<IOptions<GossipPlacementOptions>>().Value.DrainOnStop)
-        {
-            services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(() => _hostStoppingAt = TimeProvider.System.GetTimestamp());
-            lifecycle.Subscribe(nameof(DrainOnStop), ServiceLifecycleStage.Active + 1, static _ => Task.CompletedTask, OnStopAsync);
-        }
-    }
-
-    private async Task OnStopAsync(CancellationToken cancellationToken)
-    {
-        if (cancellationToken.IsCancellationRequested || services.GetRequiredService<ISiloStatusOracle>().CurrentStatus != SiloStatus.Active)
-        {
-            return;
-        }
-
-        var timeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
-        var stop = new SiloStop(_hostStoppingAt ?? TimeProvider.System.GetTimestamp(), timeout, cancellationToken);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        end.CancelAfter(stop.GetDrainTimeLeft());
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(outOfTime);
+        end.CancelAfter(time);
         try
         {
-            if (await survey.IsWorthwhileAsync(end.Token).ConfigureAwait(false))
+            if (!Asking.Any())
             {
-                await DrainAsync(stop, end.Token).ConfigureAwait(false);
+                LogNothingToMigrate();
+                return;
             }
+
+            _ = DeactivateOthersAsync(outOfTime);
+            await MigrateAsync(end.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            var report = stop.Tally.ToReport(waiting: 0, []);
+            var report = _tally.ToReport(waiting: 0, []);
             LogOutOfTime(report.Moved, report);
         }
         catch (Exception e)
@@ -65,11 +47,9 @@ internal sealed partial class DrainOnStop(
         }
     }
 
-    private async Task DrainAsync(SiloStop stop, CancellationToken cancellationToken)
+    private async Task MigrateAsync(CancellationToken cancellationToken)
     {
-        // Migrations wait for the saves, because both need the processor.
-        var saves = ReleaseSavingAsync(stop, cancellationToken);
-        var run = new MoveRun(mover, grains.All.Where(classes.CarriesAnything), StayReason.Busy) { Tally = stop.Tally, After = saves };
+        var run = new MoveRun(mover, Asking, StayReason.Busy) { Tally = _tally };
         var job = await drain.StartAsync(run, cancellationToken).ConfigureAwait(false);
         if (await job.Result.WaitAsync(cancellationToken).ConfigureAwait(false) is { Moved: > 0 })
         {
@@ -77,17 +57,36 @@ internal sealed partial class DrainOnStop(
         }
     }
 
-    private async Task ReleaseSavingAsync(SiloStop stop, CancellationToken cancellationToken)
+    /// <summary>
+    /// Any of these grains may need the whole time of the stop to save. So they begin at once, as they would without a drain, and go on beside Orleans' stop.
+    /// </summary>
+    private async Task DeactivateOthersAsync(CancellationToken outOfTime)
     {
         try
         {
             // Without the cordon, this silo could place the waiting calls of those grains here again.
-            await node.WaitForViewAsync(static view => SiloMetadata.IsCordoned(view.Local), cancellationToken).ConfigureAwait(false);
-            await saving.ReleaseAsync(stop).ConfigureAwait(false);
+            await node.WaitForViewAsync(static view => SiloMetadata.IsCordoned(view.Local), outOfTime).ConfigureAwait(false);
+            var others = grains.All.Where(grain => classes.Of(grain).WhyDeactivated is not null).ToList();
+            var parallel = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = outOfTime };
+            await Parallel.ForEachAsync(others, parallel, (grain, _) => DeactivateAsync(grain, outOfTime)).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is not OperationCanceledException)
+        catch (Exception e) when (!outOfTime.IsCancellationRequested && node.State == GossipNodeState.Running)
         {
             LogFailed(e);
+        }
+        catch (Exception)
+        {
+            // The stop has ended first, and Orleans has deactivated the remaining grains.
+        }
+    }
+
+    private async ValueTask DeactivateAsync(LocalGrain grain, CancellationToken outOfTime)
+    {
+        var deactivation = new Deactivation(grain, classes.Of(grain).WhyDeactivated!);
+        if (await planner.FindObstacleAsync(grain).ConfigureAwait(false) is null && deactivation.TryBegin(outOfTime))
+        {
+            _tally.Count(grain, deactivation.Outcome);
+            await mover.FinishAsync(grain, deactivation).WaitAsync(outOfTime).ConfigureAwait(false);
         }
     }
 
@@ -97,4 +96,8 @@ internal sealed partial class DrainOnStop(
 
     [LoggerMessage(88, LogLevel.Warning, "The drain before the stop has failed, so Orleans deactivates the remaining grains.")]
     private partial void LogFailed(Exception error);
+
+    [LoggerMessage(93, LogLevel.Information, "This silo stops without a drain, because it has no grain that asks for a migration. "
+        + "A class asks with IGrainMigrationParticipant, or through GossipPlacementOptions.ShouldMigrate.")]
+    private partial void LogNothingToMigrate();
 }

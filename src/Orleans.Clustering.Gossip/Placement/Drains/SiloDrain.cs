@@ -57,7 +57,7 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
             {
                 await SetStateAsync(SiloMetadata.Draining).ConfigureAwait(false);
                 await ConfirmAsync(SeeCordon with { KeepsAddresses = true }, cancellationToken).ConfigureAwait(false);
-                Job = new MoveJob(run, result => OnEndedAsync(run, result));
+                Job = new MoveJob(run, (result, error) => OnEndedAsync(run, result, error));
             }
         }
     }
@@ -98,9 +98,13 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
         }
     }
 
-    private async Task OnEndedAsync(MoveRun run, MigrationReport? result)
+    private async Task OnEndedAsync(MoveRun run, MigrationReport? result, Exception? error)
     {
-        if (result is null)
+        if (error is not null)
+        {
+            LogFailed(run.Progress, error);
+        }
+        else if (result is null)
         {
             LogCancelled(run.Progress);
         }
@@ -125,4 +129,7 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
 
     [LoggerMessage(95, LogLevel.Information, "The drain of this silo was cancelled: {Progress}.")]
     private partial void LogCancelled(MigrationReport progress);
+
+    [LoggerMessage(100, LogLevel.Error, "The drain of this silo has failed: {Progress}. The cordon stays, and another drain goes on with the remaining grains.")]
+    private partial void LogFailed(MigrationReport progress, Exception error);
 }

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Grains of one class that were deactivated in place of a migration, for one cause. The next call activates each of them on another silo.</summary>
@@ -5,7 +7,7 @@ namespace Orleans.Clustering.Gossip;
 /// <param name="Count">The number of grains.</param>
 /// <param name="Example">The id of one of the grains.</param>
 /// <param name="Cause">The cause.</param>
-/// <param name="Explanation">The cause in words, which name the method, parameter or member concerned.</param>
+/// <param name="Explanation">The cause in words, which name the state or member concerned.</param>
 public sealed record DeactivatedGrains(string GrainClass, int Count, string Example, DeactivationCause Cause, string Explanation)
 {
     /// <summary>Formats the class, the number and the cause.</summary>
@@ -19,21 +21,27 @@ public enum DeactivationCause
     /// <summary>The migration could not be completed. The explanation says why.</summary>
     MigrationFailed = 0,
 
-    /// <summary>The class has code for its activation, deactivation or disposal, and does not ask for a migration.</summary>
+    /// <summary>Only silos of version 0.7 report this: the class has code for its activation or its end. Prefer <see cref="NotRequested"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     LifecycleCode = 1,
 
-    /// <summary>A director or a placement filter of the application places the grain, and the class does not ask for a migration.</summary>
+    /// <summary>Only silos of version 0.7 report this: the application places the grain. Prefer <see cref="NotRequested"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     OwnPlacement = 2,
 
     /// <summary><see cref="GossipPlacementOptions.ShouldMigrate"/> has returned false for the class.</summary>
     Option = 3,
 
-    /// <summary>The grain's state would not survive Orleans' serializer whole, or is too large.</summary>
+    /// <summary>The grain's state would not survive Orleans' serializer whole, is too large, or has the name of another of its states.</summary>
     State = 4,
 
     /// <summary>No other silo is known to have the same version of the class and its state.</summary>
     OtherVersion = 5,
 
-    /// <summary>The silo is stopping, and the grain needs the remaining time for its deactivation code.</summary>
+    /// <summary>Only silos of version 0.7 report this: the grain needs the time of a stop to save. Prefer <see cref="NotRequested"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Stop = 6,
+
+    /// <summary>The class does not implement <see cref="IGrainMigrationParticipant"/>, and <see cref="GossipPlacementOptions.ShouldMigrate"/> does not ask.</summary>
+    NotRequested = 7,
 }

@@ -24,6 +24,11 @@ internal abstract class Departure(LocalGrain grain, MoveOutcome outcome)
         return true;
     }
 
+    /// <summary>Called when the grain has left this silo.</summary>
+    public virtual void OnLeft()
+    {
+    }
+
     /// <summary>Gets the silo to which the grain migrates, or null. Call it in a turn of the grain.</summary>
     public abstract Task<SiloAddress?> ChooseDestinationAsync();
 
@@ -42,24 +47,39 @@ internal sealed class Deactivation(LocalGrain grain, MoveOutcome.Deactivated cau
 }
 
 /// <summary>Migrates a grain, if its state can still be sent after its last code has run.</summary>
-internal sealed class Migration(LocalGrain grain, SiloAddress planned, MovePlanner planner) : Departure(grain, Failed)
+internal sealed class Migration(LocalGrain grain, SiloAddress planned, MovePlanner planner, Func<SiloAddress, bool> hasFailedToReach) : Departure(grain, Failed)
 {
     private static readonly MoveOutcome.Deactivated Failed = new(
         DeactivationCause.MigrationFailed, "its deactivation has failed. Orleans has logged the cause");
 
+    private static readonly MoveOutcome.Deactivated Lost = new(
+        DeactivationCause.MigrationFailed, "it has not reached its destination, so its unsaved changes are lost. See Orleans' log");
+
+    private SiloAddress? _destination;
+
+    public SiloAddress Planned => planned;
+
+    public override void OnLeft()
+    {
+        if (_destination is not null)
+        {
+            Outcome = hasFailedToReach(_destination) ? Lost : new MoveOutcome.Moved();
+        }
+    }
+
     public override async Task<SiloAddress?> ChooseDestinationAsync()
     {
-        var cargo = planner.Inspect(Grain);
-        var plan = await planner.PlanTransferAsync(Grain, cargo, planned).ConfigureAwait(true); // Orleans goes on in the grain's turn
+        var state = planner.Inspect(Grain);
+        var plan = await planner.PlanTransferAsync(Grain, state, planned).ConfigureAwait(true); // Orleans goes on in the grain's turn
         if (plan is MovePlan.Deactivate deactivate)
         {
             Outcome = deactivate.Cause;
             return null;
         }
 
-        cargo.LeftBehind.ForEach(Grain.Context.ObservableLifecycle.RemoveMigrationParticipant);
-        Outcome = new MoveOutcome.Moved();
-        return ((MovePlan.Migrate)plan).Destination;
+        state.LeftBehind.ForEach(Grain.Context.ObservableLifecycle.RemoveMigrationParticipant);
+        _destination = ((MovePlan.Migrate)plan).Destination;
+        return _destination;
     }
 
     protected override void Begin(CancellationToken cancellationToken) => Grain.Context.Migrate(requestContext: null, cancellationToken);

@@ -9,12 +9,13 @@ internal sealed class Destinations(
     GossipSilos silos,
     GrainTags tags,
     SiloManifests manifests,
+    StoppingSilos stopping,
     ISiloStatusOracle status,
     PlacementFilterStrategyResolver filters,
     PlacementFilterDirectorResolver filterDirectors,
     IServiceProvider services)
 {
-    private static readonly MoveOutcome.Stayed NoSilo = new(StayReason.NoOtherSilo, "no other silo without a cordon can host it");
+    private static readonly MoveOutcome.Stayed NoSilo = new(StayReason.NoOtherSilo, "no other silo can host it, apart from those that are cordoned or stop");
 
     private SiloAddress Self => status.SiloAddress;
 
@@ -72,7 +73,7 @@ internal sealed class Destinations(
         }
 
         // A cordoned silo is better only for a grain that needs its tag. So silos that all drain pass no grains around.
-        var others = candidates.Where(silo => !silo.Equals(Self)).ToArray();
+        var others = candidates.Where(silo => !silo.Equals(Self) && !stopping.Contains(silo)).ToArray();
         var open = Array.FindAll(others, silo => !silos.IsCordoned(silo));
         return open.Length == 0 && IsMisplaced(grain) ? others : open;
     }

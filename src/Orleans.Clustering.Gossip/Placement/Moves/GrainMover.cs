@@ -1,9 +1,11 @@
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Migrates or deactivates one grain of this silo, at a moment when that fails none of its calls. Thread-safe.</summary>
-internal sealed class GrainMover(MovePlanner planner, GrainClasses classes, MovePace pace, AddressRecall recall)
+internal sealed class GrainMover(
+    MovePlanner planner, GrainClasses classes, MovePace pace, AddressRecall recall, AddressCaches caches, StoppingSilos stopping, ISiloStatusOracle status)
 {
     private static readonly MoveOutcome.Stayed Busy = new(StayReason.Busy, "it was never without a call");
+    private static readonly MoveOutcome.Stayed DestinationStops = new(StayReason.Busy, "its destination has begun to stop");
     private static readonly MoveOutcome.Stayed CannotMigrate = new(StayReason.Immovable, "it cannot migrate");
 
     private readonly MoveGate _gate = new();
@@ -11,7 +13,7 @@ internal sealed class GrainMover(MovePlanner planner, GrainClasses classes, Move
     /// <summary>Completes when the other silos have forgotten the addresses of the grains that were deactivated so far.</summary>
     public Task Settled => recall.Answered;
 
-    public bool MovesAlone(LocalGrain grain) => classes.Of(grain) is { RunsCodeAtStart: true, Migrates: true };
+    public bool MovesAlone(LocalGrain grain) => classes.Of(grain) is { HasActivationCode: true, Migrates: true };
 
     public async Task<MoveOutcome> TryMoveAsync(LocalGrain grain, bool mayDeactivate, CancellationToken cancellationToken)
     {
@@ -23,10 +25,8 @@ internal sealed class GrainMover(MovePlanner planner, GrainClasses classes, Move
 
         return await planner.PlanAsync(grain, cancellationToken).ConfigureAwait(false) switch
         {
-            MovePlan.Leave leave => leave.Obstacle,
-            MovePlan.Migrate migrate =>
-                await DepartAsync(grain, new Migration(grain, migrate.Destination, planner), PlacesFor(grain, migrate), cancellationToken)
-                    .ConfigureAwait(false),
+            MovePlan.Stay stay => stay.Obstacle,
+            MovePlan.Migrate migrate => await MigrateAsync(grain, migrate, cancellationToken).ConfigureAwait(false),
             MovePlan.Deactivate deactivate when mayDeactivate =>
                 await DepartAsync(grain, new Deactivation(grain, deactivate.Cause), MoveGate.ForDeactivation, cancellationToken).ConfigureAwait(false),
             _ => CannotMigrate,
@@ -37,6 +37,7 @@ internal sealed class GrainMover(MovePlanner planner, GrainClasses classes, Move
     public async Task<MoveOutcome> FinishAsync(LocalGrain grain, Departure departure)
     {
         await grain.Context.Deactivated.ConfigureAwait(false);
+        departure.OnLeft();
         if (departure.Outcome is MoveOutcome.Deactivated)
         {
             recall.Recall(grain.Id);
@@ -46,17 +47,30 @@ internal sealed class GrainMover(MovePlanner planner, GrainClasses classes, Move
     }
 
     /// <summary>A departing grain starts no further call. A running call that waits for one would time out.</summary>
-    private static MoveOutcome? BeginIfIdle(LocalGrain grain, Departure departure)
+    private MoveOutcome? BeginIfIdle(LocalGrain grain, Departure departure)
     {
         if (grain.IsBusy)
         {
             return Busy;
         }
 
+        if (departure is Migration migration && !stopping.TryAdd(migration.Planned, grain.Context.Deactivated))
+        {
+            return DestinationStops;
+        }
+
         return departure.TryBegin(CancellationToken.None) ? null : new MoveOutcome.AlreadyGone();
     }
 
-    private int PlacesFor(LocalGrain grain, MovePlan.Migrate plan) => MovesAlone(grain) ? MoveGate.Places : MoveGate.ForMigration(plan.Bytes);
+    private Task<MoveOutcome> MigrateAsync(LocalGrain grain, MovePlan.Migrate plan, CancellationToken cancellationToken)
+    {
+        var migration = new Migration(grain, plan.Destination, planner, destination => HasFailedToReach(grain.Id, destination));
+        var places = MovesAlone(grain) ? MoveGate.Places : MoveGate.ForMigration(plan.Bytes);
+        return DepartAsync(grain, migration, places, cancellationToken);
+    }
+
+    /// <summary>Orleans caches the new address when the destination has confirmed the transfer. A silo that is shutting down confirms it, and drops the grain.</summary>
+    private bool HasFailedToReach(GrainId grain, SiloAddress destination) => caches.Lack(grain) || status.GetApproximateSiloStatus(destination) != SiloStatus.Active;
 
     private async Task<MoveOutcome> DepartAsync(LocalGrain grain, Departure departure, int places, CancellationToken cancellationToken)
     {

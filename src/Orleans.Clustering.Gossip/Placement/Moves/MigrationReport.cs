@@ -1,7 +1,7 @@
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>The progress or the result of a drain, or of <see cref="GossipSilos.MigrateMisplacedGrainsAsync"/>.</summary>
-/// <param name="Moved">The number of grains that have migrated. If the transfer of a grain fails, Orleans logs that and deactivates the grain.</param>
+/// <param name="Moved">The number of grains that have migrated. A grain whose transfer has failed counts as deactivated.</param>
 /// <param name="Waiting">The number of grains that are still to be tried. It is 0 in a result.</param>
 /// <param name="Stayed">The grains that could not leave, by class and reason. It is empty until the end.</param>
 public sealed record MigrationReport(int Moved, int Waiting, IReadOnlyList<StayedGrains> Stayed)

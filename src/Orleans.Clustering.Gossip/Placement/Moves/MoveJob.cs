@@ -10,8 +10,8 @@ internal sealed class MoveJob
     private readonly MoveRun _run;
 
     /// <param name="run">The run.</param>
-    /// <param name="afterwards">Gets the result before any caller does, or null if the run was cancelled.</param>
-    public MoveJob(MoveRun run, Func<MigrationReport?, Task> afterwards)
+    /// <param name="afterwards">Gets the result before any caller does, or the error. Both are null if the run was cancelled.</param>
+    public MoveJob(MoveRun run, Func<MigrationReport?, Exception?, Task> afterwards)
     {
         _run = run;
         using (ExecutionContext.SuppressFlow()) // the caller's RequestContext is not meant for the grains
@@ -34,20 +34,26 @@ internal sealed class MoveJob
         await ((Task)Result).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task<MigrationReport?> RunAsync(Func<MigrationReport?, Task> afterwards)
+    private async Task<MigrationReport?> RunAsync(Func<MigrationReport?, Exception?, Task> afterwards)
     {
         MigrationReport? result = null;
+        Exception? error = null;
         try
         {
             result = await _run.RunAsync(_cancellation.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException) when (_cancellation.IsCancellationRequested)
         {
             // The missing result says so.
         }
+        catch (Exception e)
+        {
+            error = e;
+            throw;
+        }
         finally
         {
-            await afterwards(result).ConfigureAwait(false);
+            await afterwards(result, error).ConfigureAwait(false);
         }
 
         return result;

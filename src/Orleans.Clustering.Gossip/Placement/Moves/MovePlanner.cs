@@ -9,13 +9,10 @@ internal abstract record MovePlan
 
     public sealed record Deactivate(MoveOutcome.Deactivated Cause) : MovePlan;
 
-    public sealed record Leave(MoveOutcome Obstacle) : MovePlan;
+    public sealed record Stay(MoveOutcome Obstacle) : MovePlan;
 }
 
-/// <summary>
-/// The rule of a drain: a grain migrates only if its class asks for that or is nothing but its state, and only if that state arrives whole. Every other
-/// grain that can go elsewhere is deactivated. Thread-safe.
-/// </summary>
+/// <summary>Plans a migration if the class asks for one and the state arrives whole. Every other grain that can go elsewhere is deactivated. Thread-safe.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release.")]
 internal sealed class MovePlanner(GrainClasses classes, Destinations destinations, StateInspector inspector, SiloManifests manifests, ISiloStatusOracle status)
 {
@@ -32,7 +29,7 @@ internal sealed class MovePlanner(GrainClasses classes, Destinations destination
     {
         if (await FindObstacleAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false) is { } obstacle)
         {
-            return new MovePlan.Leave(obstacle);
+            return new MovePlan.Stay(obstacle);
         }
 
         if (classes.Of(grain).WhyDeactivated is { } cause)
@@ -40,8 +37,8 @@ internal sealed class MovePlanner(GrainClasses classes, Destinations destination
             return new MovePlan.Deactivate(cause);
         }
 
-        var cargo = await InspectInTurnAsync(grain, cancellationToken).ConfigureAwait(false);
-        return await PlanTransferAsync(grain, cargo, planned: null).WaitAsync(cancellationToken).ConfigureAwait(false);
+        var state = await InspectInTurnAsync(grain, cancellationToken).ConfigureAwait(false);
+        return await PlanTransferAsync(grain, state, planned: null).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Gets the reason for which a grain can neither migrate nor be deactivated, or null. It does not look at the grain's calls.</summary>
@@ -66,38 +63,38 @@ internal sealed class MovePlanner(GrainClasses classes, Destinations destination
     }
 
     /// <summary>Call it in a turn of the grain.</summary>
-    public Cargo Inspect(LocalGrain grain) => inspector.Inspect(grain, classes.Of(grain).WayOut);
+    public MigrationState Inspect(LocalGrain grain) => inspector.Inspect(grain);
 
     /// <summary>Plans a migration with some states, or else a deactivation.</summary>
     /// <param name="grain">The grain.</param>
-    /// <param name="cargo">Its states.</param>
-    /// <param name="planned">The first destination of a grain that has begun to leave. It takes the grain if all silos have been cordoned since.</param>
-    public async Task<MovePlan> PlanTransferAsync(LocalGrain grain, Cargo cargo, SiloAddress? planned)
+    /// <param name="state">Its states.</param>
+    /// <param name="planned">The first destination of a grain that has begun to leave. It takes the grain if all silos have been cordoned or begun to stop since.</param>
+    public async Task<MovePlan> PlanTransferAsync(LocalGrain grain, MigrationState state, SiloAddress? planned)
     {
         if (status.CurrentStatus == SiloStatus.Dead)
         {
             return new MovePlan.Deactivate(Outdated);
         }
 
-        if (cargo.Problem is { } problem)
+        if (state.Problem is { } problem)
         {
             return new MovePlan.Deactivate(new(DeactivationCause.State, problem));
         }
 
-        // A class that asks, and sends no state, answers for itself what it carries.
-        var fitsAnywhere = cargo.Bytes == 0 && classes.Of(grain).WayOut == WayOut.MigratesAsAsked;
+        // A class that sends no state answers for itself what it carries.
+        var fitsAnywhere = state.Bytes == 0;
         if (await destinations.ChooseAsync(grain, Fits).ConfigureAwait(false) is { } destination)
         {
-            return new MovePlan.Migrate(destination, cargo.Bytes);
+            return new MovePlan.Migrate(destination, state.Bytes);
         }
 
         var isPlanGood = planned is not null && status.GetApproximateSiloStatus(planned) == SiloStatus.Active && Fits(planned);
-        return isPlanGood ? new MovePlan.Migrate(planned!, cargo.Bytes) : new MovePlan.Deactivate(OtherVersion);
+        return isPlanGood ? new MovePlan.Migrate(planned!, state.Bytes) : new MovePlan.Deactivate(OtherVersion);
 
-        bool Fits(SiloAddress silo) => fitsAnywhere || manifests.CanTake(silo, grain, cargo);
+        bool Fits(SiloAddress silo) => fitsAnywhere || manifests.CanTake(silo, grain, state);
     }
 
-    private async Task<Cargo> InspectInTurnAsync(LocalGrain grain, CancellationToken cancellationToken)
+    private async Task<MigrationState> InspectInTurnAsync(LocalGrain grain, CancellationToken cancellationToken)
     {
         await _inspections.WaitAsync(cancellationToken).ConfigureAwait(false);
         try

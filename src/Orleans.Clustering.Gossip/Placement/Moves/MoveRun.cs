@@ -20,15 +20,11 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<LocalGrain> due, par
 
     public MoveTally Tally { get; init; } = new();
 
-    /// <summary>Work that has priority. The run begins when that has ended, in whichever way.</summary>
-    public Task After { get; init; } = Task.CompletedTask;
-
     /// <summary>Any thread may read it.</summary>
     public MigrationReport Progress => Tally.ToReport(Volatile.Read(ref _waiting), []);
 
     public async Task<MigrationReport> RunAsync(CancellationToken cancellationToken)
     {
-        await After.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await RunRoundAsync(cancellationToken).ConfigureAwait(false);
         var since = TimeProvider.System.GetTimestamp();
 

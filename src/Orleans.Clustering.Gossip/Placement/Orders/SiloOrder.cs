@@ -21,6 +21,9 @@ internal enum OrderKind
 
     /// <summary>The silo forgets that some grains were on the sender's silo.</summary>
     Forget = 8,
+
+    /// <summary>The sender stops. The silo begins no migration to it, and answers when those that are under way have ended.</summary>
+    SeeStop = 9,
 }
 
 internal enum JobKind

@@ -13,6 +13,7 @@ internal sealed partial class SiloOrderDesk(
     MisplacedGrains misplaced,
     CordonSight sight,
     AddressCaches caches,
+    StoppingSilos stopping,
     IOptions<GossipClusteringOptions> options,
     ILogger<SiloOrderDesk> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
@@ -117,6 +118,11 @@ internal sealed partial class SiloOrderDesk(
             return await SeeAsync(sender.Id, order, cancellationToken).ConfigureAwait(false);
         }
 
+        if (order.Kind == OrderKind.SeeStop)
+        {
+            return await SeeStopAsync(sender.Id, cancellationToken).ConfigureAwait(false);
+        }
+
         if (order.Kind == OrderKind.Forget)
         {
             return Forget(sender.Id, order.Grains ?? []);
@@ -150,6 +156,17 @@ internal sealed partial class SiloOrderDesk(
             caches.Forget(silo);
         }
 
+        return Done;
+    }
+
+    private async Task<OrderReply> SeeStopAsync(NodeId other, CancellationToken cancellationToken)
+    {
+        if (FindSilo(other) is not { } silo)
+        {
+            return NotUnderstood;
+        }
+
+        await stopping.OnStopAsync(silo).WaitAsync(cancellationToken).ConfigureAwait(false);
         return Done;
     }
 

@@ -9,12 +9,13 @@ internal abstract class HeldState
 {
     private static readonly ConcurrentDictionary<Type, Type?> InheritedKinds = new();
 
+    /// <summary>The name under which a migration carries the state. The name of its storage is no part of that.</summary>
+    public abstract string Name { get; }
+
     public abstract object? Value { get; }
 
     /// <summary>The <see cref="IPersistentState{TState}"/>, or null for the state of a <see cref="Grain{TGrainState}"/>.</summary>
     public abstract object? Facet { get; }
-
-    public static bool HasAny(LocalGrain grain) => grain.Facets.Length > 0 || InheritedKindOf(grain) is not null;
 
     public static HeldState[] AllOf(LocalGrain grain)
     {
@@ -41,8 +42,10 @@ internal abstract class HeldState<T> : HeldState
     public override object? Read(Serializer serializer, byte[] bytes) => serializer.Deserialize<GrainState<T>>(bytes)!.State;
 }
 
-internal sealed class FacetState<T>(IPersistentState<T> facet) : HeldState<T>
+internal sealed class FacetState<T>(IPersistentState<T> facet, string name) : HeldState<T>
 {
+    public override string Name => name;
+
     public override object? Value => facet.State;
 
     public override object Facet => facet;
@@ -52,6 +55,8 @@ internal sealed class InheritedState<T>(Grain<T> grain) : HeldState<T>
 {
     /// <summary>The protected property that Orleans documents for subclasses.</summary>
     private static readonly PropertyInfo? State = typeof(Grain<T>).GetProperty("State", BindingFlags.Instance | BindingFlags.NonPublic);
+
+    public override string Name => "state";
 
     public override object? Value => State is not null ? State.GetValue(grain) : throw new NotSupportedException("Grain<T> has no property State.");
 

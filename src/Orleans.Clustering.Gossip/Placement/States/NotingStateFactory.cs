@@ -28,7 +28,7 @@ internal sealed class NotingStateFactory(IPersistentStateFactory inner, LocalGra
     {
         var state = inner.Create<TState>(context, config);
         var grain = grains.FindOrAdd(context);
-        grain.Facets = [.. grain.Facets, new FacetState<TState>(state)];
+        grain.Facets = [.. grain.Facets, new FacetState<TState>(state, config.StateName)];
         return state;
     }
 }

@@ -47,7 +47,7 @@ internal sealed partial class ShapePublisher(IServiceProvider services, ILogger<
 
     private static string ComputeSignature(Type grainClass)
     {
-        List<string> parts = [$"{LifecycleCode.FindForActivation(grainClass) is null}"];
+        List<string> parts = [$"{!ClassParts.HasActivationCode(grainClass)}"];
         parts.Add($"{ClassParts.InheritedStateOf(grainClass)} in {grainClass.GetCustomAttribute<StorageProviderAttribute>(inherit: true)?.ProviderName}");
         foreach (var parameter in ClassParts.ParametersOf(grainClass).Where(ClassParts.IsPersistentState))
         {

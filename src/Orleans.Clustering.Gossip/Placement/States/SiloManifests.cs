@@ -37,7 +37,7 @@ internal sealed class SiloManifests(IClusterManifestProvider manifests, GrainInt
     }
 
     /// <summary>Whether a silo's class declares the same states as this silo's, and all types in them have the same shape there.</summary>
-    public bool CanTake(SiloAddress silo, LocalGrain grain, Cargo cargo)
+    public bool CanTake(SiloAddress silo, LocalGrain grain, MigrationState state)
     {
         var ours = SignatureOf(manifests.LocalGrainManifest, grain);
         if (ours is null || Find(silo) is not { } manifest || SignatureOf(manifest, grain) != ours)
@@ -46,7 +46,7 @@ internal sealed class SiloManifests(IClusterManifestProvider manifests, GrainInt
         }
 
         var theirs = _shapes.GetValue(manifest, ReadShapes);
-        return cargo.Types.All(type => theirs.IsSupersetOf(_neededShapes.GetOrAdd(type, ListNeededShapes)));
+        return state.Types.All(type => theirs.IsSupersetOf(_neededShapes.GetOrAdd(type, ListNeededShapes)));
     }
 
     private static GrainType KeyOf(LocalGrain grain) =>

@@ -1,13 +1,12 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
-using Orleans.Core;
 using Orleans.Serialization;
 
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>The persistent states of one grain, as a migration would carry them now.</summary>
-internal sealed class Cargo
+internal sealed class MigrationState
 {
     /// <summary>The reason for which the states must not be sent, or null.</summary>
     public string? Problem { get; set; }
@@ -31,43 +30,40 @@ internal sealed class StateInspector(Serializer serializer, IOptions<SiloMessagi
     private long MaxBytes => Math.Min(MoveGate.MaxBytes, messaging.Value.MaxMessageBodySize / 2);
 
     /// <summary>Call it in a turn of the grain. Never throws.</summary>
-    public Cargo Inspect(LocalGrain grain, WayOut wayOut)
+    public MigrationState Inspect(LocalGrain grain)
     {
-        var cargo = new Cargo();
+        var migrating = new MigrationState();
         try
         {
-            cargo.Problem = FindProblem(grain, wayOut, cargo);
+            migrating.Problem = FindProblem(grain, migrating);
         }
         catch (Exception e)
         {
-            cargo.Problem = $"Orleans' serializer cannot carry its state: {e.GetBaseException().Message}";
+            migrating.Problem = $"Orleans' serializer cannot carry its state: {e.GetBaseException().Message}";
         }
 
-        return cargo;
+        return migrating;
     }
 
     private static int CountFacets(Type grainClass) =>
         grainClass.GetConstructors().Select(static each => each.GetParameters().Count(ClassParts.IsPersistentState)).DefaultIfEmpty().Min();
 
-    private static bool IsOrleansOwn(object facet) =>
-        facet.GetType().BaseType is { IsGenericType: true } parent && parent.GetGenericTypeDefinition() == typeof(StateStorageBridge<>)
-        && TypeOrigin.IsOrleans(facet.GetType());
-
-    private string? FindProblem(LocalGrain grain, WayOut wayOut, Cargo cargo)
+    private string? FindProblem(LocalGrain grain, MigrationState migrating)
     {
         if (grain.Facets.Length < _declaredFacets.GetOrAdd(grain.Instance.GetType(), CountFacets))
         {
             return "its state cannot be checked. Register your IPersistentStateFactory before AddGossipPlacement()";
         }
 
-        foreach (var state in HeldState.AllOf(grain))
+        var states = HeldState.AllOf(grain);
+        if (states.CountBy(static state => state.Name, StringComparer.Ordinal).FirstOrDefault(static name => name.Value > 1).Key is { } shared)
         {
-            if (wayOut == WayOut.MigratesAsState && state.Facet is { } facet && !IsOrleansOwn(facet))
-            {
-                return $"its state is a {facet.GetType().Name}, which may not migrate";
-            }
+            return $"two of its states have the name '{shared}', so both would get the same value";
+        }
 
-            if (Load(state, wayOut, cargo) is { } problem)
+        foreach (var state in states)
+        {
+            if (Load(state, migrating) is { } problem)
             {
                 return problem;
             }
@@ -76,27 +72,27 @@ internal sealed class StateInspector(Serializer serializer, IOptions<SiloMessagi
         return null;
     }
 
-    private string? Load(HeldState state, WayOut wayOut, Cargo cargo)
+    private string? Load(HeldState state, MigrationState migrating)
     {
         byte[] bytes;
         try
         {
             bytes = state.Write(serializer);
         }
-        catch (Exception) when (wayOut == WayOut.MigratesAsAsked && state.Facet is IGrainMigrationParticipant facet)
+        catch (Exception) when (state.Facet is IGrainMigrationParticipant facet)
         {
             // The class may carry fields of its own, and Orleans reads a missing facet again. A Grain<T> would get a null State.
-            cargo.LeftBehind.Add(facet);
+            migrating.LeftBehind.Add(facet);
             return null;
         }
 
-        cargo.Bytes += bytes.Length;
-        if (cargo.Bytes > MaxBytes)
+        migrating.Bytes += bytes.Length;
+        if (migrating.Bytes > MaxBytes)
         {
             return $"its state has more than {MaxBytes / 1024} KiB";
         }
 
-        var lost = ValueComparison.FindLoss(state.Value, state.Read(serializer, bytes), cargo.Types);
+        var lost = ValueComparison.FindLoss(state.Value, state.Read(serializer, bytes), migrating.Types);
         return lost is null ? null : $"Orleans' serializer would lose or change {lost}";
     }
 }

@@ -28,9 +28,13 @@ internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mov
         }
     }
 
-    private Task OnEndedAsync(MigrationReport? result)
+    private Task OnEndedAsync(MigrationReport? result, Exception? error)
     {
-        if (result is { Moved: > 0 } or { Deactivated.Count: > 0 } or { Stayed.Count: > 0 })
+        if (error is not null)
+        {
+            LogFailed(error);
+        }
+        else if (result is { Moved: > 0 } or { Deactivated.Count: > 0 } or { Stayed.Count: > 0 })
         {
             LogEnded(result);
         }
@@ -40,4 +44,7 @@ internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mov
 
     [LoggerMessage(83, LogLevel.Information, "This silo has given up the grains whose tags it lacks: {Result}.")]
     private partial void LogEnded(MigrationReport result);
+
+    [LoggerMessage(101, LogLevel.Error, "This silo could not give up all grains whose tags it lacks. Call MigrateMisplacedGrainsAsync again.")]
+    private partial void LogFailed(Exception error);
 }
