@@ -95,7 +95,8 @@ internal sealed class GossipHealthCheck(
 
     private static string DescribeUnreached(IReadOnlyList<string> silos, NodeRuntime runtime) =>
         $"Messages do not reach these silos, which Orleans lists as active: {string.Join(", ", silos)}. "
-        + $"Check that they run gossip with the same key, and that their gossip port is open for TCP and UDP. {runtime.Seeds.LastFailure?.Error?.Message}".TrimEnd();
+        + "Check that they run gossip with the same key, and that their gossip port is open for TCP and UDP."
+        + $" {runtime.Seeds.LastFailure?.Error?.Message}".TrimEnd();
 
     private static (TableRivalry? Rivalry, RegisterRole Role) FindRivalry(ClusterView view) =>
         (Rivalries.FindInside(view, NodeTable.Role) ?? Rivalries.FindOutside(view)) is { } tables

@@ -1,5 +1,6 @@
 using Gossip;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.GrainDirectory;
@@ -42,6 +43,7 @@ internal static class SiloFeatures
         services.PostConfigure<GossipClusteringOptions>(options => KeepVersionsRising(options, services));
         services.Insert(
             0, ServiceDescriptor.Singleton<IPostConfigureOptions<EndpointOptions>>(static provider => provider.GetRequiredService<SiloEndpoints>()));
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService, EndpointsFirst>());
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ClusterMembershipOptions>, ShortHeartbeats>());
     }
 

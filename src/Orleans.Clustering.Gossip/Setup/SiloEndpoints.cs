@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -9,6 +10,7 @@ internal sealed class SiloEndpoints(
     TableMode mode, KubernetesPod pod, ISiloMachine machine, IEnumerable<IConfigureOptions<EndpointOptions>> setups, IServiceProvider services)
     : IPostConfigureOptions<EndpointOptions>, IDisposable
 {
+    private readonly List<(EndpointOptions Options, IPAddress? Address)> _readEarly = [];
     private LoopbackPorts? _ports;
     private bool _isReadingNode;
 
@@ -17,14 +19,35 @@ internal sealed class SiloEndpoints(
 
     public void PostConfigure(string? name, EndpointOptions options)
     {
-        // A program may derive the node's options from the endpoints, such as all its ports from the silo port. It then gets those that it has set itself.
-        if (_isReadingNode || name != Options.DefaultName)
+        if (name != Options.DefaultName)
         {
             return;
         }
 
+        // A program may derive the node's options from the endpoints, such as all its ports from the silo port. It then gets those that it has set itself.
+        if (_isReadingNode)
+        {
+            _readEarly.Add((options, options.AdvertisedIPAddress));
+            return;
+        }
+
         Choice ??= Choose(options);
-        if (Choice.Address is { } address)
+        Apply(Choice, options);
+
+        // ILocalSiloDetails keeps the instance that it got. One whose address the application has changed meanwhile stays as it is.
+        foreach (var (early, _) in _readEarly.Where(static early => ReferenceEquals(early.Options.AdvertisedIPAddress, early.Address)))
+        {
+            Apply(Choice, early);
+        }
+
+        _readEarly.Clear();
+    }
+
+    public void Dispose() => _ports?.Dispose();
+
+    private void Apply(AddressChoice choice, EndpointOptions options)
+    {
+        if (choice.Address is { } address)
         {
             options.AdvertisedIPAddress = address;
         }
@@ -35,8 +58,6 @@ internal sealed class SiloEndpoints(
             options.GatewayPort = _ports.Gateway.Number;
         }
     }
-
-    public void Dispose() => _ports?.Dispose();
 
     private AddressChoice Choose(EndpointOptions options)
     {

@@ -17,7 +17,7 @@ internal sealed record SiloSetup(TableMode Mode, AddressSource Source, IPAddress
     /// <summary>The address that Orleans would have taken, if this package has given it another. Otherwise null.</summary>
     public IPAddress? MovedFrom { get; private init; }
 
-    /// <summary>Whether this package has given Orleans an address at which a listening endpoint that was set later does not listen.</summary>
+    /// <summary>Whether this package has moved Orleans to an address at which the silo port, whose endpoint was set later, does not listen.</summary>
     public bool IsSiloUnreachable { get; private init; }
 
     /// <summary>The address that the node must advertise, or null if its options decide.</summary>
@@ -32,7 +32,7 @@ internal sealed record SiloSetup(TableMode Mode, AddressSource Source, IPAddress
         return Resolve(
             services.GetRequiredService<TableMode>(),
             services.GetRequiredService<SiloEndpoints>().Choice!,
-            GivenEndpoints.Of(endpoints),
+            new GivenEndpoints(endpoints.AdvertisedIPAddress, endpoints.SiloListeningEndpoint is { } listener ? [listener.Address] : []),
             services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value,
             services.GetRequiredService<ISiloMachine>());
     }
@@ -49,7 +49,7 @@ internal sealed record SiloSetup(TableMode Mode, AddressSource Source, IPAddress
         if (silo.Equals(choice.Address))
         {
             var usual = machine.FindOrleansDefault(AddressFamily.InterNetwork);
-            setup = setup with { MovedFrom = silo.Equals(usual) ? null : usual, IsSiloUnreachable = !final.ListenAt(silo) };
+            setup = silo.Equals(usual) ? setup : setup with { MovedFrom = usual, IsSiloUnreachable = !final.ListenAt(silo) };
         }
 
         return AddressRule.AppliesTo(node) ? setup.WithNode(new AddressRule(node, machine.Addresses, machine.FindSeeds(node)), node) : setup;

@@ -2,7 +2,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Notes the builder's calls that choose a membership table. They come in any order, so only the built container has their <see cref="TableMode"/>.</summary>
+/// <summary>
+/// Notes the builder's calls that choose a membership table. They come in any order, so only the built container has their <see cref="TableMode"/>.
+/// </summary>
 internal sealed class TableCalls(IServiceCollection services)
 {
     private ServiceDescriptor? _ours;

@@ -50,7 +50,9 @@ internal sealed class AddressRule(GossipOptions options, MachineAddresses machin
         return GossipAddress.TryParse(dialled, out var address) && !address.IsService ? address.Host : null;
     }
 
-    /// <summary>Gets the address. Null leaves the node its first interface, and Orleans its own choice. Null also if no interface is in the chosen network.</summary>
+    /// <summary>
+    /// Gets the address. Null leaves the node its first interface, and Orleans its own choice. Null also if no interface is in the chosen network.
+    /// </summary>
     /// <param name="givenToOrleans">The address that the application has given the node's silo, or null.</param>
     public IPAddress? Choose(IPAddress? givenToOrleans = null)
     {

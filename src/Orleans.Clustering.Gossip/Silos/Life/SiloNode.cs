@@ -175,8 +175,8 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
             await Node.StopAsync(Stopping).ConfigureAwait(false);
             throw new GossipClusteringException(
                 $"This silo would advertise {setup.Silo}, which no other machine reaches, while its gossip node is at {Node.View.Local.Address}. "
-                + "The machine had no IPv4 address when Orleans chose one. Start the silo after the network is up, with systemd after "
-                + "network-online.target. Or name its address in Orleans:Endpoints:AdvertisedIPAddress.");
+                + "The machine had no IPv4 address when Orleans chose one. If it has only IPv6, name the silo's address in "
+                + "Orleans:Endpoints:AdvertisedIPAddress. Otherwise start the silo after the network is up, with systemd after network-online.target.");
         }
     }
 
@@ -189,6 +189,13 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
             throw new GossipClusteringException(
                 $"This silo would advertise {setup.Silo}, but a PostConfigure of EndpointOptions makes it listen elsewhere. "
                 + "Set AdvertisedIPAddress there too, or set the listening endpoints with Configure.");
+        }
+
+        if (setup.Source == AddressSource.Network && !silo.Endpoint.Address.Equals(setup.Silo))
+        {
+            throw new GossipClusteringException(
+                $"AdvertiseNetwork puts this silo at {setup.Silo}, but the code that sets the gossip options has already read its SiloAddress, {silo}. "
+                + "Name the silo's address in Orleans:Endpoints:AdvertisedIPAddress.");
         }
 
         _options.Metadata[SiloMetadata.AddressKey] = SiloRow.KeyOf(silo);

@@ -67,6 +67,17 @@ public sealed class SiloEndpointsTests
     }
 
     [Fact]
+    public void Endpoints_that_the_gossip_options_have_kept_get_the_same_choice()
+    {
+        EndpointOptions? kept = null; // as ILocalSiloDetails keeps them
+        using var silo = Silo(silo => silo.Services.AddOptions<GossipClusteringOptions>().Configure<IOptions<EndpointOptions>>((_, early) => kept = early.Value));
+
+        var chosen = Endpoints(silo);
+
+        Assert.Equal((IPAddress.Loopback, chosen.SiloPort), (kept!.AdvertisedIPAddress, kept.SiloPort));
+    }
+
+    [Fact]
     public void Silo_does_not_start_at_a_port_in_use()
     {
         using var living = new Socket(SocketType.Stream, ProtocolType.Tcp);
