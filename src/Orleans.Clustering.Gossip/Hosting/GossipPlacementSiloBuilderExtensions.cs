@@ -39,7 +39,7 @@ public static class GossipPlacementSiloBuilderExtensions
         AddressCaches.Register(services);
         services.AddSingleton(static provider => new MovePace(RequireRate(provider), TimeProvider.System));
         services.AddSingleton(Create<Destinations>).AddSingleton<MovePlanner>().AddSingleton(Create<AddressRecall>).AddSingleton(Create<GrainMover>);
-        services.AddSingleton(Create<StoppingSilos>).AddSingleton<DrainOnStop>().AddSingleton<RepartitionerPause>();
+        services.AddSingleton(Create<StoppingSilos>).AddSingleton<DrainOnStop>().AddSingleton<CancelledStop>().AddSingleton<RepartitionerPause>();
         services.AddParticipant<SiloDrain>().AddParticipant<MisplacedGrains>().AddParticipant<SiloOrderDesk>();
         services.AddParticipant<StrayGrains>().AddParticipant<RebalancerPause>().AddParticipant<SiloStop>();
         services.AddHostedService(static provider => provider.GetRequiredService<SiloStop>());

@@ -74,6 +74,23 @@ public sealed class DrainOnStopTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Grains_save_although_the_drain_has_used_up_the_token_of_the_stop()
+    {
+        await StartAsync(static options => options.MaxMovesPerSecond = 1);
+        await _cluster.FillAsync<AskingSavingTally>(1, 200);
+        await _cluster.FillAsync<FixedSavingTally>(1, 10);
+        var drain = _cluster[1].Get<SiloDrain>();
+        using var limit = new CancellationTokenSource();
+
+        var stopping = _cluster[1].Get<SiloStop>().StoppingAsync(limit.Token);
+        await Awaiting.UntilAsync(() => drain.Job is not null);
+        await limit.CancelAsync();
+        await stopping.WaitAsync(Token);
+
+        Assert.Equal(210, _cluster.Life.Saves.Count);
+    }
+
+    [Fact]
     public async Task Silo_without_grains_that_ask_stops_without_a_drain()
     {
         await StartAsync(static _ => { });

@@ -18,7 +18,8 @@ internal static class ClassParts
 
     /// <summary>Orleans' own classes implement the interface for its rebalancer. The application has not asked for that.</summary>
     public static bool AsksForMigration(Type type) =>
-        FindImplementer(type, typeof(IGrainMigrationParticipant), nameof(IGrainMigrationParticipant.OnDehydrate)) is { } author && !TypeOrigin.IsOrleans(author);
+        FindImplementer(type, typeof(IGrainMigrationParticipant), nameof(IGrainMigrationParticipant.OnDehydrate)) is { } author
+        && !TypeOrigin.IsOrleans(author);
 
     /// <summary>Whether a class has an <c>OnActivateAsync</c>, or takes part in the grain's lifecycle. Such code may call other grains.</summary>
     public static bool HasActivationCode(Type type)

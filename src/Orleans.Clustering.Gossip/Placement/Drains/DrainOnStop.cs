@@ -11,9 +11,6 @@ internal sealed partial class DrainOnStop(
     /// <summary>The time for calls that are already on their way to an old address. An active silo forwards them, and a stopping one may not.</summary>
     private static readonly TimeSpan LastCalls = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Orleans' own stop deactivates this many grains at once.</summary>
-    private static readonly int AtOnce = Environment.ProcessorCount * 512;
-
     private readonly MoveTally _tally = new();
 
     private IEnumerable<LocalGrain> Asking => grains.All.Where(grain => classes.Of(grain).Migrates);
@@ -38,8 +35,11 @@ internal sealed partial class DrainOnStop(
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            var report = _tally.ToReport(waiting: 0, []);
-            LogOutOfTime(report.Moved, report);
+            if (!outOfTime.IsCancellationRequested) // otherwise CancelledStop gives the advice
+            {
+                var report = _tally.ToReport(waiting: 0, []);
+                LogOutOfTime(report.Moved, report);
+            }
         }
         catch (Exception e)
         {
@@ -67,7 +67,7 @@ internal sealed partial class DrainOnStop(
             // Without the cordon, this silo could place the waiting calls of those grains here again.
             await node.WaitForViewAsync(static view => SiloMetadata.IsCordoned(view.Local), outOfTime).ConfigureAwait(false);
             var others = grains.All.Where(grain => classes.Of(grain).WhyDeactivated is not null).ToList();
-            var parallel = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = outOfTime };
+            var parallel = new ParallelOptions { MaxDegreeOfParallelism = Deactivation.AtOnce, CancellationToken = outOfTime };
             await Parallel.ForEachAsync(others, parallel, (grain, _) => DeactivateAsync(grain, outOfTime)).ConfigureAwait(false);
         }
         catch (Exception e) when (!outOfTime.IsCancellationRequested && node.State == GossipNodeState.Running)

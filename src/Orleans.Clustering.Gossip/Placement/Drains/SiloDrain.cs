@@ -130,6 +130,7 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
     [LoggerMessage(95, LogLevel.Information, "The drain of this silo was cancelled: {Progress}.")]
     private partial void LogCancelled(MigrationReport progress);
 
-    [LoggerMessage(100, LogLevel.Error, "The drain of this silo has failed: {Progress}. The cordon stays, and another drain goes on with the remaining grains.")]
+    [LoggerMessage(100, LogLevel.Error, "The drain of this silo has failed: {Progress}. "
+        + "The cordon stays, and another drain goes on with the remaining grains.")]
     private partial void LogFailed(MigrationReport progress, Exception error);
 }

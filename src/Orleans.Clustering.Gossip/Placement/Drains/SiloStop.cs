@@ -24,8 +24,7 @@ internal sealed class SiloStop(IServiceProvider services) : IHostedLifecycleServ
     {
         lock (_gate)
         {
-            _preparing ??= Task.Run(() => PrepareAsync(cancellationToken), CancellationToken.None);
-            return WaitAsync(_preparing, cancellationToken);
+            return _preparing ??= Task.Run(() => PrepareAsync(cancellationToken), CancellationToken.None);
         }
     }
 
@@ -38,9 +37,6 @@ internal sealed class SiloStop(IServiceProvider services) : IHostedLifecycleServ
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    private static async Task WaitAsync(Task preparing, CancellationToken cancellationToken) =>
-        await preparing.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private Task OnSiloStarted(CancellationToken cancellationToken)
     {
@@ -60,6 +56,11 @@ internal sealed class SiloStop(IServiceProvider services) : IHostedLifecycleServ
         if (services.GetRequiredService<IOptions<GossipPlacementOptions>>().Value.DrainOnStop)
         {
             await services.GetRequiredService<DrainOnStop>().RunAsync(GetDrainTime(beganAt), outOfTime).ConfigureAwait(false);
+        }
+
+        if (outOfTime.IsCancellationRequested)
+        {
+            await services.GetRequiredService<CancelledStop>().DeactivateAllAsync(GetDrainTime(beganAt)).ConfigureAwait(false);
         }
     }
 

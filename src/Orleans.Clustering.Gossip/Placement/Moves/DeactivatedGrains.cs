@@ -42,6 +42,8 @@ public enum DeactivationCause
     [EditorBrowsable(EditorBrowsableState.Never)]
     Stop = 6,
 
-    /// <summary>The class does not implement <see cref="IGrainMigrationParticipant"/>, and <see cref="GossipPlacementOptions.ShouldMigrate"/> does not ask.</summary>
+    /// <summary>
+    /// The class does not implement <see cref="IGrainMigrationParticipant"/>, and <see cref="GossipPlacementOptions.ShouldMigrate"/> does not ask.
+    /// </summary>
     NotRequested = 7,
 }

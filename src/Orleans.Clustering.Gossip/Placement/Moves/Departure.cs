@@ -38,6 +38,9 @@ internal abstract class Departure(LocalGrain grain, MoveOutcome outcome)
 /// <summary>Deactivates a grain, for the reason that a stop gives.</summary>
 internal sealed class Deactivation(LocalGrain grain, MoveOutcome.Deactivated cause) : Departure(grain, cause)
 {
+    /// <summary>Orleans' own stop deactivates this many grains at once.</summary>
+    public static readonly int AtOnce = Environment.ProcessorCount * 512;
+
     private static readonly DeactivationReason Reason = new(DeactivationReasonCode.ShuttingDown, "This silo is giving up the grain.");
 
     /// <summary>For that reason, Orleans 10.4 would itself migrate a grain whose calls are waiting.</summary>

@@ -69,8 +69,11 @@ internal sealed class GrainMover(
         return DepartAsync(grain, migration, places, cancellationToken);
     }
 
-    /// <summary>Orleans caches the new address when the destination has confirmed the transfer. A silo that is shutting down confirms it, and drops the grain.</summary>
-    private bool HasFailedToReach(GrainId grain, SiloAddress destination) => caches.Lack(grain) || status.GetApproximateSiloStatus(destination) != SiloStatus.Active;
+    /// <summary>
+    /// Orleans caches the new address when the destination has confirmed the transfer. A silo that is shutting down confirms it, and drops the grain.
+    /// </summary>
+    private bool HasFailedToReach(GrainId grain, SiloAddress destination) =>
+        caches.Lack(grain) || status.GetApproximateSiloStatus(destination) != SiloStatus.Active;
 
     private async Task<MoveOutcome> DepartAsync(LocalGrain grain, Departure departure, int places, CancellationToken cancellationToken)
     {

@@ -12,7 +12,9 @@ internal abstract record MovePlan
     public sealed record Stay(MoveOutcome Obstacle) : MovePlan;
 }
 
-/// <summary>Plans a migration if the class asks for one and the state arrives whole. Every other grain that can go elsewhere is deactivated. Thread-safe.</summary>
+/// <summary>
+/// Plans a migration if the class asks for one and the state arrives whole. Every other grain that can go elsewhere is deactivated. Thread-safe.
+/// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release.")]
 internal sealed class MovePlanner(GrainClasses classes, Destinations destinations, StateInspector inspector, SiloManifests manifests, ISiloStatusOracle status)
 {
@@ -68,7 +70,7 @@ internal sealed class MovePlanner(GrainClasses classes, Destinations destination
     /// <summary>Plans a migration with some states, or else a deactivation.</summary>
     /// <param name="grain">The grain.</param>
     /// <param name="state">Its states.</param>
-    /// <param name="planned">The first destination of a grain that has begun to leave. It takes the grain if all silos have been cordoned or begun to stop since.</param>
+    /// <param name="planned">The first destination of a grain that has begun to leave. It takes the grain if no silo is eligible any more.</param>
     public async Task<MovePlan> PlanTransferAsync(LocalGrain grain, MigrationState state, SiloAddress? planned)
     {
         if (status.CurrentStatus == SiloStatus.Dead)

@@ -1,0 +1,39 @@
+using Microsoft.Extensions.Logging;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>
+/// Lets the grains save if the token of a stop has fired before Orleans' stop began. Orleans then deactivates nothing, although the token would have left
+/// it enough time without us.
+/// </summary>
+internal sealed partial class CancelledStop(LocalGrains grains, ILogger<CancelledStop> logger)
+{
+    private static readonly MoveOutcome.Deactivated Cause = new(DeactivationCause.MigrationFailed, "the stop was cancelled first");
+
+    /// <summary>Deactivates the application's grains. Those of Orleans stay, because they may be the storage. Never throws.</summary>
+    public async Task DeactivateAllAsync(TimeSpan time)
+    {
+        var remaining = grains.All.Where(static grain => grain.Context.GrainInstance is { } instance && !TypeOrigin.IsOrleans(instance.GetType())).ToList();
+        if (time <= TimeSpan.Zero || remaining.Count == 0)
+        {
+            return;
+        }
+
+        LogCancelled(remaining.Count);
+        using var end = new CancellationTokenSource(time);
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = Deactivation.AtOnce, CancellationToken = end.Token };
+        await Parallel.ForEachAsync(remaining, parallel, DeactivateAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private static async ValueTask DeactivateAsync(LocalGrain grain, CancellationToken cancellationToken)
+    {
+        if (new Deactivation(grain, Cause).TryBegin(cancellationToken) || grain.Departure is not null)
+        {
+            await grain.Context.Deactivated.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    [LoggerMessage(102, LogLevel.Warning, "The token of this stop has fired before Orleans' stop began. The stop goes on until {Grains} grains have been "
+        + "deactivated, so that they can save. Limit a stop with HostOptions.ShutdownTimeout, of which a drain takes only half.")]
+    private partial void LogCancelled(int grains);
+}
