@@ -23,9 +23,9 @@ internal sealed class InMemoryNetwork(int seed = 0) : IVirtualNetwork
     public double DropRate { get; set; }
 
     /// <exception cref="GossipBindException">The endpoint is already in use.</exception>
-    public InMemoryTransport Bind(NodeEndpoint endpoint)
+    public InMemoryTransport Bind(NodeEndpoint endpoint, bool streamOnly = false)
     {
-        var transport = new InMemoryTransport(this, endpoint);
+        var transport = new InMemoryTransport(this, endpoint, streamOnly);
         lock (_gate)
         {
             return _nodes.TryAdd(endpoint, transport)
@@ -34,7 +34,7 @@ internal sealed class InMemoryNetwork(int seed = 0) : IVirtualNetwork
         }
     }
 
-    ITransport IVirtualNetwork.Bind(NodeEndpoint endpoint) => Bind(endpoint);
+    ITransport IVirtualNetwork.Bind(NodeEndpoint endpoint, bool streamOnly) => Bind(endpoint, streamOnly);
 
     /// <summary>Drops all packets between two nodes, and breaks their connections.</summary>
     public void Cut(NodeEndpoint one, NodeEndpoint other)

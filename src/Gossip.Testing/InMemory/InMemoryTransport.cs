@@ -6,7 +6,7 @@ using Gossip.Transport;
 namespace Gossip.Testing;
 
 /// <summary>The transport of one node on an <see cref="InMemoryNetwork"/>.</summary>
-internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint endpoint) : ITransport
+internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint endpoint, bool streamOnly) : ITransport
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeEndpoint, InMemoryConnection> _selected = [];
@@ -16,12 +16,17 @@ internal sealed class InMemoryTransport(InMemoryNetwork network, NodeEndpoint en
 
     public NodeEndpoint LocalEndpoint => endpoint;
 
-    public bool StreamOnly => false;
+    public bool StreamOnly => streamOnly;
 
     public void Start(ITransportSink sink) => Volatile.Write(ref _sink, sink);
 
     public bool TrySendDatagram(in NodeEndpoint to, ReadOnlySpan<byte> packet)
     {
+        if (streamOnly)
+        {
+            return TrySendFrame(to, packet);
+        }
+
         if (!_stop.IsCancellationRequested && !network.ShouldDropDatagram() && network.Route(this, to)?._sink is { } sink)
         {
             network.CountSent();

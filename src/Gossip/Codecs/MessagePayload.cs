@@ -62,7 +62,7 @@ public readonly struct MessagePayload
 
     /// <summary>
     /// The message type number of a reply. Null if the handler returned a payload without a type, or if its node has a version that sends none. Typed handlers,
-    /// <c>Messages.Payload(value)</c> and <c>WithReplyType</c> set it. It is sent only with a reply.
+    /// <c>Messages.Payload(value)</c> and <c>WithReplyType</c> set it. Only the receiver of a reply sees it.
     /// </summary>
     public int? ReplyType => _replyType == 0 ? null : _replyType;
 

@@ -22,7 +22,7 @@ public sealed class MessagingOptions
     /// So that slow handlers do not block the others, an idle handler may start one message beyond the limit. The total never exceeds twice the limit. A limit
     /// of 1 is the exception: it is never exceeded, so messages are handled strictly one at a time. The number of threads that handlers occupy is limited, too:
     /// by default to twice the processor count, but at least 8. If you set this property, its value limits both messages and threads.
-    /// With Orleans, calls that await sends to their own handler do not count towards the default. They do count towards a value that you set.
+    /// With Orleans, the default holds for each number of handlers that led to a message, so handlers can await each other. A value that you set holds for all.
     /// </remarks>
     public int HandlerConcurrency
     {

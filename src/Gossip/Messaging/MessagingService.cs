@@ -40,6 +40,7 @@ internal sealed class MessagingService : INodeService
         Silos = silos;
         Types = types;
         Limits = FlowDefaults.Resolve(options, hasOrleans: types.Orleans is not null);
+        Guards = new TypeGuards(Pipeline);
         Hosted = new HostedMessages(host);
         Instruments = new MessagingInstruments(host, types);
         var transmitter = new EnvelopeTransmitter(host);
@@ -59,11 +60,13 @@ internal sealed class MessagingService : INodeService
         var requests = new RequestSender(host, silos, _lanes, _legacySender, encoder, Own, maxMessageSize);
         Sender = new MessageSender(host, silos, _lanes, _legacySender, compression, encoder, requests, bestEffort, Own, maxMessageSize);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
-        _invocation = new HandlerInvocation(host, Pipeline, Hosted, encoder, compression, requests.Parts, maxMessageSize, stopped, Counters, Instruments);
+        var describeNode = () => silos.Audience.Describe(host.Self);
+        _invocation = new HandlerInvocation(
+            host, Pipeline, Hosted, encoder, compression, requests.Parts, maxMessageSize, stopped, new LateRefusals(host, describeNode), Counters, Instruments);
         _dispatcher = new HandlerDispatcher(Limits, host.ThreadTime, _invocation.RunAsync);
         _libraryDispatcher = new HandlerDispatcher(FlowDefaults.ForLibrary(Limits, LibraryRequestConcurrency), host.ThreadTime, _invocation.RunAsync);
         var sweeper = new QueueSweeper(Limits.SweepPeriod, _dispatcher, _invocation, host.TimeProvider);
-        Queue = new HandlerQueue(host, _dispatcher, _invocation, Counters, sweeper, stopTimeout) { DescribeNode = () => silos.Audience.Describe(host.Self) };
+        Queue = new HandlerQueue(host, _dispatcher, _invocation, Counters, sweeper, stopTimeout) { DescribeNode = describeNode };
         Handlers = new HandlerTable(Queue, types);
         Handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)));
         new ClientForwarder(host, Sender).Serve(Handlers);
@@ -93,6 +96,8 @@ internal sealed class MessagingService : INodeService
 
     /// <summary>The middleware for everything that the node receives.</summary>
     public InboundPipeline Pipeline { get; } = new();
+
+    public TypeGuards Guards { get; }
 
     /// <summary>The middleware for everything that the node sends.</summary>
     public OutboundPipeline Outbound { get; } = new();

@@ -230,12 +230,17 @@ internal sealed class ForwardingConsumer : TopicConsumer
     private const double ShareOfTimeout = 0.9;
 
     public ForwardingConsumer(MessageSender sender, NodeInstance client, string? group)
-        : base($"client {client.ToKey()}", (context, token) => ForwardAsync(sender, client, group, context, token), InOrder) =>
-        (Client, OrdersOnlyStart) = (client, true);
+        : base($"client {client.ToKey()}", static (_, _) => default, InOrder)
+    {
+        Client = client;
+        OrdersOnlyStart = true;
+        OnlyForwards = true;
+        Run = (context, token) => ForwardAsync(sender, client, group, context, token);
+    }
 
     public NodeInstance Client { get; }
 
-    private static async ValueTask<MessagePayload> ForwardAsync(
+    private async ValueTask<MessagePayload> ForwardAsync(
         MessageSender sender, NodeInstance client, string? group, MessageContext context, CancellationToken cancellationToken)
     {
         if (context.Sender == client && group is null)
@@ -249,15 +254,16 @@ internal sealed class ForwardingConsumer : TopicConsumer
         {
             Origin = context.Sender,
             Number = context.PublicationNumber,
+            ValueType = context.ValueType,
         };
         var options = new SendOptions { Delivery = context.Delivery, Headers = context.Headers, FailsFast = true, Topic = context.Topic };
-        var wait = context.Wait.IsAllowed ? sender.TimeToWaitAt(client, context.Wait.Deadline) * ShareOfTimeout : TimeSpan.Zero;
-        if (wait > options.Timeout)
+        if (context.Wait.IsAllowed)
         {
-            options = options with { Timeout = wait };
+            var wait = sender.TimeToWaitAt(client, context.Wait.Deadline) * ShareOfTimeout;
+            IsLimitedByClient = wait > TimeSpan.Zero; // any other client would refuse what exceeds its queue
+            options = wait > options.Timeout ? options with { Timeout = wait } : options;
         }
 
-        using var send = wait > TimeSpan.Zero ? HandlerSend.BeginForwarding() : default; // any other client would refuse what exceeds its queue
         var result = await sender.SendAsync(
             Target.Node(client.Id), TopicMessage.Publication, MessagePayload.FromBytes(publication.Encode()), options, cancellationToken).ConfigureAwait(false);
         return result.Targets[0] switch

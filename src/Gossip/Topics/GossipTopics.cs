@@ -155,7 +155,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     /// <inheritdoc/>
     public ValueTask<PublishResult> PublishAsync<T>(string topic, T message, SendOptions? options = null, CancellationToken cancellationToken = default)
     {
-        var (type, payload) = _types.EncodeValue(message);
+        var (type, payload) = _types.EncodeForTopic(message);
         return PublishAsync(topic, type, payload, options, cancellationToken);
     }
 
@@ -212,7 +212,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         string topic, TRequest request, RequestOptions? options = null, CancellationToken cancellationToken = default)
     {
         var replies = new ReplyFormat<TReply>(_types);
-        var (type, payload) = _types.EncodeValue(request);
+        var (type, payload) = _types.EncodeForTopic(request);
         return replies.Decode(await RequestAsync(topic, type, payload, options, cancellationToken).ConfigureAwait(false));
     }
 

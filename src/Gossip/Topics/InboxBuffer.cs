@@ -15,7 +15,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
     private TaskCompletionSource? _changed;
     private int _count;
     private long _bytes;
-    private long _unreadSince; // the latest read, or the first publication after the inbox was empty
+    private long? _fullSince; // null if it has had room since the latest read
 
     public int Count => _channel.Reader.Count;
 
@@ -76,7 +76,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
         {
             lock (_gate)
             {
-                _unreadSince = time.GetTicks();
+                _fullSince = null;
                 _count--;
                 _bytes -= context.HeldBytes;
                 if (_counted.Remove(context))
@@ -91,11 +91,15 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
         }
     }
 
-    /// <summary>A reader that takes nothing for a whole timeout has stopped. It must not hold up each further publication for as long.</summary>
+    /// <summary>A reader that leaves the inbox full for a whole timeout has stopped. It must not hold up each further publication for as long.</summary>
     private TimeSpan TimeLeftOf(RoomWait wait)
     {
-        var readerIsGoneAt = Volatile.Read(ref _unreadSince) + wait.Timeout.Ticks;
-        return TimeSpan.FromTicks(Math.Min(wait.Deadline, readerIsGoneAt) - time.GetTicks());
+        lock (_gate)
+        {
+            var now = time.GetTicks();
+            var readerIsGoneAt = (_fullSince ?? now) + wait.Timeout.Ticks;
+            return TimeSpan.FromTicks(Math.Min(wait.Deadline, readerIsGoneAt) - now);
+        }
     }
 
     /// <param name="context">The publication.</param>
@@ -107,7 +111,6 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
         {
             if (HasRoom(context.HeldBytes, ahead: 0))
             {
-                _unreadSince = _count == 0 ? time.GetTicks() : _unreadSince;
                 _count++;
                 _bytes += context.HeldBytes;
                 if (_counted.Add(context))
@@ -115,9 +118,11 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
                     memory.Hold(context);
                 }
 
+                _fullSince = _count < options.InboxCapacity ? null : time.GetTicks();
                 return true;
             }
 
+            _fullSince ??= time.GetTicks(); // only a publication's size shows that the bytes are used up
             if (LetsWait(context))
             {
                 _changed ??= new(TaskCreationOptions.RunContinuationsAsynchronously);

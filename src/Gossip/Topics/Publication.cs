@@ -23,6 +23,7 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
     private const int OriginField = 7;
     private const int OriginGenerationField = 8;
     private const int NumberField = 9;
+    private const int ValueTypeField = 21;
 
     /// <summary>An upper bound for the size of all fields except the topic, the payload and the <see cref="GroupRecipient"/> entries, in bytes.</summary>
     private const int MaxFraming = 96;
@@ -36,8 +37,16 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
     /// <summary>Rises with each publication of the publisher, so that a client recognizes copies from two proxies. 0 if there is none.</summary>
     public ulong Number { get; init; }
 
+    /// <summary>
+    /// The number of the value's type, where <see cref="Type"/> does not tell it, or 0. Only guards need it, because the topic selects the handlers.
+    /// </summary>
+    public int ValueType { get; init; }
+
     /// <summary>An upper bound for the encoded size, in bytes.</summary>
     public int SizeBound => MaxFraming + TopicLimits.MaxTopicBytes + Payload.Size + (GroupRecipients.Length * MaxGroupRecipientSize);
+
+    public static Publication Of<TOptions>(in OutboundCall<TOptions> call) =>
+        new(call.Topic!, call.Type, call.Payload, GroupsOnly: false, []) { ValueType = call.Payload.ReplyType ?? 0 };
 
     /// <summary>Gets the publication for one queue group at one node.</summary>
     public Publication For(string group, NodeId node) => this with { GroupsOnly = true, GroupRecipients = [new GroupRecipient(group, node)] };
@@ -89,10 +98,11 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
     public static bool TryRead(ReadOnlyMemory<byte> source, NodeId self, out Publication publication, Head? known = null)
     {
         publication = default;
-        var (topic, type, codec) = ("", 0, 0);
+        var (topic, type, codec, valueType) = ("", 0, 0, 0);
         if (known is not null && source.Span.StartsWith(known.Encoded))
         {
             (topic, type, codec, source) = (known.Topic, known.Type, (int)known.Kind, source[known.Encoded.Length..]);
+            valueType = known.ValueType;
         }
 
         var groupsOnly = false;
@@ -129,6 +139,9 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
                 case NumberField:
                     reader.Read(ref number);
                     break;
+                case ValueTypeField:
+                    reader.Read(ref valueType);
+                    break;
                 case GroupRecipientField when !TryReadGroupRecipient(reader.Bytes, self, recipients ??= []):
                     return false;
             }
@@ -138,6 +151,7 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
         {
             Origin = new NodeInstance(origin, originGeneration),
             Number = number,
+            ValueType = valueType,
         };
         return !reader.Malformed
             && type is >= MessageTypeNumber.FirstLibrary and <= MessageTypeNumber.Max
@@ -150,6 +164,7 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
         writer.Text(TopicField, publication.Topic);
         writer.Number(TypeField, publication.Type);
         writer.Number(CodecField, (int)publication.Payload.Kind);
+        writer.Number(ValueTypeField, publication.ValueType);
     }
 
     private static bool TryReadGroupRecipient(ReadOnlySpan<byte> source, NodeId self, List<GroupRecipient> recipients)
@@ -174,13 +189,16 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
 
         public int Type { get; } = first.Type;
 
+        public int ValueType { get; } = first.ValueType;
+
         public PayloadKind Kind { get; } = first.Payload.Kind;
 
         public byte[] Encoded { get; } = WireEncoding.Encode(first, WriteHead);
 
         /// <summary>Gets the head of a publication, and keeps it in <paramref name="latest"/>. Threads may share that field.</summary>
         public static Head Of(in Publication publication, ref Head? latest) =>
-            latest is { } head && (head.Type, head.Kind, head.Topic) == (publication.Type, publication.Payload.Kind, publication.Topic)
+            latest is { } head && (head.Type, head.ValueType, head.Kind, head.Topic)
+                == (publication.Type, publication.ValueType, publication.Payload.Kind, publication.Topic)
                 ? head
                 : latest = new Head(publication);
     }

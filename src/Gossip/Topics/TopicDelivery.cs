@@ -48,6 +48,7 @@ internal sealed class TopicDelivery
         var arrival = new Arrival(answer is null ? MessageMode.BestEffort : MessageMode.Reliable, options.Timeout, time.GetTicks(), answer)
         {
             MayWait = answer is not null && !options.IsImpatient,
+            Hops = options.HopsOfSend(),
         };
         publication = publication with { Payload = publication.Payload.Copy() }; // a context stays valid after the publisher has reused its memory
         var id = (ulong)Interlocked.Increment(ref _lastOwnId);
@@ -131,6 +132,7 @@ internal sealed class TopicDelivery
             Payload = publication.Payload,
             Topic = publication.Topic,
             PublicationNumber = publication.Number,
+            ValueType = publication.ValueType,
             Wait = message.Arrival.MayWait && LetsHandlersWait ? new RoomWait(message.Arrival.Deadline, message.Arrival.Timeout) : default,
         };
         var (ungrouped, groups) = (publication.GroupsOnly ? [] : Match(publication.Topic).Ungrouped, publication.GroupRecipients);

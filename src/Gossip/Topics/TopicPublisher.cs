@@ -66,7 +66,7 @@ internal sealed class TopicPublisher(
     private ValueTask<PublishResult> PublishAsync(
         TopicRoute route, in OutboundCall<SendOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken)
     {
-        var publication = new Publication(call.Topic!, call.Type, call.Payload, GroupsOnly: false, []);
+        var publication = Publication.Of(call);
         if (publication.SizeBound > MessageLimits.MaxPayloadSize - Publication.MaxGroupRecipientSize)
         {
             ThrowIfTooLarge(route, publication); // a number would lower the limit of the payload

@@ -27,6 +27,23 @@ public sealed class GossipTestClusterTests
     }
 
     [Fact]
+    public async Task Best_effort_messages_of_a_client_arrive()
+    {
+        await using var cluster = await StartAsync("a", "b");
+        var client = await cluster.AddAsync("client", static options => options.Client = true, Token);
+        var arrived = 0;
+        foreach (var member in new[] { cluster["a"], cluster["b"] })
+        {
+            member.Messages.HandleInline<int>((_, _) => Interlocked.Increment(ref arrived));
+        }
+
+        var sent = await client.Messages.SendAsync(Target.All, 1, new SendOptions { Delivery = Delivery.BestEffort }, Token);
+
+        Assert.Equal(2, sent.Targets.Count(static target => target.Succeeded));
+        await cluster.UntilAsync(() => Volatile.Read(ref arrived) == 2, cancellationToken: Token);
+    }
+
+    [Fact]
     public async Task Cluster_accepts_the_longest_timeout_and_a_second_disposal()
     {
         await using var cluster = await StartAsync("a", "b");

@@ -88,7 +88,7 @@ public class WireDocumentTests
             ("FileList", new FileList(new(1, 2, 3), [new(4, 5, 6)]).Encode()),
             ("TimersNote", new TimersNote(new(1), new(2), [(3, new(4)), (5, new(6))]).Encode()),
             ("Interests", InterestFormat.Encode(new InterestPage(1, [new(new("a", "g"), IsWithdrawn: true)]) { IsChanges = true, Offset = 1, HasMore = true, Position = new(1, 2, 3) }).Encoded.ToArray()),
-            ("Publication", new Publication("a", 200, MessagePayload.FromBytes(new byte[1]), GroupsOnly: true, [new("g", node)]) { Origin = new(node, 1), Number = 2 }.Encode().ToArray()),
+            ("Publication", new Publication("a", 200, MessagePayload.FromBytes(new byte[1]), GroupsOnly: true, [new("g", node)]) { Origin = new(node, 1), Number = 2, ValueType = MessageTypeNames.First }.Encode().ToArray()),
             ("Answer", WireEncoding.Encode(reply, static (ref WireWriter writer, MessagePayload payload) =>
                 AnswerFields.Write(ref writer, AnswerFields.Of(MessageKind.Reply, default, new Answer(SendOutcome.Handled, Reply: payload), count: 1))).ToArray()),
             ("Envelope", Envelope.EncodeBroadcast(1, MessageTypeNumber.FromName("price"), default, default, headers: null).ToArray()),
@@ -107,6 +107,7 @@ public class WireDocumentTests
             (Root, WireEncoding.Encode(new ProbeMessage { Features = NodeFeatures.Lanes }, static (ref writer, ping) => ping.Write(ref writer, MessageKind.Ping))),
             (Root, WireEncoding.Encode(new LaneHeader { Lane = 1, ReadsBundles = true, LetsMessagesWait = true }, static (ref writer, header) => header.Write(ref writer))),
             ("Envelope", Envelope.ImpatientMark.ToArray()),
+            ("Envelope", Envelope.EncodeBody(MessageMode.Reliable, 200, MessagePayload.Empty, default, headers: null, TimeSpan.FromSeconds(1), hops: 1).ToArray()),
             ("Bundle", BundleFormat.Encode(new(new(PayloadKind.MessagePack, new byte[1]), new byte[1], new byte[4]) { FirstObject = 0, MayNeedOrleans = true, BypassesConverter = true }).ToArray()),
             ("Bundle", SharedTexts.Write([1], [])),
             ("SiloNotice", WireEncoding.Encode(new SiloNotice(GoldenPackets.A, IsStopping: true, 1), SiloNotice.Write)),

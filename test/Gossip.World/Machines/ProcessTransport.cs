@@ -36,7 +36,7 @@ internal sealed class ProcessTransport : ITransport, IVirtualNetwork, ILoopback
 
     bool ILoopback.IsFree(NodeEndpoint address) => _network.IsFree(address);
 
-    public ITransport Bind(NodeEndpoint endpoint) => this;
+    public ITransport Bind(NodeEndpoint endpoint, bool streamOnly) => this;
 
     public void Start(ITransportSink sink)
     {

@@ -23,8 +23,22 @@ internal sealed class Cascades(OverloadScene scene)
             new Call(sender, first, _way, Work.Plain) { Next = new(first, second, _way, middle) { Next = new(second, first, _way, Work.Plain) } })));
 
         Demand("no deadlock", calls, static call => call is { IsHandled: true, Next: { IsHandled: true, Next.IsHandled: true } });
-        var isSameTopic = _way != Way.Publish || first == second;
-        Demand("no deadlock", calls, call => call.Seconds < AtOnce || !isSameKind || !isSameTopic);
+        Demand("no deadlock", calls, static call => call.Seconds < AtOnce);
+    }
+
+    /// <summary>Each call is passed back and forth many times, by handlers of two types.</summary>
+    public async Task PlayLongChainAsync()
+    {
+        PlayedSilo[] nodes = [scene.PickTarget(_way), scene.PickTarget(_way)];
+        Work[] works = [Work.Plain, _world.Pick(Work.Plain, Work.Quick)];
+        var length = _world.Pick(9, 14);
+        _world.Note($"{_way} {length} times between {nodes[0]} and {nodes[1]}");
+
+        var calls = await Task.WhenAll(Enumerable.Range(0, 300).Select(_ => scene.Users.CallAsync(ChainFrom(0))));
+
+        Demand("no deadlock", calls, static call => call is { IsHandled: true, Seconds: < AtOnce });
+
+        Call ChainFrom(int step) => new(nodes[step % 2], nodes[(step + 1) % 2], _way, works[step % 2]) { Next = step + 1 < length ? ChainFrom(step + 1) : null };
     }
 
     /// <summary>The calls never come back, so the handler keeps its limit. That may be all that protects a database.</summary>
@@ -34,13 +48,14 @@ internal sealed class Cascades(OverloadScene scene)
         var front = scene.PickTarget(_way);
         var back = scene.PickTarget(_way);
         var runs = _world.Between(0.1, 4);
+        var passed = front == back ? Work.Quick : _world.Pick(Work.Plain, Work.Plain, Work.Quick);
 
         var calling = Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => scene.Users.CallAsync(
-            new Call(sender, front, _way, Work.Plain) { Next = new(front, back, _way, Work.Quick) { Runs = runs } })));
+            new Call(sender, front, _way, Work.Plain) { Next = new(front, back, _way, passed) { Runs = runs } })));
 
         while (!calling.IsCompleted)
         {
-            var running = scene.Users.Running.Count(static call => call.Work == Work.Plain);
+            var running = scene.Users.Running.Count(call => call.Work == Work.Plain && call.To == front);
             Demand("bounded", running <= ConcurrencyOf(Work.Plain), $"{running} calls of one handler run at once");
             await _world.PassAsync(0.05);
         }

@@ -102,6 +102,42 @@ internal sealed class SteadyLoads
         Demand("waits", calls, static call => call.IsHandled);
     }
 
+    /// <summary>The handler is far too slow for more than a timeout, and speeds up just before a call would end too late.</summary>
+    public async Task PlayLongSlowPhaseAsync()
+    {
+        const double Factor = 3;
+        var lastWait = 0.85 * (Timeout - LongestRun);
+        var seconds = lastWait / (1 - (1 / Factor));
+        var calling = CallAsync(Factor, seconds);
+        await _world.PassAsync(seconds);
+        _users.IsQuick = true;
+        var calls = await calling;
+        _users.IsQuick = false;
+
+        Demand("waits", calls, static call => call.IsHandled);
+    }
+
+    /// <summary>Slow calls have kept the handler a little behind for a long time, when many quick ones arrive.</summary>
+    public async Task PlayMixedAsync()
+    {
+        var workers = ConcurrencyOf(_pattern.Work) + (int)(0.2 * Timeout * Capacity);
+        var end = _world.Time.Now + TimeSpan.FromSeconds(2 * Timeout);
+        List<Call> calls = [];
+        var working = Task.WhenAll(Enumerable.Range(0, workers).Select(async _ =>
+        {
+            while (_world.Time.Now < end && calls is not [.., { IsHandled: false }])
+            {
+                calls.Add(await _users.CallAsync(Vary(_pattern)));
+            }
+        }));
+
+        await _world.PassAsync(1.3 * Timeout);
+        var quick = await Task.WhenAll(Enumerable.Range(0, (int)(2 * Timeout * Capacity)).Select(_ => _users.CallAsync(_pattern with { Runs = 0 })));
+        await working;
+
+        Demand("waits", [.. quick, .. calls], static call => call.IsHandled);
+    }
+
     /// <summary>Workers wait for most of their timeout, and a burst adds a little too much. That may cost some calls, but no worker may run through its jobs.</summary>
     public async Task PlayCrowdedBatchAsync()
     {
@@ -125,22 +161,23 @@ internal sealed class SteadyLoads
         Demand("waits", failed <= burst, $"a burst of {burst} calls has cost {workers} workers more than that: {_pattern}");
     }
 
-    /// <summary>The load is too small to count as an overload, but it lasts. The handler must not spend its time on calls that end too late.</summary>
+    /// <summary>The load is only a little too much, but it lasts. The handler must not spend its time on calls that end too late.</summary>
     public async Task PlayMildAsync()
     {
         const double Factor = 1.3;
-        const double Seconds = 7 * Timeout;
+        const double Seconds = 9 * Timeout;
         var end = _world.Time.Now.TotalSeconds + Seconds;
         var calls = await CallAsync(Factor, Seconds);
 
-        var share = calls.Count(call => call.IsHandled && call.Ended >= end - Timeout && call.Ended < end) / (Capacity * Timeout);
+        var share = calls.Count(call => call.IsHandled && call.Ended >= end - (2 * Timeout) && call.Ended < end) / (Capacity * 2 * Timeout);
         _world.Result += $"{share:P0} at {Factor} times, ";
-        Demand("keeps serving", share >= 0.5, $"{share:P0} of the capacity end in success: {_pattern}");
+        Demand("keeps serving", share >= 0.9, $"{share:P0} of the capacity end in success: {_pattern}");
     }
 
     public async Task PlayLastingAsync()
     {
-        const double Seconds = 4 * Timeout;
+        const double Seconds = 6 * Timeout;
+        const double SecondsToFindMargin = 4 * Timeout;
         var factor = _world.Pick(2, 10);
         var start = _world.Time.Now.TotalSeconds;
         var calling = CallAsync(factor, Seconds);
@@ -148,20 +185,16 @@ internal sealed class SteadyLoads
         var afterwards = await _users.CallAsync(_pattern with { });
         var calls = await calling;
 
-        var steadyFrom = start + LongestRun;
+        var steadyFrom = start + SecondsToFindMargin;
         var successes = calls.Count(call => call.IsHandled && call.Ended >= steadyFrom && call.Ended < start + Seconds);
-        var share = successes / (Capacity * (Seconds - LongestRun));
+        var share = successes / (Capacity * (Seconds - SecondsToFindMargin));
         _world.Result += $"{share:P0} at {factor} times, ";
         Demand("keeps serving", share >= 0.9, $"at {factor} times its capacity, {share:P0} of it end in success: {_pattern}");
 
-        // The first refusals must not shut out all newer calls, while the handler works off the old ones.
-        var second = calls.Count(call => call.IsHandled && call.Began >= start + Timeout + LongestRun && call.Began < start + (2 * Timeout));
-        Demand("keeps serving", second >= 0.7 * Capacity * (Timeout - LongestRun), $"only {second} calls of the second timeout succeed: {_pattern}");
-
-        // Until then, the calls could have been a burst.
-        var excess = Array.FindAll(calls, call => !call.IsHandled && call.Began > start + (1.5 * Timeout));
-        var early = excess.Count(static call => call is { IsRefusedForRoom: true, Seconds: < AtOnce });
-        Demand("refused early", early >= 0.95 * excess.Length, $"{early} of {excess.Length} failed calls were refused at once: {_pattern}");
+        // A refusal tells the sender that it may try elsewhere. A timeout does not.
+        var excess = Array.FindAll(calls, call => !call.IsHandled && call.Began >= steadyFrom && call.Ended < start + Seconds);
+        var refused = excess.Count(static call => call.IsRefusedForRoom);
+        Demand("refused in time", refused >= 0.95 * excess.Length, $"{refused} of {excess.Length} failed calls were refused: {_pattern}");
         Demand("names the silo", calls.Where(static call => call.IsRefusedForRoom), static call => call.To.IsClient || call.Error!.Contains($"silo {call.To} ", StringComparison.Ordinal));
         Demand("recovers", [afterwards], static call => call.IsHandled && call.Seconds < call.Runs + AtOnce);
     }

@@ -13,7 +13,8 @@ internal sealed class ClientForwarder(INodeContext host, MessageSender sender)
     public void Serve(HandlerTable handlers)
     {
         handlers.Add(ClientList.RequestType, MessageVerb.Request, (_, _) => new(MessagePayload.FromBytes(WireEncoding.Encode(List(), ClientList.Write))));
-        handlers.Add(ClientMessage.RequestType, MessageVerb.Request, OnMessageAsync, new HandlerOptions { MaxConcurrency = Concurrency });
+        var forwarder = new HandlerEntry(OnMessageAsync, new HandlerOptions { MaxConcurrency = Concurrency }) { OnlyForwards = true };
+        handlers.Add(ClientMessage.RequestType, MessageVerb.Request, forwarder);
     }
 
     public ClientList List() => new(host.ClientDirectory.List(polling: true), host.ClientDirectory.List(polling: false));

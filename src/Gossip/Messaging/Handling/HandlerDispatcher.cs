@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Gossip.Primitives;
 
 namespace Gossip.Messaging;
@@ -10,7 +11,6 @@ internal sealed class HandlerDispatcher
     private readonly FlowLimits _limits;
     private readonly LoadCounter _counter;
     private readonly Load _load;
-    private readonly BacklogClock _clock;
     private readonly HandlerTurns _turns;
     private readonly SlotPool _slots;
     private readonly WorkChain _chain; // gives threads to the slots that have got a message
@@ -23,8 +23,7 @@ internal sealed class HandlerDispatcher
         _limits = limits;
         _counter = new LoadCounter(limits);
         _load = _counter.Node;
-        _clock = new BacklogClock(limits.BurstTimeouts);
-        _turns = new HandlerTurns(limits, _load, _clock);
+        _turns = new HandlerTurns(limits, _load);
         _slots = new SlotPool(this, run);
         _chain = new WorkChain(threadTime, HandlerSlot.FlushAnswers) { Patience = BlockingCheck.DelayAt };
     }
@@ -172,22 +171,20 @@ internal sealed class HandlerDispatcher
         }
     }
 
-    /// <summary>Removes the first messages of each line whose senders no longer wait, which the caller answers. Frees the handlers that are stuck.</summary>
+    /// <summary>Removes the first messages of each queue that would be refused at their turn. The caller answers them.</summary>
     public List<InboundMessage> Sweep(long now)
     {
         lock (_gate)
         {
-            _clock.AdvanceTo(now);
-            var expired = _turns.TakeExpired();
-            foreach (var message in expired)
+            var late = _turns.TakeLate(now);
+            foreach (var message in late)
             {
                 _counter.Withdraw(message);
             }
 
-            _turns.LendWhereStuck();
             StartSlots(); // also takes the handlers without messages off the list
             SignalWhenIdle();
-            return expired;
+            return late;
         }
     }
 
@@ -238,68 +235,28 @@ internal sealed class HandlerDispatcher
         }
     }
 
-    /// <param name="slot">The slot of the sending handler.</param>
-    /// <param name="kind">What it sends, or null for the message that it handles.</param>
-    public HandlerSend BeginSend(HandlerSlot slot, CallKind? kind)
-    {
-        if (!_limits.HasSlotsPerHandler)
-        {
-            return default; // the limit for all handlers would keep the slot taken anyway
-        }
-
-        lock (_gate)
-        {
-            if (slot.Count == 0)
-            {
-                return default; // the caller has outlived its handler
-            }
-
-            var load = slot.Handler.Load;
-            var handled = slot.Messages[0].Context;
-            load.Sending += slot.Sends++ == 0 ? 1 : 0;
-            load.LendsSlots |= kind is null || kind == new CallKind(handled.Type, handled.Topic);
-            if (load.LendsSlots)
-            {
-                StartSlots();
-            }
-
-            return new HandlerSend(slot, slot.Turn);
-        }
-    }
-
-    /// <summary>The handler goes on at once, even beyond its limit. It may hold a lock for which all the others wait.</summary>
-    public void EndSend(HandlerSlot slot, int turn)
-    {
-        lock (_gate)
-        {
-            if (slot.Turn == turn && --slot.Sends == 0)
-            {
-                slot.Handler.Load.Sending--;
-            }
-        }
-    }
-
     /// <summary>Gives a slot its next messages. Returns false when there are none for it. The slot is then idle, and another thread may use it.</summary>
     public bool TryAssignNext(HandlerSlot slot)
     {
         lock (_gate)
         {
             var last = Finish(slot);
-            if (MayBatch && last.Handler.GetSoleGate(last) is { } gate && slot.TryAssignBatch(gate, _clock))
+            if (MayBatch && last.Handler.GetSoleGate(last) is { } gate && slot.TryAssignBatch(gate))
             {
                 return true;
             }
 
             _counter.AddRunning(last.Handler, -1);
+            last.Handler.Ready.End(slot.Group!, _limits.RunningPerHandler);
             if (last.Handler.HasGates && !slot.HasLeftGates)
             {
                 _turns.LeaveGates(last);
             }
 
-            var hasNext = TryStart(out var next);
+            var hasNext = TryStart(out var next, out var group);
             if (hasNext)
             {
-                slot.Assign(next);
+                slot.Assign(next, group!);
                 StartSlots();
             }
             else
@@ -328,13 +285,16 @@ internal sealed class HandlerDispatcher
             return admission;
         }
 
+        if (_limits.UsesMargins && handler.Unfinished <= handler.Load.Running)
+        {
+            (handler.Margin ??= new()).OnNothingWaits();
+        }
+
         _counter.BeginWaiting(message);
-        _clock.AdvanceTo(message.Arrival.Arrived);
-        var isClosed = handler.IsClosed || _closed;
-        if (isClosed || !handler.Admit(message, _clock))
+        if (handler.IsClosed || _closed)
         {
             _counter.Withdraw(message);
-            return isClosed ? Admission.Closed : Admission.NoTime;
+            return Admission.Closed;
         }
 
         if (_turns.Add(message))
@@ -358,18 +318,18 @@ internal sealed class HandlerDispatcher
 
     private void StartSlots()
     {
-        while (TryStart(out var message))
+        while (TryStart(out var message, out var group))
         {
             var slot = _slots.Rent();
-            slot.Assign(message);
+            slot.Assign(message, group);
             _chain.Add(slot);
         }
     }
 
     /// <summary>Takes the next message that can get a slot, and counts it as running.</summary>
-    private bool TryStart(out InboundMessage message)
+    private bool TryStart(out InboundMessage message, [NotNullWhen(true)] out SlotGroup? group)
     {
-        if (!_turns.TryTakeReady(out message))
+        if (!_turns.TryTakeReady(out message, out group))
         {
             return false;
         }
@@ -400,13 +360,6 @@ internal sealed class HandlerDispatcher
         if (_excluded.Count > 0)
         {
             _excluded.Remove(slot);
-        }
-
-        var load = slot.Handler.Load;
-        load.Sending -= slot.Sends > 0 ? 1 : 0;
-        if (load.LendsSlots && slot.Handler.Ready.Count == 0 && load.Running <= _limits.RunningPerHandler)
-        {
-            load.LendsSlots = false; // the handler has caught up
         }
 
         var last = slot.Messages[^1];

@@ -15,7 +15,7 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     private HandlerGate? _spare; // otherwise each burst would grow a new queue
     private int _inlineCalls;
 
-    public MessageHandler Run => run;
+    public MessageHandler Run { get; protected init; } = run;
 
     /// <summary>The name of a handler of a .NET type, for errors. Only such handlers can share their type. Null for all others.</summary>
     public string? Name { get; init; }
@@ -28,6 +28,9 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
 
     /// <summary>Whether the ordering applies only to the start of calls: the next message may begin as soon as the handler awaits something.</summary>
     public bool OrdersOnlyStart { get; init; }
+
+    /// <summary>Whether the handler only passes its messages on to clients, so that it does not count in their <see cref="Arrival.Hops"/>.</summary>
+    public bool OnlyForwards { get; init; }
 
     /// <summary>Whether the handler was disposed, so that it gets no more messages.</summary>
     public bool IsClosed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
@@ -52,7 +55,16 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     public bool IsIdle => _gatesByKey.Count == 0 && _concurrencyGate is not { IsIdle: false };
 
     /// <summary>The messages that have passed all gates and are waiting for a slot.</summary>
-    public WaitingLine Ready { get; } = new();
+    public ReadyMessages Ready { get; } = new();
+
+    /// <summary>Null unless the node <see cref="FlowLimits.UsesMargins"/>.</summary>
+    public TimeMargin? Margin { get; set; }
+
+    /// <summary>
+    /// Whether the handler <see cref="OnlyForwards"/>, to a client that lets messages wait. The client's handlers then set the limits. One more here would
+    /// let a slow handler of the client hold up its other ones.
+    /// </summary>
+    public bool IsLimitedByClient { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     public Load Load { get; } = new();
 
@@ -75,17 +87,6 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// Gets the ordering key of a message. <paramref name="boxedSender"/> is optional: an already boxed copy of the sender, which saves an allocation.
     /// </summary>
     public object? KeyOf(MessageContext context, object? boxedSender) => options.Ordering.KeyOf(context, boxedSender);
-
-    /// <summary>Decides whether each line that a message must pass moves fast enough for its timeout.</summary>
-    public bool Admit(in InboundMessage message, BacklogClock clock)
-    {
-        if (message.Key is { } key && FindGate(key)?.Admit(message.Arrival, clock) == false)
-        {
-            return false;
-        }
-
-        return _concurrencyGate?.Admit(message.Arrival, clock) != false && Ready.Admit(message.Arrival, Load.Running, clock);
-    }
 
     /// <summary>
     /// Passes a message through the gate of its ordering key, and then through the handler's own gate. Returns false when it must wait at a gate.
@@ -113,42 +114,39 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// Releases the gates of a handled message, so that waiting messages can proceed. Messages that thereby pass their last gate are added to
     /// <paramref name="passed"/>.
     /// </summary>
-    public void LeaveGates(in InboundMessage message, BacklogClock clock, Queue<InboundMessage> passed)
+    public void LeaveGates(in InboundMessage message, Queue<InboundMessage> passed)
     {
-        if (_concurrencyGate is not null && _concurrencyGate.Leave(clock, out var next))
+        if (_concurrencyGate is not null && _concurrencyGate.Leave(out var next))
         {
             passed.Enqueue(next);
         }
 
-        if (LeaveKeyGate(message, clock, out next))
+        if (LeaveKeyGate(message, out next))
         {
             passed.Enqueue(next);
         }
     }
 
-    /// <summary>Moves the expired messages at the front of each gate to a list.</summary>
-    public void TakeExpiredAtGates(BacklogClock clock, List<InboundMessage> expired)
+    /// <summary>Moves the messages at the front of each gate that would be refused at their turn to a list.</summary>
+    public void TakeLateAtGates(long now, List<InboundMessage> late)
     {
-        var now = clock.Now;
         foreach (var gate in _gatesByKey.Values)
         {
-            while (gate.TryTakeExpired(now, out var message))
+            while (gate.TryTakeLate(now, out var message))
             {
-                expired.Add(message);
+                late.Add(message);
             }
         }
 
-        while (_concurrencyGate is not null && _concurrencyGate.TryTakeExpired(now, out var message))
+        while (_concurrencyGate is not null && _concurrencyGate.TryTakeLate(now, out var message))
         {
-            expired.Add(message);
-            _ = LeaveKeyGate(message, clock, out _); // the next one cannot pass the handler's own gate either
+            late.Add(message);
+            _ = LeaveKeyGate(message, out _); // the next one cannot pass the handler's own gate either
         }
     }
 
-    private HandlerGate? FindGate(object key) => ReferenceEquals(_latest.Key, key) ? _latest.Gate : _gatesByKey.GetValueOrDefault(key);
-
     /// <summary>Releases the gate of a message's key. Returns true if that lets another message pass all gates.</summary>
-    private bool LeaveKeyGate(in InboundMessage message, BacklogClock clock, out InboundMessage next)
+    private bool LeaveKeyGate(in InboundMessage message, out InboundMessage next)
     {
         next = default;
         if (message.Key is not { } key || !_gatesByKey.TryGetValue(key, out var gate))
@@ -156,7 +154,7 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
             return false;
         }
 
-        if (gate.Leave(clock, out next))
+        if (gate.Leave(out next))
         {
             return _concurrencyGate?.TryEnter(next) != false;
         }

@@ -17,19 +17,13 @@ internal sealed class HandlerGate(int limit)
 
     private const int MaxKeptCapacity = 256;
 
-    /// <summary>The time for which a batch is meant to run. Its messages have left the line, which cannot judge them any more.</summary>
-    private static readonly TimeSpan BatchTime = TimeSpan.FromMilliseconds(100);
-
-    private readonly WaitingLine _waiting = new();
+    private readonly WaitingMessages _waiting = new();
     private int _inside;
 
     public bool IsIdle => _inside == 0;
 
     /// <summary>Whether the gate holds so little memory that it is worth keeping while it is idle.</summary>
     public bool IsSmall => _waiting.Capacity <= MaxKeptCapacity;
-
-    /// <inheritdoc cref="WaitingLine.Admit"/>
-    public bool Admit(in Arrival arrival, BacklogClock clock) => _waiting.Admit(arrival, _inside, clock);
 
     /// <summary>Lets a message pass. Returns false when it must wait.</summary>
     public bool TryEnter(in InboundMessage message)
@@ -45,9 +39,9 @@ internal sealed class HandlerGate(int limit)
     }
 
     /// <summary>Lets a handled message leave the gate. Returns true if that lets a waiting message, <paramref name="next"/>, enter.</summary>
-    public bool Leave(BacklogClock clock, out InboundMessage next)
+    public bool Leave(out InboundMessage next)
     {
-        if (_waiting.TryTake(_inside, clock, out next))
+        if (_waiting.TryTake(out next))
         {
             return true;
         }
@@ -60,12 +54,10 @@ internal sealed class HandlerGate(int limit)
     /// Takes a batch of waiting messages, and returns their number. Call this instead of <see cref="Leave"/>. The batch counts as one message inside the
     /// gate, so its messages must be handled one at a time.
     /// </summary>
-    public int TakeBatch(Span<InboundMessage> batch, BacklogClock clock)
+    public int TakeBatch(Span<InboundMessage> batch)
     {
-        var allButOne = _waiting.Count - 1; // an empty line forgets its pace
-        var most = (int)Math.Clamp(Math.Min(_waiting.CountWithin(BatchTime, clock), allButOne), 1, batch.Length);
         var count = 0;
-        for (var bytes = 0L; count < most && bytes < MaxBatchBytes && _waiting.TryTake(_inside, clock, out var next); count++)
+        for (var bytes = 0L; count < batch.Length && bytes < MaxBatchBytes && _waiting.TryTake(out var next); count++)
         {
             batch[count] = next;
             bytes += next.Context.HeldBytes;
@@ -74,8 +66,8 @@ internal sealed class HandlerGate(int limit)
         return count;
     }
 
-    /// <inheritdoc cref="WaitingLine.TryTakeExpired"/>
-    public bool TryTakeExpired(long now, out InboundMessage message) => _waiting.TryTakeExpired(now, out message);
+    /// <inheritdoc cref="WaitingMessages.TryTakeLate"/>
+    public bool TryTakeLate(long now, out InboundMessage message) => _waiting.TryTakeLate(now, out message);
 
     /// <summary>Removes and returns the waiting messages.</summary>
     public InboundMessage[] Clear() => _waiting.TakeAll();

@@ -16,6 +16,7 @@ internal sealed class HandlerInvocation(
     PartSender parts,
     SizeLimit maxReply,
     CancellationTokenSource stopped,
+    LateRefusals lateRefusals,
     MessagingCounters counters,
     MessagingInstruments instruments)
 {
@@ -53,17 +54,20 @@ internal sealed class HandlerInvocation(
             var arrival = message.Arrival;
             var series = instruments.Find(MessageOperation.Handle, context.Type, context.Topic);
             var now = arrival.Answers is null ? arrival.Arrived : host.TimeProvider.GetTicks();
-            if (stopped.IsCancellationRequested || arrival.IsExpired(now) || arrival.IsTooLate)
+            if (stopped.IsCancellationRequested || message.IsTooLate(now))
             {
-                Finish(message, Answer.Refused(stopped.IsCancellationRequested ? Refusal.Stopping : Refusal.Expired));
+                Finish(message, stopped.IsCancellationRequested ? Answer.Refused(Refusal.Stopping) : lateRefusals.Refuse(message, now));
                 return default;
             }
 
             var token = arrival.Cancellation?.Token ?? stopped.Token;
             var measurement = series?.Begin(context.Size, now) ?? default;
-            return (IsObserved || MayContinueTrace(context)) && context.Type >= MessageTypeNumber.FirstLibrary
+            var margin = message.Handler.Margin is { } used && TimeMargin.HasWaited(arrival, now) ? used : null;
+            var marginAtStart = margin?.Ticks ?? 0;
+            var running = (IsObserved || MayContinueTrace(context)) && context.Type >= MessageTypeNumber.FirstLibrary
                 ? new ValueTask(RunObservedAsync(message, measurement, token))
                 : FinishOrAwait(message, Invoke(message.Handler.Run, context, token), measurement, token);
+            return margin is null ? running : ReportEndAsync(running, margin, arrival, now, marginAtStart);
         }
         catch (Exception e)
         {
@@ -117,6 +121,9 @@ internal sealed class HandlerInvocation(
         }
     }
 
+    /// <summary>Answers a message that <see cref="InboundMessage.IsTooLate"/> before its turn.</summary>
+    public void RefuseLate(in InboundMessage message, long now) => Finish(message, lateRefusals.Refuse(message, now));
+
     /// <inheritdoc cref="Finish(NodeInstance, ulong, in Arrival, in Answer)"/>
     public void Finish(in InboundMessage message, in Answer answer) => Finish(message.Context.Sender, message.Context.Id, message.Arrival, answer);
 
@@ -158,6 +165,12 @@ internal sealed class HandlerInvocation(
 
     /// <summary>Gets the node that an answer goes to. For a request that a member has forwarded to this client, that is the member.</summary>
     private static NodeInstance AnswerTarget(NodeInstance sender, AnswerPath? answers) => answers is LanePeer lane ? lane.Instance : sender;
+
+    private async ValueTask ReportEndAsync(ValueTask running, TimeMargin margin, Arrival arrival, long began, long marginAtStart)
+    {
+        await running.ConfigureAwait(false);
+        margin.OnEnded(arrival, began, marginAtStart, host.TimeProvider.GetTicks());
+    }
 
     private bool IsObserved => GossipTracing.HasListeners || host.Hooks.WantsHandlers();
 

@@ -15,8 +15,6 @@ namespace Gossip.Messaging;
 internal sealed class HandlerQueue(
     INodeContext host, HandlerDispatcher dispatcher, HandlerInvocation invocation, MessagingCounters counters, QueueSweeper sweeper, TimeSpan patience)
 {
-    private readonly Throttle _warnings = new(host.TimeProvider, TimeSpan.FromMinutes(1));
-
     /// <summary>Names this node in a refusal.</summary>
     public required Func<string> DescribeNode { get; init; }
 
@@ -93,7 +91,6 @@ internal sealed class HandlerQueue(
     {
         Admission.NoPlace => Refusal.TargetQueueFull,
         Admission.NoMemory => dispatcher.Limits.LetsMessagesWait ? Refusal.SlowHandler(DescribeNode()) : Refusal.TargetBufferFull,
-        Admission.NoTime => Refusal.HandlerBehind(DescribeNode()),
         _ => Refusal.Stopping,
     };
 
@@ -144,11 +141,6 @@ internal sealed class HandlerQueue(
 
     private Answer GetRefusal(HandlerEntry handler, MessageContext context, Admission refusal)
     {
-        if (refusal == Admission.NoTime && _warnings.TryAcquire())
-        {
-            host.Logger.HandlerBehind(context.Topic is { } topic ? $"topic '{UntrustedText.Clean(topic)}'" : MessageTypeNames.Describe(context.Type));
-        }
-
         if (!handler.IsClosed)
         {
             return Answer.Refused(GetReason(refusal));

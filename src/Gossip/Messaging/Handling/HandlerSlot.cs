@@ -8,18 +8,17 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMessage, ValueTask> run) : IChainedWork
 {
-    private static readonly AsyncLocal<HandlerSlot?> CurrentSlot = new();
-
     [ThreadStatic]
     private static AnswerPath? _unflushed; // kept from one slot to the next, so that their answers share a packet
 
     private InboundMessage[] _messages = new InboundMessage[1]; // grows in TryAssignBatch, which only ordered handlers need
-    private ExecutionContext? _context; // a context in which Current is this slot; captured once, which saves an allocation per message
+    private ExecutionContext? _context; // that of a call for a message without hops; captured once, which saves an allocation per message
+    private (int Hops, ExecutionContext? Context) _other; // the same for the latest other call
     private TaskCompletionSource? _ended;
     private int _next; // the index of the next message
 
     /// <summary>The slot of the handler that the calling code belongs to; null outside of handlers.</summary>
-    public static HandlerSlot? Current => CurrentSlot.Value;
+    public static HandlerSlot? Current => HandlerCall.Current?.Slot;
 
     /// <summary>The messages that the slot was last given. The dispatcher's lock guards all state of the slot, except the index of the next message.</summary>
     public ReadOnlySpan<InboundMessage> Messages => _messages.AsSpan(0, Count);
@@ -46,16 +45,14 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     /// <summary>Whether the running message has left its gates early (<see cref="HandlerEntry.OrdersOnlyStart"/>).</summary>
     public bool HasLeftGates { get; set; }
 
-    /// <summary>The number of unfinished sends that the running handler has begun.</summary>
-    public int Sends { get; set; }
-
-    /// <summary>Changes when the slot's messages have ended. A send can outlive the handler that began it.</summary>
-    public int Turn { get; private set; }
+    /// <summary>The group in which the slot counts. A batch stays in that of the message before it.</summary>
+    public SlotGroup? Group { get; private set; }
 
     /// <summary>Gives the slot one message.</summary>
-    public void Assign(in InboundMessage message)
+    public void Assign(in InboundMessage message, SlotGroup group)
     {
         _messages[0] = message;
+        Group = group;
         (Count, HasBatch, HasLeftGates) = (1, false, false);
         Volatile.Write(ref _next, 0);
     }
@@ -64,10 +61,10 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     /// Gives the slot a batch of messages with the same ordering key, which must run one at a time anyway. Returns false when no message is waiting at
     /// <paramref name="gate"/>.
     /// </summary>
-    public bool TryAssignBatch(HandlerGate gate, BacklogClock clock)
+    public bool TryAssignBatch(HandlerGate gate)
     {
         _messages = _messages.Length > 1 ? _messages : new InboundMessage[HandlerGate.MaxBatchCount];
-        Count = gate.TakeBatch(_messages, clock);
+        Count = gate.TakeBatch(_messages);
         (HasBatch, Settled) = (true, 0);
         Volatile.Write(ref _next, 0);
         return Count > 0;
@@ -78,8 +75,6 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     {
         Array.Clear(_messages, 0, Count);
         Count = 0;
-        Sends = 0;
-        Turn++;
         _ended?.SetResult();
         _ended = null;
     }
@@ -100,12 +95,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     /// <summary>Runs messages until the slot is idle or a handler awaits something.</summary>
     int IChainedWork.Run()
     {
-        if (_context is null)
-        {
-            CurrentSlot.Value = this;
-            _context = ExecutionContext.Capture();
-        }
-
+        _context ??= new HandlerCall(this, Hops: 1).Enter();
         var calls = 0;
         do
         {
@@ -181,13 +171,30 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     {
         try
         {
-            ExecutionContext.Restore(_context!); // so that async-local values that a handler sets do not reach the next one
+            var context = ContextFor(HandlerCall.HopsAfter(_messages[index]));
+            ExecutionContext.Restore(context); // so that async-local values that a handler sets do not reach the next one
             return run(_messages[index]);
         }
         catch (Exception)
         {
             return default; // logging failed, so the exception cannot be reported
         }
+    }
+
+    private ExecutionContext ContextFor(int hops)
+    {
+        if (hops == 1)
+        {
+            return _context!;
+        }
+
+        if (_other.Context is null || _other.Hops != hops)
+        {
+            ExecutionContext.Restore(_context!);
+            _other = (hops, new HandlerCall(this, hops).Enter());
+        }
+
+        return _other.Context!;
     }
 
     private ConfiguredTaskAwaitable Suspend(ValueTask running)

@@ -1,14 +1,13 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Gossip.Messaging;
 
 /// <summary>
 /// The waiting messages of all handlers. Each passes its handler's gates (<see cref="HandlerGate"/>), and the handlers then get slots in turn. Guarded by the
 /// lock of <see cref="HandlerDispatcher"/>.
 /// </summary>
-internal sealed class HandlerTurns(FlowLimits limits, Load node, BacklogClock clock)
+internal sealed class HandlerTurns(FlowLimits limits, Load node)
 {
-    /// <summary>The share of a timeout after which a handler counts as stuck. Few sends take that long, and the rest is enough for a cascade to end.</summary>
-    private const double StuckShare = 0.2;
-
     private readonly Queue<HandlerEntry> _ready = new(); // handlers with messages that only wait for a slot
     private readonly HashSet<HandlerEntry> _gated = []; // handlers whose gates are in use
     private readonly Queue<InboundMessage> _passed = new(); // messages that have just passed their last gate
@@ -41,7 +40,7 @@ internal sealed class HandlerTurns(FlowLimits limits, Load node, BacklogClock cl
     /// <summary>Lets the next messages pass the gates that a message has held.</summary>
     public void LeaveGates(in InboundMessage message)
     {
-        message.Handler.LeaveGates(message, clock, _passed);
+        message.Handler.LeaveGates(message, _passed);
         while (_passed.TryDequeue(out var next))
         {
             MarkReady(next);
@@ -54,63 +53,47 @@ internal sealed class HandlerTurns(FlowLimits limits, Load node, BacklogClock cl
     }
 
     /// <summary>Takes a message from the next handler, in round-robin order, that can get a slot.</summary>
-    public bool TryTakeReady(out InboundMessage message)
+    public bool TryTakeReady(out InboundMessage message, [NotNullWhen(true)] out SlotGroup? group)
     {
         message = default;
-        for (var left = _ready.Count; left > 0; left--)
+        group = null;
+        for (var left = _ready.Count; left > 0 && group is null; left--)
         {
             var handler = _ready.Peek();
-            var isTaken = FlowRule.MayStart(limits, node, handler.Load)
-                && handler.Ready.TryTake(handler.Load.Running, clock, out message); // a closed handler has no messages left
+            if (FlowRule.HasCapacity(limits, node, handler.Load))
+            {
+                _ = handler.Ready.TryBegin(limits.RunningPerHandler, out message, out group); // a closed handler has no messages left
+            }
+
             if (handler.Ready.Count == 0)
             {
-                _ready.Dequeue();
+                _ready.Dequeue().Ready.IsListed = false;
             }
             else if (_ready.Count > 1)
             {
                 _ready.Enqueue(_ready.Dequeue());
             }
-
-            if (isTaken)
-            {
-                return true;
-            }
         }
 
-        return false;
+        return group is not null;
     }
 
-    /// <summary>Removes the messages at the front of each line whose senders no longer wait.</summary>
-    public List<InboundMessage> TakeExpired()
+    /// <summary>Removes the messages at the front of each queue that would be refused at their turn.</summary>
+    public List<InboundMessage> TakeLate(long now)
     {
-        var now = clock.Now;
-        List<InboundMessage> expired = [];
+        List<InboundMessage> late = [];
         foreach (var handler in _gated)
         {
-            handler.TakeExpiredAtGates(clock, expired);
+            handler.TakeLateAtGates(now, late);
         }
 
-        foreach (var handler in _ready.ToArray())
+        foreach (var message in _ready.SelectMany(handler => handler.Ready.TakeLate(now)).ToList())
         {
-            while (handler.Ready.TryPeekExpired(now, out var message))
-            {
-                LeaveGates(message); // while it is still in the line, so that the handler is not listed as ready twice
-                _ = handler.Ready.TryTakeExpired(now, out _);
-                expired.Add(message);
-            }
+            LeaveGates(message);
+            late.Add(message);
         }
 
-        return expired;
-    }
-
-    /// <summary>Lets each handler lend its slots whose calls all await their sends, and whose line stands still.</summary>
-    public void LendWhereStuck()
-    {
-        foreach (var handler in _ready)
-        {
-            var load = handler.Load;
-            load.LendsSlots |= load.Sending > 0 && load.Sending == load.Running && handler.Ready.HasStoodFor(StuckShare, clock.Now);
-        }
+        return late;
     }
 
     public InboundMessage[] TakeAllOf(HandlerEntry handler)
@@ -132,11 +115,23 @@ internal sealed class HandlerTurns(FlowLimits limits, Load node, BacklogClock cl
 
     private void MarkReady(in InboundMessage message)
     {
-        if (message.Handler.Ready.Count == 0)
+        var ready = message.Handler.Ready;
+        if (!ready.IsListed)
         {
+            ready.IsListed = true;
             _ready.Enqueue(message.Handler);
         }
 
-        message.Handler.Ready.Add(message);
+        ready.Add(message, GroupOf(message), limits.RunningPerHandler);
+    }
+
+    private int GroupOf(in InboundMessage message)
+    {
+        if (!limits.HasSlotsPerHandler)
+        {
+            return 0; // all messages share one limit, and begin in their order
+        }
+
+        return message.Arrival.MayWait && message.Handler.IsLimitedByClient ? SlotGroup.Unlimited : message.Arrival.Hops;
     }
 }

@@ -87,6 +87,12 @@ public sealed class MessageContext
     /// <summary>The number that the publisher gave a publication, or 0.</summary>
     internal ulong PublicationNumber { get; init; }
 
+    /// <inheritdoc cref="Topics.Publication.ValueType"/>
+    internal int ValueType { get; init; }
+
+    /// <summary>Set by a guard that could not tell from the message whether its value has the guarded type.</summary>
+    internal TypeGuards? Guards { get; set; }
+
     /// <summary>Set only for a publication that may wait for room.</summary>
     internal RoomWait Wait { get; init; }
 
@@ -116,7 +122,20 @@ public sealed class MessageContext
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value, never null.</returns>
     /// <exception cref="PayloadException">The content cannot be read as <typeparamref name="T"/>.</exception>
-    public T Read<T>() => _types.Decode<T>(Payload);
+    /// <exception cref="UnauthorizedAccessException">The message did not name the value's type, and a rule of <c>Authorize</c> refuses that type.</exception>
+    public T Read<T>()
+    {
+        var value = _types.Decode<T>(Payload);
+        Guards?.CheckValue(this, value);
+        return value;
+    }
+
+    internal MessageContext WithoutGuards()
+    {
+        var copy = (MessageContext)MemberwiseClone();
+        copy.Guards = null;
+        return copy;
+    }
 
     /// <summary>Gets the message for the handler of a related type. Middleware that guards a type must see the type whose handler runs.</summary>
     internal MessageContext As(int type) => type == Type ? this : new(_types)

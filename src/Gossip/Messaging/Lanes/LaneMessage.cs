@@ -14,13 +14,15 @@ internal readonly struct LaneMessage
     private readonly int _type;
     private readonly MessagePayload _payload;
     private readonly TimeSpan _timeout;
+    private readonly int _hops;
 
-    public LaneMessage(MessageMode mode, int type, in MessagePayload payload, TimeSpan timeout)
+    public LaneMessage(MessageMode mode, int type, in MessagePayload payload, TimeSpan timeout, int hops = 0)
     {
         _mode = mode;
         _type = type;
         _payload = payload;
         _timeout = timeout;
+        _hops = hops;
     }
 
     public LaneMessage(ReadOnlyMemory<byte> encoded) => Encoded = encoded;
@@ -33,7 +35,7 @@ internal readonly struct LaneMessage
 
     /// <summary>Returns the message in encoded form, which stays valid after the caller reuses the payload's memory.</summary>
     public LaneMessage ToEncoded(DateTimeOffset created) =>
-        Encoded.IsEmpty ? new LaneMessage(Envelope.EncodeBody(_mode, _type, _payload, created, headers: null, _timeout)) : this;
+        Encoded.IsEmpty ? new LaneMessage(Envelope.EncodeBody(_mode, _type, _payload, created, headers: null, _timeout, hops: _hops)) : this;
 
     /// <summary>Writes the message, and returns its size.</summary>
     /// <param name="destination">The free part of a frame.</param>
@@ -46,7 +48,7 @@ internal readonly struct LaneMessage
         var mark = isImpatient ? Envelope.ImpatientMark : [];
         if (Encoded.IsEmpty)
         {
-            Envelope.WriteShort(ref writer, _mode, _type, _payload, created, _timeout, mark.Length);
+            Envelope.WriteShort(ref writer, _mode, _type, _payload, created, _timeout, mark.Length, _hops);
         }
         else
         {

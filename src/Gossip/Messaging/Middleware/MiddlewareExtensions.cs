@@ -9,16 +9,16 @@ namespace Gossip;
 public static class MiddlewareExtensions
 {
     /// <summary>
-    /// Refuses messages, requests and publications of one type unless a rule allows them. The sender gets <see cref="SendOutcome.Failed"/> or a
-    /// <see cref="RemoteHandlerException"/> that reports an <see cref="UnauthorizedAccessException"/>. Streams are not checked, because their type
-    /// numbers are independent of message types.
+    /// Refuses messages, requests and publications of one type, or of a type derived from it, unless a rule allows them. The sender gets
+    /// <see cref="SendOutcome.Failed"/> or a <see cref="RemoteHandlerException"/> that reports an <see cref="UnauthorizedAccessException"/>. Streams are not
+    /// checked, because their type numbers are independent of message types.
     /// </summary>
     /// <remarks>
     /// A rule cannot rely on encryption to prove the sender's identity. Encryption proves only that the sender has one of the cluster's keys, and a node with a
     /// key can claim any node id.
     /// </remarks>
     /// <param name="messages">The node's messaging API.</param>
-    /// <param name="type">The number from <see cref="GossipMessaging.NumberOf{T}"/>. A publication has that number only if its type is registered.</param>
+    /// <param name="type">The number from <see cref="GossipMessaging.NumberOf{T}"/>.</param>
     /// <param name="isAllowed">
     /// The rule. It receives the message and the sending member. The member is null if the sender is a client, or is not in this node's view.
     /// </param>
@@ -29,18 +29,16 @@ public static class MiddlewareExtensions
         ArgumentNullException.ThrowIfNull(messages);
         ArgumentNullException.ThrowIfNull(isAllowed);
         MessageTypeNumber.CheckedOrNamed(type);
-        return messages.Use((context, next, cancellationToken) =>
-            context.Type != type || context.Verb == MessageVerb.Stream || isAllowed(context, messages.Service.FindMember(context.Sender))
-                ? next(context, cancellationToken)
-                : throw new UnauthorizedAccessException($"Messages of type {MessageTypeNames.Describe(type)} are not allowed from {context.Sender}."));
+        var service = messages.Service;
+        return service.Guards.Add(new TypeGuard(type, context => isAllowed(context, service.FindMember(context.Sender)), service.Types));
     }
 
     /// <summary>
-    /// Refuses messages, requests and publications of one type unless the sender is a member with the given tag. See
+    /// Refuses messages, requests and publications of one type, or of a type derived from it, unless the sender is a member with the given tag. See
     /// <see cref="Authorize(GossipMessaging, int, Func{MessageContext, ClusterMember?, bool})"/>.
     /// </summary>
     /// <param name="messages">The node's messaging API.</param>
-    /// <param name="type">The number from <see cref="GossipMessaging.NumberOf{T}"/>. A publication has that number only if its type is registered.</param>
+    /// <param name="type">The number from <see cref="GossipMessaging.NumberOf{T}"/>.</param>
     /// <param name="tag">The tag, which is case-sensitive.</param>
     /// <returns>A registration that removes the rule when it is disposed.</returns>
     /// <exception cref="MessageTypeException">The number is out of range.</exception>

@@ -34,7 +34,7 @@ internal static class FlowDefaults
     public static FlowLimits ForLibrary(FlowLimits application, int concurrency)
     {
         var limits = ByNumber(new MessagingOptions { HandlerConcurrency = concurrency }, MessageLimits.DefaultHandlerBytes);
-        return application.LetsMessagesWait ? ByMemory(limits, limits.HandlerBytes) with { BurstTimeouts = limits.BurstTimeouts } : limits;
+        return application.LetsMessagesWait ? ByMemory(limits, limits.HandlerBytes) with { UsesMargins = false } : limits;
     }
 
     private static FlowLimits ByNumber(MessagingOptions options, long quarterOfMemory)
@@ -49,7 +49,7 @@ internal static class FlowDefaults
             HandlerBytes = options.HandlerBytes,
             InboxBytes = long.MaxValue,
             OverheadBytes = 0,
-            BurstTimeouts = double.PositiveInfinity,
+            UsesMargins = false,
             RunningPerHandler = options.HandlerConcurrency,
             RunningInAll = options.HandlerConcurrency,
             RunningInAllForIdle = options.HandlerConcurrency == 1 ? 1 : 2L * options.HandlerConcurrency, // 1 promises one message at a time
@@ -72,7 +72,7 @@ internal static class FlowDefaults
         ImpatientQueue = byNumber.ImpatientQueue with { PlacesInAll = long.MaxValue },
         HandlerBytes = handlerBytes,
         OverheadBytes = long.MaxValue, // where no number limits the queue, even an empty message must take bytes
-        BurstTimeouts = 1,
+        UsesMargins = true,
         SweepPeriod = SweepPeriod,
         PendingCalls = int.MaxValue,
         PendingCallsPerKind = byNumber.PendingCalls,

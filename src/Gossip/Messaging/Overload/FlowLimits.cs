@@ -39,13 +39,13 @@ internal sealed record FlowLimits
     /// <summary>The most that the headers and objects of a message count beside its payload.</summary>
     public required long OverheadBytes { get; init; }
 
-    /// <summary>For how many of its timeouts a handler must have been behind, before a message is refused because it would end too late.</summary>
-    public required double BurstTimeouts { get; init; }
+    /// <summary>Whether each handler has a <see cref="TimeMargin"/>. Where a number keeps the queues short, it needs none.</summary>
+    public required bool UsesMargins { get; init; }
 
-    /// <summary>The number of calls that one handler runs at once, apart from those that lend their slots (<see cref="Load.LendsSlots"/>).</summary>
+    /// <summary>The number of calls that one handler runs at once, for each number of <see cref="Arrival.Hops"/>.</summary>
     public required int RunningPerHandler { get; init; }
 
-    /// <summary>The number of calls that all handlers run at once, with those that lend their slots.</summary>
+    /// <summary>The number of calls that all handlers run at once.</summary>
     public required int RunningInAll { get; init; }
 
     /// <summary>The same for a handler that runs nothing yet. It is higher, so that other handlers cannot starve that one.</summary>
@@ -54,7 +54,7 @@ internal sealed record FlowLimits
     /// <summary>The number of threads that handlers occupy. A handler that occupies none may double it.</summary>
     public required int Threads { get; init; }
 
-    /// <summary>How often expired messages are taken out of the queues. Infinite where a number keeps the queues short.</summary>
+    /// <summary>How often late messages are taken out of the queues. Infinite where a number keeps the queues short.</summary>
     public required TimeSpan SweepPeriod { get; init; }
 
     /// <summary>The flow-control window that the node announces: the number of unfinished messages from each sender that may not wait.</summary>

@@ -14,9 +14,6 @@ internal enum Admission
     /// <summary>Refused, because the unfinished messages take too much memory.</summary>
     NoMemory,
 
-    /// <summary>Refused, because it would not end within its timeout. See <see cref="Backlog"/>.</summary>
-    NoTime,
-
     /// <summary>Refused, because the handler was disposed or the node has stopped.</summary>
     Closed,
 }
@@ -35,15 +32,6 @@ internal sealed class Load
 
     /// <summary>The number of those that occupy a thread, as opposed to being suspended in an await.</summary>
     public int Threads { get; set; }
-
-    /// <summary>The number of a handler's running calls that have a <see cref="HandlerSend"/>.</summary>
-    public int Sending { get; set; }
-
-    /// <summary>
-    /// Whether those calls may wait for the handler itself, so that they lend it their slots. Otherwise they keep them, because the limit may be all that
-    /// protects a database behind the send.
-    /// </summary>
-    public bool LendsSlots { get; set; }
 }
 
 /// <summary>Decides whether a message starts, waits or is refused. Pure.</summary>
@@ -65,9 +53,8 @@ internal static class FlowRule
             return Admission.NoMemory;
         }
 
-        // Calls that run in lent slots keep their places, so a handler is full at the same number either way.
-        var waiting = handler.Places + Math.Max(0, handler.Running - limits.RunningPerHandler);
-        if (waiting == 0 && MayStart(limits, node, handler))
+        var waiting = handler.Places;
+        if (waiting == 0 && handler.Running < limits.RunningPerHandler && HasCapacity(limits, node, handler))
         {
             return Admission.Start;
         }
@@ -76,12 +63,11 @@ internal static class FlowRule
         return waiting < queue.PlacesPerHandler && waiting / FlowLimits.ShareFactor < freePlaces ? Admission.Wait : Admission.NoPlace;
     }
 
-    /// <summary>Whether a handler gets one more slot.</summary>
-    public static bool MayStart(FlowLimits limits, Load node, Load handler)
+    /// <summary>Whether the limits for all handlers let one of them have another slot.</summary>
+    public static bool HasCapacity(FlowLimits limits, Load node, Load handler)
     {
         var runningInAll = handler.Running == 0 ? limits.RunningInAllForIdle : limits.RunningInAll;
         var threads = handler.Threads == 0 ? 2L * limits.Threads : limits.Threads;
-        var lent = handler.LendsSlots ? handler.Sending : 0;
-        return handler.Running - lent < limits.RunningPerHandler && node.Running < runningInAll && node.Threads < threads;
+        return node.Running < runningInAll && node.Threads < threads;
     }
 }

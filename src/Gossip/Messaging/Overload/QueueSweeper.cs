@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Refuses the waiting messages whose timeouts have passed. A handler that hangs never gets to them, so they would keep their memory. Thread-safe.
+/// Refuses the waiting messages that have too little time left. A slow handler gets to them late, and one that hangs never does. Thread-safe.
 /// </summary>
 internal sealed class QueueSweeper
 {
@@ -38,7 +38,7 @@ internal sealed class QueueSweeper
         HashSet<AnswerPath?> outlets = [];
         foreach (var message in _dispatcher.Sweep(now))
         {
-            _invocation.Finish(message, Answer.Refused(Refusal.Expired));
+            _invocation.RefuseLate(message, now);
             outlets.Add(message.Answers?.Outlet);
         }
 

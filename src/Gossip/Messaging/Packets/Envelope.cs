@@ -24,6 +24,7 @@ internal ref partial struct Envelope
     private const int TimeoutField = 11;
     private const int NameField = 15;
     private const int ImpatientField = 21;
+    private const int HopsField = 22;
 
     private const int MaxFixedSize = 80; // all fields except headers and payload bytes, with their keys and lengths
 
@@ -50,6 +51,10 @@ internal ref partial struct Envelope
     /// </summary>
     [Field(ImpatientField)]
     public bool IsImpatient { get; private init; }
+
+    /// <inheritdoc cref="Arrival.Hops"/>
+    [Field(HopsField)]
+    public int Hops { get; private init; }
 
     [Field(TypeField)]
     private int Number { get; set; }
@@ -91,11 +96,12 @@ internal ref partial struct Envelope
         DateTimeOffset created,
         IReadOnlyDictionary<string, string>? headers,
         TimeSpan timeout,
-        PartList parts = default)
+        PartList parts = default,
+        int hops = 0)
     {
         var body = new byte[BodySizeBound(payload, headers)];
         var writer = new WireWriter(body);
-        WriteBody(ref writer, mode, type, payload, created, headers, timeout, parts);
+        WriteBody(ref writer, mode, type, payload, created, headers, timeout, parts, hops);
         return body.AsMemory(0, writer.Position);
     }
 
@@ -123,7 +129,8 @@ internal ref partial struct Envelope
         DateTimeOffset created,
         IReadOnlyDictionary<string, string>? headers,
         TimeSpan timeout,
-        PartList parts = default)
+        PartList parts = default,
+        int hops = 0)
     {
         var envelope = new Envelope
         {
@@ -136,6 +143,7 @@ internal ref partial struct Envelope
             Milliseconds = mode == MessageMode.BestEffort ? 0 : (int)Math.Max(1, timeout.TotalMilliseconds),
             PartsId = parts.Id,
             PartsCount = parts.Count,
+            Hops = hops,
         };
         (envelope.Number, envelope.Name) = MessageTypeNames.Split(type);
         Write(ref writer, envelope);
@@ -146,13 +154,14 @@ internal ref partial struct Envelope
     /// values, and values that the header of the frame or datagram already contains. The length includes the bytes that the caller appends.
     /// </summary>
     public static void WriteShort(
-        ref WireWriter writer, MessageMode mode, int type, in MessagePayload payload, ulong created, TimeSpan timeout, int appendedBytes = 0)
+        ref WireWriter writer, MessageMode mode, int type, in MessagePayload payload, ulong created, TimeSpan timeout, int appendedBytes = 0, int hops = 0)
     {
         var milliseconds = timeout == MessageLimits.DefaultTimeout ? 0 : (int)Math.Max(1, timeout.TotalMilliseconds);
         var (number, name) = MessageTypeNames.Split(type);
+        var sizeOfHops = hops == 0 ? 0 : SizeOf(hops) + 1; // its key has two bytes
         writer.Varint(
             (ulong)(SizeOf(mode == MessageMode.Request ? (int)mode : 0) + SizeOf(number) + SizeOf((int)payload.Kind) + SizeOf(payload.CompressorId)
-                + SizeOf(milliseconds) + SizeOf(name) + appendedBytes
+                + SizeOf(milliseconds) + SizeOf(name) + sizeOfHops + appendedBytes
             + (created == 0 ? 0 : 1 + sizeof(ulong)) + 1 + WireWriter.SizeOfVarint((ulong)payload.Size) + payload.Size));
         writer.Number(ModeField, mode == MessageMode.Request ? (int)mode : 0);
         writer.Number(TypeField, number);
@@ -160,6 +169,7 @@ internal ref partial struct Envelope
         writer.Number(CodecField, (int)payload.Kind);
         writer.Number(CompressionField, payload.CompressorId);
         writer.Number(TimeoutField, milliseconds);
+        writer.Number(HopsField, hops);
         if (created != 0)
         {
             writer.Fixed64(CreatedField, created);

@@ -194,6 +194,21 @@ public sealed class MessageTypeRegistry
             : (MessageTypeNumber.Unregistered, MessagePayload.FromEncoded(value) ?? format.Encode(value, use));
     }
 
+    /// <summary>
+    /// Encodes a value for a topic. A type without a chosen number gives the payload its name, for <see cref="Topics.Publication.ValueType"/>.
+    /// </summary>
+    internal (int Number, MessagePayload Payload) EncodeForTopic<T>(T value)
+    {
+        var (number, payload) = EncodeValue(value);
+        if (number != MessageTypeNumber.Unregistered || value is MessagePayload)
+        {
+            return (number, payload);
+        }
+
+        var known = FormatOf<T>().Number;
+        return (number, payload.AsReply(known == 0 ? MessageTypeNames.NumberOf<T>() : known, headers: null));
+    }
+
     internal T Decode<T>(in MessagePayload payload, ValueUse use = ValueUse.Sent) =>
         payload.TryReadBuiltInType<T>(out var value) ? value : FormatOf<T>().Decode(payload, use);
 

@@ -14,6 +14,9 @@ internal sealed class TypeCheckingCodec(IMessageCodec orleans) : IMessageCodec
 
     public string Name => orleans.Name;
 
+    /// <summary>Gets the number of the name before a value, or 0.</summary>
+    public static int NameIn(ReadOnlySpan<byte> encoded) => BinaryPrimitives.TryReadInt32LittleEndian(encoded, out var name) ? name : 0;
+
     /// <summary>Gets the reason why Orleans can write no value of a type, or null.</summary>
     public string? FindRefusal<T>()
     {

@@ -11,8 +11,8 @@ internal readonly record struct Arrival(MessageMode Mode, TimeSpan Timeout, long
     /// <summary>Whether the sender prefers a wait beyond <see cref="MessagingOptions.HandlerQueue"/> to a refusal.</summary>
     public bool MayWait { get; init; }
 
-    /// <summary>Whether the message has expired in a line, or an overloaded line has shed it. It is refused when its turn comes.</summary>
-    public bool IsTooLate { get; init; }
+    /// <summary>The number of handlers that led to the message: 0 unless a handler has sent it, and then one more than that handler's message had.</summary>
+    public int Hops { get; init; }
 
     public long Deadline => Arrived + Timeout.Ticks;
 
@@ -31,7 +31,7 @@ internal readonly struct InboundMessage(HandlerEntry handler, MessageContext con
 
     public MessageContext Context { get; } = context;
 
-    public Arrival Arrival { get; init; } = arrival;
+    public Arrival Arrival { get; } = arrival;
 
     /// <summary>The ordering key. A handler gets messages with equal keys one after the other. Null for unordered messages.</summary>
     public object? Key { get; } = handler.HasGates ? handler.KeyOf(context, boxedSender) : null;
@@ -40,6 +40,9 @@ internal readonly struct InboundMessage(HandlerEntry handler, MessageContext con
     public SharedPlace? Shared { get; init; }
 
     public AnswerPath? Answers => Arrival.Answers;
+
+    /// <summary>Whether the sender has stopped waiting, or will do so within the handler's margin.</summary>
+    public bool IsTooLate(long now) => Arrival.IsExpired(now) || Handler.Margin?.Refuses(Arrival, now) == true;
 }
 
 /// <summary>

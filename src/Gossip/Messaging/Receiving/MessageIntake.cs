@@ -171,6 +171,7 @@ internal sealed class MessageIntake(
         var arrival = new Arrival(envelope.Mode, envelope.Timeout, origin.Arrived, needsAnswer ? origin.Answers : null, cancellation)
         {
             MayWait = origin.LetsWait(envelope),
+            Hops = envelope.Hops,
         };
         if (handler.Router is { } route)
         {

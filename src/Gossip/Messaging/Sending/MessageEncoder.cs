@@ -17,10 +17,10 @@ internal sealed class MessageEncoder(INodeContext host, LaneTable lanes, Payload
 
     /// <summary>Prepares a message. Headers are encoded here, outside any lock, because reading their dictionary can run user code.</summary>
     public LaneMessage Encode(
-        MessageMode mode, int type, in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, TimeSpan timeout, PartList list) =>
+        MessageMode mode, int type, in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, TimeSpan timeout, int hops, PartList list) =>
         headers is null && list.IsEmpty
-            ? new LaneMessage(mode, type, payload, timeout)
-            : new LaneMessage(Envelope.EncodeBody(mode, type, PartSender.GetTail(payload, list), host.TimeProvider.GetUtcNow(), headers, timeout, list));
+            ? new LaneMessage(mode, type, payload, timeout, hops)
+            : new(Envelope.EncodeBody(mode, type, PartSender.GetTail(payload, list), host.TimeProvider.GetUtcNow(), headers, timeout, list, hops));
 
     /// <summary>Gets the uncompressed payload in the form that a node reads.</summary>
     public MessagePayload FormFor(NodeId node, in MessagePayload payload) =>

@@ -204,7 +204,9 @@ internal sealed class MessageSender(
             {
                 content = encoder.ContentFor(formsDiffer ? to.Slice(i, 1) : to[i..], payload, options.MayCompress);
                 parts = PartSender.IsLarge(content) ? requests.Parts.CreatePartList(content) : default;
-                message = isReliable ? encoder.Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, parts) : default;
+                message = isReliable
+                    ? encoder.Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, options.HopsOfSend(), parts)
+                    : default;
                 isPrepared = true;
                 if (compression.ShouldCompress(payload))
                 {

@@ -18,15 +18,12 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     private readonly HostedMessages _hosted = messaging.Hosted;
     private readonly MessageSender _sender = messaging.Sender;
     private readonly MessageEncoder _encoder = messaging.Sender.Encoder;
-    private readonly bool _mayLendSlots = messaging.Limits.HasSlotsPerHandler;
 
     /// <summary>Starts a call. All errors are reported through the returned task.</summary>
     public ValueTask<TResult> RunAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken)
     {
         var measurement = _instruments.Find(operation, call.Type, call.Topic)?.Begin(call.Payload.Size, roughStart: 0) ?? default;
-        var running = _mayLendSlots && IsAwaited(call)
-            ? HandlerSend.Follow(BeginAsync(call, ref measurement, cancellationToken), new CallKind(call.Type, call.Topic))
-            : BeginAsync(call, ref measurement, cancellationToken);
+        var running = BeginAsync(call, ref measurement, cancellationToken);
         if (measurement.Series is null)
         {
             return running; // no metrics are collected, or Start has taken over the measurement
@@ -58,9 +55,6 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     protected abstract OutboundResult Wrap(TResult result);
 
     protected abstract TResult Unwrap(in OutboundResult result);
-
-    /// <summary>Whether the caller gets a task for the call.</summary>
-    protected virtual bool IsAwaited(in OutboundCall<TOptions> call) => true;
 
     /// <summary>Whether the call cannot be sent in parts.</summary>
     protected virtual bool IsOneFrame(in OutboundCall<TOptions> call) => false;
@@ -178,8 +172,6 @@ internal abstract class OneWayPath<TResult>(MessagingService messaging, MessageO
         Delivery = call.Options.Delivery,
         Timeout = call.Options.Timeout,
     };
-
-    protected override bool IsAwaited(in OutboundCall<SendOptions> call) => !call.Options.IsPosted;
 
     protected override bool IsOneFrame(in OutboundCall<SendOptions> call) => call.Topic is not null || call.Options.Delivery == Delivery.BestEffort;
 

@@ -25,7 +25,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
         leg.Timeout = options.Timeout;
         leg.Deadline = now + options.Timeout.Ticks;
         var answers = leg.Whole.Own = new OwnLeg(leg, this, host.TimeProvider);
-        var arrival = new Arrival(MessageMode.Reliable, options.Timeout, now, answers) { MayWait = !options.IsImpatient };
+        var arrival = new Arrival(MessageMode.Reliable, options.Timeout, now, answers) { MayWait = !options.IsImpatient, Hops = options.HopsOfSend() };
         if (TryEnqueue(type, payload, options.Headers, arrival) is { } refusal)
         {
             answers.End(refusal);
@@ -43,7 +43,11 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
     {
         var answer = new OwnAnswer();
         var handling = new CancellationTokenSource(); // the handler may outlive this call
-        var arrival = new Arrival(MessageMode.Request, options.Timeout, host.TimeProvider.GetTicks(), answer, handling) { MayWait = !options.MovesOn };
+        var arrival = new Arrival(MessageMode.Request, options.Timeout, host.TimeProvider.GetTicks(), answer, handling)
+        {
+            MayWait = !options.MovesOn,
+            Hops = HandlerCall.HopsOfSend,
+        };
         return TryEnqueue(type, payload, options.Headers, arrival)
             ?? await WaitAsync(answer, handling, options.Timeout, cancellationToken).ConfigureAwait(false);
     }

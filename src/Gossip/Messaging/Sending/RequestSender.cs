@@ -62,7 +62,7 @@ internal sealed class RequestSender(
             : RequestAsync(
                 recipient,
                 type,
-                encoder.Encode(MessageMode.Request, type, content, options.Headers, options.Timeout, default),
+                encoder.Encode(MessageMode.Request, type, content, options.Headers, options.Timeout, HandlerCall.HopsOfSend, default),
                 options.Timeout,
                 options,
                 cancellationToken);
@@ -78,7 +78,7 @@ internal sealed class RequestSender(
             return (recipient.Instance, failure);
         }
 
-        var message = encoder.Encode(MessageMode.Request, type, content, options.Headers, partsResult.TimeLeft, partsResult.Parts);
+        var message = encoder.Encode(MessageMode.Request, type, content, options.Headers, partsResult.TimeLeft, HandlerCall.HopsOfSend, partsResult.Parts);
         return await RequestAsync(recipient, type, message, partsResult.TimeLeft, options, cancellationToken).ConfigureAwait(false);
     }
 

@@ -49,7 +49,7 @@ internal sealed class AddressPlan(
             if (options.Network is { } network)
             {
                 var address = GossipAddress.ParseBind(options.BindAddress ?? $"{IPAddress.Loopback}");
-                var bound = network.Bind(NodeEndpoint.From(address.Ip!, (ushort)address.Port));
+                var bound = network.Bind(NodeEndpoint.From(address.Ip!, (ushort)address.Port), streamOnly: options.Client || !options.HasDatagrams);
                 return new AddressPlan(
                     SocketTransport.Bind(new TransportOptions { BindEndpoint = bound.LocalEndpoint, DialOnly = true }),
                     bound,

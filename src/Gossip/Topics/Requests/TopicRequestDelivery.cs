@@ -30,7 +30,11 @@ internal sealed class TopicRequestDelivery
     public async Task<Answer> RequestOwnAsync(Publication request, RequestOptions options, CancellationToken cancellationToken)
     {
         var (time, answer, cancellation) = (_host.TimeProvider, new OwnAnswer(), new CancellationTokenSource()); // the handler may outlive this call
-        var arrival = new Arrival(MessageMode.Request, options.Timeout, time.GetTicks(), answer, cancellation) { MayWait = !options.MovesOn };
+        var arrival = new Arrival(MessageMode.Request, options.Timeout, time.GetTicks(), answer, cancellation)
+        {
+            MayWait = !options.MovesOn,
+            Hops = HandlerCall.HopsOfSend,
+        };
         request = request with { Payload = request.Payload.Copy() }; // a context stays valid after the caller has reused its memory
         var id = (ulong)Interlocked.Increment(ref _lastOwnId);
         return TryEnqueue(new RoutedMessage(_host.Self, id, time.GetUtcNow(), options.Headers ?? MessageLimits.EmptyHeaders, arrival), request)
@@ -69,6 +73,7 @@ internal sealed class TopicRequestDelivery
             Headers = message.Headers,
             Payload = request.Payload,
             Topic = request.Topic,
+            ValueType = request.ValueType,
         },
         message.Arrival);
 
@@ -79,7 +84,7 @@ internal sealed class TopicRequestDelivery
         foreach (var consumer in consumers)
         {
             var attempt = arrival with { MayWait = arrival.MayWait && consumer == consumers[^1] };
-            var message = consumer is ForwardingConsumer ? ForClients(request, attempt, consumer, consumers) : new InboundMessage(consumer, request, attempt);
+            var message = consumer is ForwardingConsumer first ? ForClients(request, attempt, first, consumers) : new(consumer, request, attempt);
             if (_messages.Queue.TryEnqueue(message) is not { } reason)
             {
                 return null;
@@ -116,9 +121,13 @@ internal sealed class TopicRequestDelivery
     }
 
     /// <summary>Wraps a request as a message of the library, so that only the client's middleware and metrics see it.</summary>
-    private InboundMessage ForClients(MessageContext request, in Arrival arrival, TopicConsumer first, TopicConsumer[] consumers)
+    private InboundMessage ForClients(MessageContext request, in Arrival arrival, ForwardingConsumer first, TopicConsumer[] consumers)
     {
-        var body = new Publication(request.Topic!, request.Type, request.Payload, GroupsOnly: false, []) { Origin = request.Sender };
+        var body = new Publication(request.Topic!, request.Type, request.Payload, GroupsOnly: false, [])
+        {
+            Origin = request.Sender,
+            ValueType = request.ValueType,
+        };
         var context = new MessageContext(_messages.Types)
         {
             Sender = request.Sender,
@@ -131,7 +140,8 @@ internal sealed class TopicRequestDelivery
             Payload = request.Payload,
         };
         _forwardings.Add(context, new Forwarding(body, [first, .. consumers], arrival.Deadline));
-        var forwarder = _forwarders.GetValue(first, _ => new HandlerEntry(ForwardAsync, TopicConsumer.InOrder) { OrdersOnlyStart = true });
+        var forwarder = _forwarders.GetValue(first, _ => new HandlerEntry(ForwardAsync, TopicConsumer.InOrder) { OrdersOnlyStart = true, OnlyForwards = true });
+        forwarder.IsLimitedByClient = _messages.Sender.TimeToWaitAt(first.Client, arrival.Deadline) > TimeSpan.Zero;
         return new InboundMessage(forwarder, context, arrival);
     }
 
@@ -146,7 +156,6 @@ internal sealed class TopicRequestDelivery
             var timeout = TimeSpan.FromTicks(Math.Max(1, deadline - _host.TimeProvider.GetTicks()));
             var options = new RequestOptions { Headers = context.Headers, Timeout = timeout, FailsFast = true, Topic = body.Topic };
             var payload = body.EncodeFor(client.Id, _messages.Sender.Encoder);
-            using var send = _messages.Sender.TimeToWaitAt(client, deadline) > TimeSpan.Zero ? HandlerSend.BeginForwarding() : default;
             var (_, answer) = await _messages.Sender.Requests.RequestAsync(client.Id, context.Type, payload, options, cancellationToken).ConfigureAwait(false);
             result = answer.Outcome switch
             {

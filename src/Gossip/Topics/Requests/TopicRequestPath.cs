@@ -24,7 +24,7 @@ internal sealed class TopicRequestPath(
         var announced = TopicRequests.Checked(call.Topic!, isPattern: false);
         MessageLimits.Check(call.Payload, call.Options.Headers, call.Options.Timeout, _maxMessage);
         cancellationToken.ThrowIfCancellationRequested();
-        return RequestAsync(announced, new Publication(call.Topic!, call.Type, call.Payload, GroupsOnly: false, []), call.Options, cancellationToken);
+        return RequestAsync(announced, Publication.Of(call), call.Options, cancellationToken);
     }
 
     private async ValueTask<MessagePayload> RequestAsync(string announced, Publication request, RequestOptions options, CancellationToken cancellationToken)

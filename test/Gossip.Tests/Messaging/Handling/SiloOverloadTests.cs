@@ -251,6 +251,26 @@ public sealed class SiloOverloadTests
     }
 
     [Fact]
+    public async Task Inbox_counts_a_stall_from_the_time_when_it_became_full()
+    {
+        var (publisher, subscriber) = (_cluster.Add([]), _cluster.Add([]));
+        var inbox = await _cluster.Run(subscriber.Topics.OpenInboxAsync("t", cancellationToken: Token));
+        await _cluster.Run(PublishAsync(0));
+        await PassAsync(60);
+
+        var publishing = Task.WhenAll(Begin(Many, PublishAsync));
+        subscriber.Hanging = 1;
+        await PassAsync(20);
+        subscriber.Hanging = 0;
+        Assert.False(publishing.IsCompleted);
+        await _cluster.Run(inbox.Take(Many + 1).ToArrayAsync(Token).AsTask());
+
+        Assert.All(await _cluster.Run(publishing), static result => Assert.True(result.Succeeded));
+
+        Task<PublishResult> PublishAsync(int number) => publisher.Topics.PublishAsync("t", number, new() { Timeout = TimeSpan.FromSeconds(29) }, Token).AsTask();
+    }
+
+    [Fact]
     public async Task Inbox_with_a_chosen_capacity_refuses()
     {
         var (_, publishing) = await FillInboxAsync(new() { InboxCapacity = 10 });
@@ -309,6 +329,25 @@ public sealed class SiloOverloadTests
         var result = await _cluster.Run(member.Topics.PublishAsync("t", 1, new() { Timeout = TimeSpan.FromSeconds(29) }, Token).AsTask());
 
         Assert.Equal(SendOutcome.Handled, Assert.Single(result.Targets).Outcome);
+    }
+
+    [Fact]
+    public async Task Slow_subscription_of_a_client_does_not_hold_up_its_other_ones()
+    {
+        var (member, client) = (_cluster.Add([]), _cluster.Add([]));
+        (client.IsClient, member.Client) = (true, client.Self);
+        member.Hanging = client.Hanging = int.MaxValue;
+        _cluster.Publish();
+        var options = new SendOptions { Timeout = TimeSpan.FromSeconds(29) };
+        await _cluster.Run(client.Topics.SubscribeAsync("slow", (_, _) => new(_release.Task), cancellationToken: Token));
+        await _cluster.Run(client.Topics.SubscribeAsync("quick", static (_, _) => default, cancellationToken: Token));
+        var slow = Begin(Many, i => member.Topics.PublishAsync("slow", i, options, Token).AsTask());
+
+        var quick = member.Topics.PublishAsync("quick", 1, options, Token).AsTask();
+        await PassAsync(1);
+
+        Assert.True(quick.IsCompleted);
+        Assert.All(await ReleaseAsync([quick, .. slow]), static result => Assert.True(result.Succeeded));
     }
 
     private static Task<T>[] Begin<T>(int count, Func<int, Task<T>> call) => [.. Enumerable.Range(0, count).Select(call)];

@@ -3,9 +3,9 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Handling;
 
-/// <summary>Which sends lend the slot of their handler, and which limits hold all the same. The world's story of overload plays whole cascades.</summary>
+/// <summary>A handler has its slots for each number of handlers that led to a message, and other limits hold all the same. The world's story of overload plays whole cascades.</summary>
 [Virtual]
-public sealed class HandlerSendTests
+public sealed class HopTests
 {
     private const int Outer = TestCluster.Type;
     private const int Inner = Outer + 1;
@@ -19,81 +19,116 @@ public sealed class HandlerSendTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("defaults", Slots + 50)]
-    [InlineData("other type", Slots)]
+    [InlineData(Outer)]
+    [InlineData(Inner)]
+    public async Task Calls_that_await_their_sends_keep_their_slots(int type)
+    {
+        var (sender, middle, last) = AddNodes();
+        middle.Messages.Handle(Outer, async (_, _) =>
+        {
+            _begun++;
+            await SendAsync(middle, last, type);
+        });
+
+        _ = SendManyAsync(sender, middle, Slots + 50);
+        await PassAsync(seconds: 40);
+
+        Assert.Equal(Slots, _begun);
+    }
+
+    [Theory]
+    [InlineData("defaults", 2 * Slots)]
+    [InlineData("headers", 2 * Slots)]
+    [InlineData("own node", 2 * Slots)]
     [InlineData("HandlerConcurrency", Slots)]
     [InlineData("MaxConcurrency", Slots)]
     [InlineData("no Orleans", Slots)]
     [InlineData("TryPost", Slots)]
-    public async Task Slot_is_lent_only_for_a_send_of_the_same_type_at_the_default_of_a_silo(string setting, int expected)
+    public async Task Messages_from_handlers_have_slots_of_their_own_only_at_the_default_of_a_silo(string setting, int expected)
     {
         _cluster.HasOrleans = setting != "no Orleans";
-        var (sender, middle, last) = AddNodes(setting == "HandlerConcurrency" ? new() { HandlerConcurrency = Slots } : null);
-        var type = setting == "other type" ? Inner : Outer;
-        middle.Messages.UseOutbound(static (message, next, token) => next(message, token)); // so that a post takes the path of a send
+        var (sender, middle, _) = AddNodes(setting == "HandlerConcurrency" ? new() { HandlerConcurrency = Slots } : null);
+        var relay = setting == "own node" ? middle : sender;
+        var target = Target.Tag("middle").IncludingSelf();
+        var options = new SendOptions { Headers = setting == "headers" ? new Dictionary<string, string> { ["user"] = "ana" } : null };
+        relay.Messages.UseOutbound(static (message, next, token) => next(message, token)); // so that a post takes the path of a send
+        relay.Messages.Handle(Inner, (context, token) =>
+        {
+            for (var i = 0; i < Slots + 50; i++)
+            {
+                if (setting == "TryPost")
+                {
+                    relay.Messages.TryPost(middle.Id, Outer, default);
+                }
+                else
+                {
+                    _ = relay.Messages.SendAsync(target, Outer, default, options, token).AsTask();
+                }
+            }
+
+            return default;
+        });
         middle.Messages.Handle(
             Outer,
-            async (_, _) =>
+            (context, _) =>
             {
-                _begun++;
-                Assert.True(setting == "TryPost" ? middle.Messages.TryPost(last.Id, type, default) : await SendAsync(middle, last, type));
-                await _outerEnds.Task;
+                _begun += context.Headers.Keys.All(static key => key == "user") ? 1 : 0;
+                return new(_outerEnds.Task);
             },
             new() { MaxConcurrency = setting == "MaxConcurrency" ? Slots : null });
 
         _ = SendManyAsync(sender, middle, Slots + 50);
+        await _cluster.Run(SendAsync(relay == middle ? sender : middle, relay, Inner));
         await PassAsync();
 
         Assert.Equal(expected, _begun);
     }
 
     [Fact]
-    public async Task Stuck_handler_lends_its_slots_until_it_has_caught_up()
+    public async Task Limit_by_memory_holds_for_all_hops_together()
     {
-        var (sender, middle, last) = AddNodes();
-        var type = Inner;
-        last.Messages.Handle(Inner + 1, (_, _) => new(_outerEnds.Task));
-        middle.Messages.Handle(Outer, async (_, _) =>
+        const int Memory = 256 << 20;
+        var node = _cluster.Add([], new() { ProcessMemory = Memory });
+        node.Messages.Handle(Outer, async (_, token) =>
         {
             _begun++;
-            await SendAsync(middle, last, type);
+            await node.Messages.SendAsync(Target.All.IncludingSelf(), Outer, MessagePayload.Empty, cancellationToken: token);
         });
-        var first = SendManyAsync(sender, middle, Slots + 50);
 
-        await PassAsync(seconds: 11);
-        Assert.Equal(Slots, _begun);
-        await PassAsync(seconds: 3);
-        Assert.Equal(Slots + 50, _begun);
-
-        _innerEnds.SetResult();
-        await _cluster.Run(first);
-        (type, _begun) = (Inner + 1, 0);
-        _ = SendManyAsync(sender, middle, Slots + 50);
+        _ = node.Messages.SendAsync(Target.All.IncludingSelf(), Outer, MessagePayload.Empty, cancellationToken: Token).AsTask();
         await PassAsync();
-        Assert.Equal(Slots, _begun);
+
+        Assert.Equal(Memory / (32 << 10), _begun);
     }
 
     [Fact]
-    public async Task Handler_counts_again_when_its_send_has_ended()
+    public async Task Work_that_a_handler_leaves_behind_keeps_its_number()
     {
-        var (sender, middle, last) = AddNodes();
-        middle.Messages.Handle(Outer, async (_, _) =>
+        var (sender, middle, _) = AddNodes();
+        middle.Messages.Handle(Outer, (_, _) =>
         {
             _begun++;
-            await SendAsync(middle, last, Outer);
-            await _outerEnds.Task;
+            return new(_outerEnds.Task);
         });
-        var first = SendManyAsync(sender, middle, Slots);
-        await PassAsync();
-        _innerEnds.SetResult();
-        await PassAsync();
+        middle.Messages.Handle(Inner, (context, token) =>
+        {
+            _ = ImportAsync();
+            return default;
+        });
 
-        var later = SendManyAsync(sender, middle, 10);
+        await _cluster.Run(SendAsync(sender, middle, Inner));
         await PassAsync();
 
         Assert.Equal(Slots, _begun);
-        _outerEnds.SetResult();
-        Assert.DoesNotContain(false, (await _cluster.Run(Task.WhenAll(first, later))).SelectMany(static each => each));
+
+        async Task ImportAsync()
+        {
+            for (var i = 0; i < Slots + 50; i++)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(1), _cluster.Clock, Token);
+                _ = middle.Messages.SendAsync(Target.Tag("middle").IncludingSelf(), Outer, MessagePayload.Empty, cancellationToken: Token).AsTask();
+            }
+        }
     }
 
     [Fact]
@@ -168,7 +203,7 @@ public sealed class HandlerSendTests
 
     private (TestNode Sender, TestNode Middle, TestNode Last) AddNodes(MessagingOptions? ofMiddle = null)
     {
-        var nodes = (Sender: _cluster.Add([]), Middle: _cluster.Add([], ofMiddle), Last: _cluster.Add([]));
+        var nodes = (Sender: _cluster.Add([]), Middle: _cluster.Add(["middle"], ofMiddle), Last: _cluster.Add([]));
         nodes.Last.Messages.Handle(Inner, (_, _) => new(_innerEnds.Task));
         nodes.Last.Messages.Handle(Outer, (_, _) => new(_innerEnds.Task));
         return nodes;

@@ -1,0 +1,26 @@
+namespace Gossip.Messaging;
+
+/// <summary>The handler call that the running code belongs to. Work that a handler leaves behind keeps it, while the slot goes on to other messages.</summary>
+/// <param name="Slot">The slot in which the call began.</param>
+/// <param name="Hops">The <see cref="Arrival.Hops"/> of what it sends.</param>
+internal sealed record HandlerCall(HandlerSlot Slot, int Hops)
+{
+    private static readonly AsyncLocal<HandlerCall?> Ambient = new();
+
+    /// <summary>Null outside of handlers.</summary>
+    public static HandlerCall? Current => Ambient.Value;
+
+    /// <summary>The <see cref="Arrival.Hops"/> of a message that the calling code sends, and whose outcome it can await.</summary>
+    public static int HopsOfSend => Ambient.Value?.Hops ?? 0;
+
+    /// <summary>Gets the <see cref="Hops"/> of the call for a message.</summary>
+    public static int HopsAfter(in InboundMessage message) =>
+        message.Handler.OnlyForwards || message.Arrival.Hops == int.MaxValue ? message.Arrival.Hops : message.Arrival.Hops + 1;
+
+    /// <summary>Makes this the current call, and returns the context in which it is.</summary>
+    public ExecutionContext Enter()
+    {
+        Ambient.Value = this;
+        return ExecutionContext.Capture()!;
+    }
+}

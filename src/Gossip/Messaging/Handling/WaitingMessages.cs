@@ -1,0 +1,45 @@
+namespace Gossip.Messaging;
+
+/// <summary>Messages that wait for one gate or one group of slots, oldest first. Guarded by the lock of <see cref="HandlerDispatcher"/>.</summary>
+internal sealed class WaitingMessages
+{
+    private const int MaxKeptCapacity = 4 * MessageLimits.DefaultQueue;
+
+    private readonly Queue<InboundMessage> _messages = new();
+
+    public int Count => _messages.Count;
+
+    public int Capacity => _messages.Capacity;
+
+    public void Add(in InboundMessage message) => _messages.Enqueue(message);
+
+    public bool TryTake(out InboundMessage message)
+    {
+        if (!_messages.TryDequeue(out message))
+        {
+            return false;
+        }
+
+        FreeMemoryIfEmpty();
+        return true;
+    }
+
+    /// <summary>Removes the first message, if it would be refused at its turn.</summary>
+    public bool TryTakeLate(long now, out InboundMessage message) => _messages.TryPeek(out message) && message.IsTooLate(now) && TryTake(out message);
+
+    public InboundMessage[] TakeAll()
+    {
+        var messages = _messages.ToArray();
+        _messages.Clear();
+        FreeMemoryIfEmpty();
+        return messages;
+    }
+
+    private void FreeMemoryIfEmpty()
+    {
+        if (_messages.Count == 0 && _messages.Capacity > MaxKeptCapacity)
+        {
+            _messages.TrimExcess();
+        }
+    }
+}

@@ -1,0 +1,62 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Messaging;
+
+/// <summary>
+/// The <see cref="TypeGuard"/>s of one node. Each runs as middleware if a message names its type, and else when a value of it is read. Thread-safe.
+/// </summary>
+/// <remarks>A message need not name its type: a subscription reads any publication with fitting members, and a codec may create a derived object.</remarks>
+internal sealed class TypeGuards(InboundPipeline pipeline)
+{
+    private ImmutableArray<TypeGuard> _guards = [];
+
+    /// <summary>Adds a guard until the result is disposed.</summary>
+    public IDisposable Add(TypeGuard guard)
+    {
+        ImmutableInterlocked.Update(ref _guards, guards => guards.Add(guard));
+        var middleware = pipeline.Add((context, next, cancellationToken) =>
+        {
+            CheckMessage(guard, context);
+            return next(context, cancellationToken);
+        });
+        return new Registration(this, guard, middleware);
+    }
+
+    /// <summary>Asks the guards of a value's type that have not seen its message.</summary>
+    public void CheckValue<T>(MessageContext context, T value)
+    {
+        foreach (var guard in _guards)
+        {
+            if (guard.IsTypeOf(value) && !guard.IsNamedBy(context))
+            {
+                guard.Check(context.WithoutGuards()); // the rule may read the value too
+            }
+        }
+    }
+
+    private void CheckMessage(TypeGuard guard, MessageContext context)
+    {
+        if (context.Verb == MessageVerb.Stream)
+        {
+            return; // streams have their own type numbers
+        }
+
+        if (guard.IsNamedBy(context))
+        {
+            guard.Check(context);
+        }
+        else
+        {
+            context.Guards = this;
+        }
+    }
+
+    private sealed class Registration(TypeGuards owner, TypeGuard guard, IDisposable middleware) : IDisposable
+    {
+        public void Dispose()
+        {
+            middleware.Dispose();
+            ImmutableInterlocked.Update(ref owner._guards, guards => guards.Remove(guard));
+        }
+    }
+}

@@ -1,0 +1,29 @@
+using Gossip.Primitives;
+using Gossip.Runtime;
+
+namespace Gossip.Messaging;
+
+/// <summary>Tells the sender and the log why a message has too little time left. Thread-safe.</summary>
+/// <param name="host">The node.</param>
+/// <param name="describeNode">Names this node in a refusal.</param>
+internal sealed class LateRefusals(INodeContext host, Func<string> describeNode)
+{
+    private readonly Throttle _warnings = new(host.TimeProvider, TimeSpan.FromMinutes(1));
+
+    /// <summary>Gets the answer to a message that <see cref="InboundMessage.IsTooLate"/>.</summary>
+    public Answer Refuse(in InboundMessage message, long now)
+    {
+        if (message.Arrival.IsExpired(now))
+        {
+            return Answer.Refused(Refusal.Expired);
+        }
+
+        if (_warnings.TryAcquire())
+        {
+            var context = message.Context;
+            host.Logger.HandlerBehind(context.Topic is { } topic ? $"topic '{UntrustedText.Clean(topic)}'" : MessageTypeNames.Describe(context.Type));
+        }
+
+        return Answer.Refused(Refusal.HandlerBehind(describeNode()));
+    }
+}

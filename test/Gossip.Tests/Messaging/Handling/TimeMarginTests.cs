@@ -1,0 +1,89 @@
+using Gossip.Messaging;
+using Xunit;
+
+namespace Gossip.Tests.Messaging.Handling;
+
+/// <summary>The edges of the rule, for messages that arrive at 0 with a timeout of 100 s. The world's story of overload shows what it achieves.</summary>
+public sealed class TimeMarginTests
+{
+    private static readonly Arrival Message = new(MessageMode.Reliable, TimeSpan.FromSeconds(100), Arrived: 0, new OwnAnswer());
+
+    private readonly TimeMargin _margin = new();
+
+    [Fact]
+    public void Nothing_is_refused_until_a_call_has_ended_too_late()
+    {
+        End(began: 90, ended: 99.9);
+        Assert.False(Refuses(at: 99.99));
+
+        End(began: 90, ended: 100);
+        Assert.True(Refuses(at: 96.1));
+        Assert.False(Refuses(at: 95.9));
+    }
+
+    [Fact]
+    public void Call_that_is_longer_than_the_timeout_is_not_late_through_waiting()
+    {
+        End(began: 50, ended: 150);
+
+        Assert.False(Refuses(at: 99.99));
+    }
+
+    [Fact]
+    public void Calls_that_began_under_one_margin_double_it_once()
+    {
+        for (var call = 0; call < 256; call++)
+        {
+            _margin.OnEnded(Message, Ticks(90), marginAtStart: 0, Ticks(130));
+        }
+
+        Assert.Equal(Ticks(2), _margin.Ticks);
+    }
+
+    [Fact]
+    public void Margin_grows_with_each_late_call_but_lets_new_messages_begin()
+    {
+        var margins = Enumerable.Range(0, 7).Select(_ => End(began: 50, ended: 101) / TimeSpan.TicksPerSecond);
+
+        Assert.Equal([2, 6, 14, 30, 62, 100, 100], margins);
+        Assert.False(Refuses(at: 7.9));
+        Assert.True(Refuses(at: 8.1));
+    }
+
+    [Fact]
+    public void Margin_that_leaves_no_time_for_the_answer_grows()
+    {
+        End(began: 99, ended: 100);
+
+        Assert.Equal(Ticks(2), End(began: 96, ended: 97.9));
+        Assert.Equal(Ticks(6), End(began: 96, ended: 99));
+    }
+
+    [Fact]
+    public void Margin_ends_when_nothing_waits()
+    {
+        End(began: 90, ended: 101);
+
+        _margin.OnNothingWaits();
+
+        Assert.False(Refuses(at: 99.99));
+    }
+
+    [Fact]
+    public void Best_effort_message_is_never_too_late()
+    {
+        End(began: 90, ended: 101);
+
+        Assert.False(_margin.Refuses(Message with { Answers = null }, Ticks(1000)));
+    }
+
+    private static long Ticks(double seconds) => TimeSpan.FromSeconds(seconds).Ticks;
+
+    private bool Refuses(double at) => _margin.Refuses(Message, Ticks(at));
+
+    private long End(double began, double ended)
+    {
+        _margin.OnEnded(Message, Ticks(began), _margin.Ticks, Ticks(ended));
+        return _margin.Ticks;
+    }
+}
