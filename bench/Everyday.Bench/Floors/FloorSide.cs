@@ -68,7 +68,7 @@ internal sealed class FloorSide : Side
         var work = _works[kind];
         var queue = Channel.CreateUnbounded<object>(new UnboundedChannelOptions { SingleReader = true });
         _ = ExitOnFailureAsync(SendAsync(work, queue.Reader, [.. Enumerable.Range(1, receivers).Select(number => Dial(number, kind))]));
-        return _settings.System < SystemName.PendingCall ? CallBare : CallJoint;
+        return _settings.System < SystemName.PendingCall ? CallBare : CallFanOut;
 
         ValueTask<bool> CallBare(int turn)
         {
@@ -77,9 +77,9 @@ internal sealed class FloorSide : Side
             return new(call.Task);
         }
 
-        async ValueTask<bool> CallJoint(int turn)
+        async ValueTask<bool> CallFanOut(int turn)
         {
-            var call = new JointSend<SendResult>(_callers, legs: 1, static result => result);
+            var call = new FanOut<SendResult>(_callers, targets: 1, static result => result);
             var measurement = work.Measure();
             queue.Writer.TryWrite(call);
             return (await call.WaitAsync(measurement, CancellationToken.None)).Succeeded;
@@ -115,7 +115,7 @@ internal sealed class FloorSide : Side
             foreach (var call in calls)
             {
                 Count();
-                (call as JointSend)?.End(handled);
+                (call as FanOut)?.First.End(handled);
                 (call as TaskCompletionSource<bool>)?.SetResult(true);
             }
 

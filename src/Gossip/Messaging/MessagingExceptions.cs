@@ -1,3 +1,4 @@
+using Gossip.Messaging;
 using Gossip.Primitives;
 
 namespace Gossip;
@@ -96,15 +97,15 @@ public class RequestRefusedException : RequestException
 {
     /// <summary>Creates the exception.</summary>
     public RequestRefusedException(NodeInstance target, string? reason)
-        : base(target, $"The request to {target} was refused: {reason}{reason switch
+        : base(target, $"The request to {target} was refused: {reason}{FailureReasons.Read(reason) switch
         {
-            Messaging.Refusal.WrongGeneration => " (the node has restarted). Send the request again.",
-            Messaging.Refusal.Stopping => ". Send the request to another node, or try again later.",
+            FailureReason.Restarted => " (the node has restarted). Send the request again.",
+            FailureReason.Stopping => ". Send the request to another node, or try again later.",
             _ => "",
-        }}") => Reason = reason;
+        }}") => Reason = FailureReasons.Read(reason);
 
-    /// <summary>The reason as the other node gave it. Null in a copy that came from another process.</summary>
-    internal string? Reason { get; }
+    /// <summary>A copy that came from another process has no reason.</summary>
+    internal FailureReason Reason { get; }
 }
 
 /// <summary>

@@ -27,11 +27,11 @@ internal readonly struct Standing(SiloState? state, bool isCordoned)
     /// <summary>Whether senders wait for the member until Orleans declares it dead, whatever gossip says.</summary>
     public bool Serves => state == SiloState.Serving;
 
-    /// <summary>Whether the member gets a copy of a message to its group, for which the sender does not wait.</summary>
-    public bool IsBystander => state is SiloState.Starting or SiloState.Stopping or SiloState.Gone;
+    /// <summary>Whether the sender of a message to a group waits for the member. Otherwise the member still gets a copy.</summary>
+    public bool IsAwaited => state is not (SiloState.Starting or SiloState.Stopping or SiloState.Gone);
 
     /// <summary>Whether a message to a group succeeds although it has not reached the member's handler.</summary>
-    public bool IsExcused => state == SiloState.Stopping;
+    public bool IgnoresFailure => state == SiloState.Stopping;
 
     public bool IsCordoned => isCordoned;
 

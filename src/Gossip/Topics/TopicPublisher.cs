@@ -82,9 +82,9 @@ internal sealed class TopicPublisher(
             return new(Unsent(route));
         }
 
-        if (!route.Bystanders.IsEmpty)
+        if (!route.NotAwaited.IsEmpty)
         {
-            _ = SendAsync(route.Bystanders, publication, GroupSend.ForBystanders(call.Options), CancellationToken.None).AsTask();
+            _ = SendAsync(route.NotAwaited, publication, GroupRule.ForNotAwaited(call.Options), CancellationToken.None).AsTask();
         }
 
         if (route.IsLocal || !route.Groups.IsEmpty || sender.Encoder.FormsDiffer(route.Others.AsSpan(), call.Payload))
@@ -110,7 +110,7 @@ internal sealed class TopicPublisher(
     {
         var messages = route.Groups.Where(group => group.Count > 1 || group.Candidate(0, 0) != host.Self)
             .Select(group => publication.For(group.Name, host.Self.Id));
-        foreach (var message in route.Others.IsEmpty && route.Bystanders.IsEmpty ? messages : messages.Append(publication))
+        foreach (var message in route.Others.IsEmpty && route.NotAwaited.IsEmpty ? messages : messages.Append(publication))
         {
             MessageLimits.CheckPayload(MessagePayload.FromBytes(message.Encode()));
         }
@@ -156,7 +156,7 @@ internal sealed class TopicPublisher(
 
         var results = ImmutableArray.CreateBuilder<PublishedTarget>(route.Others.Length + (own is null ? 0 : 1) + groups.Length);
         results.AddRange(route.ResultOf(await sending.ConfigureAwait(false)).Targets);
-        if (own is not null && await own.ConfigureAwait(false) is var answer && !route.Excuses(new(host.Self, answer.Outcome, answer.Error)))
+        if (own is not null && await own.ConfigureAwait(false) is var answer && !route.IsIgnoredFailure(new(host.Self, answer.Outcome, answer.Error)))
         {
             results.Add(new PublishedTarget(host.Self, QueueGroup: null, answer.Outcome, answer.Error));
             results.Sort(static (a, b) => a.Target.Id.CompareTo(b.Target.Id));

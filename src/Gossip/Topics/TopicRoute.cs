@@ -25,8 +25,8 @@ internal sealed class TopicRoute
             .Concat(audience.Unfound.Select(static silo => new Target.Recipient(silo)))
             .OrderBy(static recipient => recipient.Instance.Id)
             .ToImmutableArray();
-        Others = others.RemoveAll(static recipient => recipient.Standing.IsBystander);
-        Bystanders = others.RemoveAll(static recipient => !recipient.Standing.IsBystander);
+        Others = others.RemoveAll(static recipient => !recipient.Standing.IsAwaited);
+        NotAwaited = others.RemoveAll(static recipient => recipient.Standing.IsAwaited);
         Groups =
         [
             .. found.Where(static subscriber => subscriber.Group is not null).GroupBy(static subscriber => subscriber.Group!, StringComparer.Ordinal)
@@ -52,7 +52,7 @@ internal sealed class TopicRoute
     public ImmutableArray<Target.Recipient> Others { get; }
 
     /// <summary>Further such nodes, whose silos start or stop. They get a copy, for which the publisher does not wait.</summary>
-    public ImmutableArray<Target.Recipient> Bystanders { get; }
+    public ImmutableArray<Target.Recipient> NotAwaited { get; }
 
     /// <summary>The queue groups, ordered by name.</summary>
     public ImmutableArray<QueueGroupRoute> Groups { get; }
@@ -72,7 +72,7 @@ internal sealed class TopicRoute
     };
 
     /// <summary>Whether a silo has begun to stop since the publication was sent. The first thing that its host ends is its subscriptions.</summary>
-    public bool Excuses(TargetResult result)
+    public bool IsIgnoredFailure(TargetResult result)
     {
         if (_silos is null || result.Outcome == SendOutcome.Handled)
         {
@@ -80,11 +80,11 @@ internal sealed class TopicRoute
         }
 
         var standing = _silos.Audience.StandingOf(result.Target);
-        return result.Outcome == SendOutcome.NoHandler ? standing.IsSilo : GroupSend.IsExcused(standing, result.Outcome, result.Error);
+        return result.Outcome == SendOutcome.NoHandler ? standing.IsSilo : GroupRule.IsIgnoredFailure(standing, result.Outcome, result.Reason);
     }
 
     private PublishResult Convert(SendResult sent) =>
-        new([.. sent.Targets.RemoveAll(Excuses).Select(static result => new PublishedTarget(result.Target, QueueGroup: null, result.Outcome, result.Error))]);
+        new([.. sent.Targets.RemoveAll(IsIgnoredFailure).Select(static result => new PublishedTarget(result.Target, QueueGroup: null, result.Outcome, result.Error))]);
 }
 
 /// <summary>The nodes of a queue group, which take turns. Cordoned silos come after the others. Last are suspects, and silos that start or stop.</summary>
@@ -126,5 +126,5 @@ internal sealed class QueueGroupRoute
         return others[(position - _ready.Length) % others.Length];
     }
 
-    public static bool IsReady(ClusterMember member, Audience audience) => member.State != MemberState.Suspect && !audience.StandingOf(member).IsBystander;
+    public static bool IsReady(ClusterMember member, Audience audience) => member.State != MemberState.Suspect && audience.StandingOf(member).IsAwaited;
 }

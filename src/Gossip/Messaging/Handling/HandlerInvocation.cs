@@ -293,7 +293,7 @@ internal sealed class HandlerInvocation(
             {
                 null => answer with { Reply = PartSender.GetTail(answer.Reply, list), Parts = list },
                 { Outcome: SendOutcome.TimedOut } timedOut => timedOut,
-                { } failure => Answer.ReplyNotDelivered(answer.Reply.Size, failure.Error),
+                { } failure => Answer.ReplyNotDelivered(answer.Reply.Size, failure),
             };
         }
         catch (OperationCanceledException)

@@ -100,7 +100,7 @@ internal sealed class PartSender(LibraryRequestSender request, TimeProvider time
 
             // Retry transient failures until the whole message times out. A broken connection may recover, and on a slow network a connection's queue can stay
             // full for a long time.
-            if (answer is not ({ Outcome: SendOutcome.Refused, Error: Refusal.Overloaded } or { Outcome: SendOutcome.TimedOut or SendOutcome.Unreachable }))
+            if (answer is not ({ Outcome: SendOutcome.Refused, Reason: FailureReason.LibraryBusy } or { Outcome: SendOutcome.TimedOut or SendOutcome.Unreachable }))
             {
                 return answer;
             }

@@ -16,7 +16,7 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
         {
             call = call with { Options = call.Options with { MovesOn = HasChoice(call.Target, call.Type) } };
             var result = await sends.RunAsync(call, cancellationToken).ConfigureAwait(false);
-            if (result.Targets is not [{ Outcome: SendOutcome.Refused } refused] || !Refusal.IsBeforeHandling(refused.Error))
+            if (result.Targets is not [{ Outcome: SendOutcome.Refused } refused] || !refused.Reason.IsBeforeHandling())
             {
                 return result;
             }
@@ -64,7 +64,7 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
 
     private static bool MayRepeat(RequestException error, bool isIdempotent) => error switch
     {
-        RequestRefusedException refused when Refusal.IsBeforeHandling(refused.Reason) => true,
+        RequestRefusedException refused when refused.Reason.IsBeforeHandling() => true,
         UnknownEncodingException => false,
         RequestRefusedException or MemberUnreachableException => isIdempotent,
         _ => false,

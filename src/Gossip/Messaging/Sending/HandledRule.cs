@@ -49,8 +49,8 @@ internal static class HandledRule
 
     private static bool HasEnded(TargetResult target) => target.Outcome switch
     {
-        SendOutcome.Left => target.Error != Answer.SenderForgotten.Error,
-        SendOutcome.Refused => target.Error == Refusal.WrongGeneration,
+        SendOutcome.Left => target.Reason != FailureReason.SenderForgotten,
+        SendOutcome.Refused => target.Reason == FailureReason.Restarted,
         _ => false,
     };
 

@@ -17,7 +17,7 @@ internal sealed class MessageSender(
     OwnDelivery own,
     SizeLimit maxMessage)
 {
-    private static readonly Func<SendResult, SendResult> Unchanged = static result => result;
+    public static readonly Func<SendResult, SendResult> Unchanged = static result => result;
 
     private readonly RecipientCache _targets = new();
     private readonly RecipientCache _libraryTargets = new(); // they have another audience
@@ -26,7 +26,7 @@ internal sealed class MessageSender(
 
     public RequestSender Requests => requests;
 
-    private Func<SendResult, SendResult> GroupFilter => field ??= FilterGroupResult;
+    private GroupSender Groups => field ??= new(host, silos, this, bestEffort, own);
 
     /// <inheritdoc cref="ClusterViewExtensions.AudienceFor"/>
     public Audience AudienceFor(int type) => silos.AudienceFor(type);
@@ -72,62 +72,30 @@ internal sealed class MessageSender(
     {
         MessageLimits.Check(payload, options.Headers, options.Timeout, options.Delivery == Delivery.Reliable ? maxMessage : null);
         cancellationToken.ThrowIfCancellationRequested();
-        if (target.SingleNodeId is { IsNone: false } id)
+        return target switch
         {
-            var audience = AudienceFor(type);
-            if (id == audience.View.Local.Id)
-            {
-                return new(SendResult.WithoutSender);
-            }
-
-            var recipient = Target.Recipient.Of(audience, id).ResolveClient(host.Clients);
-            return SendToRecipientsAsync([recipient], type, payload, options, Unchanged, ref measurement, cancellationToken);
-        }
-
-        if (ReferenceEquals(target, Target.Clients))
-        {
-            // The payload is copied, because it is read after the members have answered, and the caller may reuse its memory before.
-            return new(new ClientFanOut(host, this, type, payload.Copy(), options, cancellationToken).SendAsync());
-        }
-
-        var recipients = Resolve(target, type);
-        if (target.IsGroup && options.Delivery == Delivery.Reliable)
-        {
-            recipients = GroupSend.Awaited(recipients, out var bystanders);
-            foreach (var bystander in bystanders)
-            {
-                _ = SendAsync(bystander.ToTarget(), type, payload.Copy(), GroupSend.ForBystanders(options), CancellationToken.None).AsTask();
-            }
-        }
-
-        if (recipients.IsEmpty)
-        {
-            return new(SkipsSender(target, type) ? SendResult.WithoutSender : SendResult.Empty);
-        }
-
-        if (target.IsAll && recipients is not [{ IsLocal: true }])
-        {
-            return BroadcastAsync(recipients, type, payload, options, cancellationToken);
-        }
-
-        return SendToRecipientsAsync(recipients.AsSpan(), type, payload, options, ResultFilterFor(target, type), ref measurement, cancellationToken);
+            { SingleNodeId: { IsNone: false } id } => SendToNodeAsync(id, type, payload, options, ref measurement, cancellationToken),
+            _ when ReferenceEquals(target, Target.Clients) => SendToClientsAsync(type, payload, options, cancellationToken),
+            _ => Groups.SendAsync(target, type, payload, options, ref measurement, cancellationToken),
+        };
     }
 
-    private Func<SendResult, SendResult> ResultFilterFor(Target target, int type) =>
-        target.IsGroup && MessageTypeNumber.IsApplication(type) ? GroupFilter : Unchanged;
-
-    private SendResult FilterGroupResult(SendResult result)
+    private ValueTask<SendResult> SendToNodeAsync(
+        NodeId id, int type, in MessagePayload payload, SendOptions options, ref CallMeasurement measurement, CancellationToken cancellationToken)
     {
-        if (result.Succeeded)
+        var audience = AudienceFor(type);
+        if (id == audience.View.Local.Id)
         {
-            return result;
+            return new(SendResult.WithoutSender);
         }
 
-        var audience = silos.Audience;
-        var counted = GroupSend.WithoutExcused(result, audience);
-        HandledRule.NoteView(counted, audience.View);
-        return counted;
+        var recipient = Target.Recipient.Of(audience, id).ResolveClient(host.Clients);
+        return SendToRecipientsAsync([recipient], type, payload, options, Unchanged, ref measurement, cancellationToken);
     }
+
+    /// <summary>The payload is copied, because it is read after the members have answered, and the caller may reuse its memory before.</summary>
+    private ValueTask<SendResult> SendToClientsAsync(int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken) =>
+        new(new ClientFanOut(host, this, type, payload.Copy(), options, cancellationToken).SendAsync());
 
     /// <summary>
     /// Sends a checked message to at least one recipient, and compresses it once for all. Unless the payload is too large for one frame, the message is
@@ -156,27 +124,27 @@ internal sealed class MessageSender(
             return sending.IsCompletedSuccessfully ? new(convert(sending.Result)) : ConvertAsync(sending, convert);
         }
 
-        var call = new JointSend<TResult>(lanes.Callers, to.Length, convert) { Scheduled = lanes.Scheduled.OfCaller };
+        var fanOut = new FanOut<TResult>(lanes.Callers, to.Length, convert) { Scheduled = lanes.Scheduled.OfCaller };
         var now = lanes.Now;
-        var leg = call.FirstLeg;
-        for (var i = 0; i < to.Length; i++, leg = leg.Next!)
+        var call = fanOut.First;
+        for (var i = 0; i < to.Length; i++, call = call.Next!)
         {
             if (to[i].IsLocal)
             {
-                own.Begin(leg, type, payload, options, now); // first, so that no other node's reaction to the message overtakes it
+                own.Begin(call, type, payload, options, now); // first, so that no other node's reaction to the message overtakes it
             }
         }
 
-        BeginOthers(call.FirstLeg, to, type, payload, options, now, cancellationToken);
-        return new(call.WaitAsync(CallMeasurement.TakeOver(ref measurement, now), cancellationToken));
+        BeginOthers(fanOut.First, to, type, payload, options, now, cancellationToken);
+        return new(fanOut.WaitAsync(CallMeasurement.TakeOver(ref measurement, now), cancellationToken));
 
         static async ValueTask<TResult> ConvertAsync(ValueTask<SendResult> sending, Func<SendResult, TResult> convert) =>
             convert(await sending.ConfigureAwait(false));
     }
 
-    /// <summary>Begins the legs of a call that go to other nodes. They share the content, unless they need different forms of it.</summary>
+    /// <summary>Begins the calls of a fan-out that go to other nodes. They share the content, unless they need different forms of it.</summary>
     private void BeginOthers(
-        SendLeg leg, ReadOnlySpan<Target.Recipient> to, int type, in MessagePayload payload, SendOptions options, long now, CancellationToken token)
+        TargetCall call, ReadOnlySpan<Target.Recipient> to, int type, in MessagePayload payload, SendOptions options, long now, CancellationToken token)
     {
         var isReliable = options.Delivery == Delivery.Reliable;
         var formsDiffer = encoder.FormsDiffer(to, payload);
@@ -186,7 +154,7 @@ internal sealed class MessageSender(
         MessagePayload content = default;
         PartList parts = default;
         LaneMessage message = default;
-        for (var i = 0; i < to.Length; i++, leg = leg.Next!)
+        for (var i = 0; i < to.Length; i++, call = call.Next!)
         {
             ref readonly var recipient = ref to[i];
             if (recipient.IsLocal)
@@ -196,7 +164,7 @@ internal sealed class MessageSender(
 
             if (LargeContexts.IsTooLargeFor(recipient, options.Headers, host))
             {
-                _ = leg.FollowAsync(new(LargeContexts.Refusal.ToResult(recipient.Instance)));
+                _ = call.FollowAsync(new(LargeContexts.Refusal.ToResult(recipient.Instance)));
                 continue;
             }
 
@@ -216,31 +184,31 @@ internal sealed class MessageSender(
 
             if (isReliable && parts.IsEmpty)
             {
-                leg.Kind = new(type, options.Topic);
-                Begin(leg, recipient, message, options, now, token);
+                call.Kind = new(type, options.Topic);
+                Begin(call, recipient, message, options, now, token);
             }
             else
             {
-                _ = leg.FollowAsync(isReliable
+                _ = call.FollowAsync(isReliable
                     ? SendLargeAsync(recipient, type, parts, content, message, options, token)
                     : bestEffort.SendAsync(recipient, type, content, options, token));
             }
         }
     }
 
-    private void Begin(SendLeg leg, in Target.Recipient to, in LaneMessage message, SendOptions options, long now, CancellationToken token)
+    private void Begin(TargetCall call, in Target.Recipient to, in LaneMessage message, SendOptions options, long now, CancellationToken token)
     {
         if (to.IsPresent && lanes.Find(to) is { } peer)
         {
-            leg.Begin(peer, message, options, now);
+            call.Begin(peer, message, options, now);
         }
         else if (TrySendWithoutLane(to, message, options, token) is { } sending)
         {
-            _ = leg.FollowAsync(sending);
+            _ = call.FollowAsync(sending);
         }
         else
         {
-            Begin(leg, to, message, options, now, token); // another thread has just opened the lane
+            Begin(call, to, message, options, now, token); // another thread has just opened the lane
         }
     }
 
@@ -281,36 +249,6 @@ internal sealed class MessageSender(
             peer.TryPost(new LaneMessage(MessageMode.Reliable, type, payload, timeout), timeout);
     }
 
-    private async ValueTask<SendResult> BroadcastAsync(
-        ImmutableArray<Target.Recipient> to, int type, MessagePayload payload, SendOptions options, CancellationToken token)
-    {
-        var sending = options.Delivery == Delivery.Reliable
-            ? SendToRecipientsAsync(to.AsSpan(), type, payload, options, token)
-            : SpreadAsync(to, type, payload, options, token);
-        var result = await sending.ConfigureAwait(false);
-        var filter = ResultFilterFor(Target.All, type);
-        if (host.Hooks.Wants(typeof(BroadcastSent)))
-        {
-            var others = result.Targets.RemoveAll(each => each.Target.Id == host.Self.Id);
-            host.Hooks.Publish(new BroadcastSent(type, payload.Size, filter(others == result.Targets ? result : new(others))));
-        }
-
-        return filter(result);
-    }
-
-    /// <summary>Sends a best-effort message to all members: by gossip if it can, and otherwise to each.</summary>
-    private async ValueTask<SendResult> SpreadAsync(
-        ImmutableArray<Target.Recipient> to, int type, MessagePayload payload, SendOptions options, CancellationToken token)
-    {
-        var others = to.RemoveAll(static recipient => recipient.IsLocal);
-        var here = others.Length < to.Length ? own.Post(type, payload, options).Targets : [];
-        var there = !encoder.FormsDiffer(others.AsSpan(), payload)
-            && await bestEffort.TryBroadcastAsync(type, encoder.FormFor(others[0], payload), options, token).ConfigureAwait(false) is { } outcome
-                ? [.. others.Select(recipient => new TargetResult(recipient.Instance, outcome.Outcome, outcome.Error))]
-                : (await SendToRecipientsAsync(others.AsSpan(), type, payload, options, token).ConfigureAwait(false)).Targets;
-        return new(there.InsertRange(to.TakeWhile(static recipient => !recipient.IsLocal).Count(), here));
-    }
-
     /// <summary>Sends the parts of a payload that is too large for one frame, and then the message itself, which carries the payload's tail.</summary>
     private async ValueTask<SendResult> SendLargeAsync(
         Target.Recipient to, int type, PartList parts, MessagePayload payload, LaneMessage message, SendOptions options, CancellationToken token)
@@ -326,8 +264,9 @@ internal sealed class MessageSender(
             return failure.ToResult(to.Instance);
         }
 
-        var tail = new JointSend<SendResult>(lanes.Callers, legs: 1, Unchanged) { Kind = new(type) };
-        Begin(tail, to, message, options with { Timeout = partsResult.TimeLeft }, lanes.Now, token);
+        var tail = new FanOut<SendResult>(lanes.Callers, targets: 1, Unchanged);
+        tail.First.Kind = new(type);
+        Begin(tail.First, to, message, options with { Timeout = partsResult.TimeLeft }, lanes.Now, token);
         return await tail.WaitAsync(measurement: default, token).ConfigureAwait(false);
     }
 }

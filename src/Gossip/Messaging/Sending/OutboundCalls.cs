@@ -108,7 +108,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         messaging.ThrowIfStopping();
         _sender.ThrowIfSilosAreUnknown(target, type);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var recipients = target.IsGroup ? GroupSend.Awaited(_sender.Resolve(target, type), out _) : _sender.Resolve(target, type);
+        var recipients = target.IsGroup ? GroupRule.Awaited(_sender.Resolve(target, type), out _) : _sender.Resolve(target, type);
         var requests = recipients.Select(recipient => AskAsync(recipient, linkedSource.Token)).ToArray();
         if (requests.Length == 0)
         {
@@ -117,17 +117,17 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
 
         try
         {
-            var excused = 0;
+            var ignored = 0;
             await foreach (var completed in Task.WhenEach(requests).WithCancellation(cancellationToken).ConfigureAwait(false))
             {
                 var reply = await completed.ConfigureAwait(false);
-                var isExcused = target.IsGroup && IsForSilos(type) && IsExcused(reply.Target, reply.Error);
-                if (isExcused)
+                var isIgnored = target.IsGroup && IsForSilos(type) && IsIgnoredFailure(reply.Target, reply.Error);
+                if (isIgnored)
                 {
-                    excused++;
+                    ignored++;
                 }
 
-                if (!isExcused || excused == requests.Length) // an empty sequence would say that no silo matches
+                if (!isIgnored || ignored == requests.Length) // an empty sequence would say that no silo matches
                 {
                     yield return reply;
                 }
@@ -178,7 +178,9 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
 
     private bool IsForSilos(int type) => MessageTypeNumber.IsApplication(type) && messaging.Silos.Audience.HasSilos;
 
-    private bool IsExcused(NodeInstance target, GossipException? error) =>
+    private bool IsIgnoredFailure(NodeInstance target, GossipException? error) =>
         error is RequestRefusedException or MemberUnreachableException or RequestTimeoutException
-        && GroupSend.IsExcused(messaging.Silos.Audience.StandingOf(target), SendOutcome.Refused, (error as RequestRefusedException)?.Reason);
+        && GroupRule.IsIgnoredFailure(messaging.Silos.Audience.StandingOf(target), SendOutcome.Refused, ReasonOf(error));
+
+    private static FailureReason ReasonOf(GossipException error) => error is RequestRefusedException refused ? refused.Reason : FailureReason.Other;
 }

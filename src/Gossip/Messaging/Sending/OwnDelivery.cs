@@ -13,18 +13,18 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
 
     public SendResult ToResult(in Answer answer) => answer.ToResult(host.Self);
 
-    /// <summary>Queues a message as a leg of a call.</summary>
-    public void Begin(SendLeg leg, int type, in MessagePayload payload, SendOptions options, long now)
+    /// <summary>Queues a message as the call of a fan-out to this node.</summary>
+    public void Begin(TargetCall call, int type, in MessagePayload payload, SendOptions options, long now)
     {
         if (options.Delivery == Delivery.BestEffort)
         {
-            leg.End(Post(type, payload, options));
+            call.End(Post(type, payload, options));
             return;
         }
 
-        leg.Timeout = options.Timeout;
-        leg.Deadline = now + options.Timeout.Ticks;
-        var answers = leg.Whole.Own = new OwnLeg(leg, this, host.TimeProvider);
+        call.Timeout = options.Timeout;
+        call.Deadline = now + options.Timeout.Ticks;
+        var answers = call.Owner.Own = new OwnCall(call, this, host.TimeProvider);
         var arrival = new Arrival(MessageMode.Reliable, options.Timeout, now, answers) { MayWait = !options.IsImpatient, Hops = options.HopsOfSend() };
         if (TryEnqueue(type, payload, options.Headers, arrival) is { } refusal)
         {

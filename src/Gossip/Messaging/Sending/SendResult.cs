@@ -41,6 +41,9 @@ public readonly record struct TargetResult(NodeInstance Target, SendOutcome Outc
 {
     /// <summary>Whether the outcome is <see cref="SendOutcome.Sent"/> or <see cref="SendOutcome.Handled"/>.</summary>
     public bool Succeeded => Outcome is SendOutcome.Sent or SendOutcome.Handled;
+
+    /// <summary>It is no field, because programs create, compare and serialize results.</summary>
+    internal FailureReason Reason => FailureReasons.Read(Error);
 }
 
 /// <summary>The outcomes of a message at all its targets. Immutable, and possibly shared by messages with equal outcomes.</summary>

@@ -87,8 +87,8 @@ internal sealed class TopicRequestPath(
                     .ConfigureAwait(false);
             answer = answer switch
             {
-                { Outcome: SendOutcome.Refused, Error: TopicRequests.ClientUnreachable } => answer with { Outcome = SendOutcome.Unreachable },
-                { Outcome: SendOutcome.Refused, Error: TopicRequests.ClientLeft } => answer with { Outcome = SendOutcome.Left },
+                { Outcome: SendOutcome.Refused, Reason: FailureReason.ClientUnreachable } => answer with { Outcome = SendOutcome.Unreachable },
+                { Outcome: SendOutcome.Refused, Reason: FailureReason.ClientLeft } => answer with { Outcome = SendOutcome.Left },
                 _ => answer,
             };
             result = answer.Outcome == SendOutcome.NoHandler ? result : (target, answer);
@@ -103,7 +103,7 @@ internal sealed class TopicRequestPath(
 
     private static bool MayRepeat(in Answer answer) =>
         answer.Outcome is SendOutcome.NoHandler or SendOutcome.Unreachable or SendOutcome.Left or SendOutcome.Refused
-        && !Refusal.IsUnknownEncoding(answer.Error);
+        && answer.Reason != FailureReason.UnknownEncoding;
 
     private TimeSpan TimeLeft(long deadline) => TimeSpan.FromTicks(deadline - host.TimeProvider.GetTicks());
 }

@@ -37,7 +37,7 @@ internal static class TopicRequests
 
     /// <summary>Whether an answer shows that no handler began the request.</summary>
     public static bool IsNotBegun(in Answer answer) => answer.Outcome is SendOutcome.NoHandler or SendOutcome.Unreachable
-        || (answer.Outcome == SendOutcome.Refused && (answer.Error == ClientUnreachable || Refusal.IsBeforeHandling(answer.Error)));
+        || (answer.Outcome == SendOutcome.Refused && (answer.Reason == FailureReason.ClientUnreachable || answer.Reason.IsBeforeHandling()));
 }
 
 /// <summary>The handler of the requests to a pattern.</summary>

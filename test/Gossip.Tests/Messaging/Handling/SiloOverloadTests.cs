@@ -42,7 +42,7 @@ public sealed class SiloOverloadTests
         var results = await ReleaseAsync(Begin(Many, i => SendAsync(senders[i % 2], target, options)));
 
         Assert.Equal(refuses, results.Any(static result => !result.Succeeded));
-        Assert.All(results, static result => Assert.True(result.Succeeded || Refusal.IsBeforeHandling(result.Error), result.Error));
+        Assert.All(results, static result => Assert.True(result.Succeeded || result.Reason.IsBeforeHandling(), result.Error));
     }
 
     [Fact]

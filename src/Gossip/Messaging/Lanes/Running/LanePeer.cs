@@ -54,8 +54,8 @@ internal sealed class LanePeer : AnswerPath
     /// <inheritdoc cref="LaneEngine.HasRoomToPost"/>
     public bool HasRoomToPost => Lane.Read(static engine => engine.HasRoomToPost);
 
-    /// <summary>The latest result of a <see cref="JointSend"/> whose first lane leads to this node. The next one mostly equals it.</summary>
-    public SendResult? LastJointResult { get; set; }
+    /// <summary>The latest result of a <see cref="FanOut"/> whose first lane leads to this node. The next one mostly equals it.</summary>
+    public SendResult? LastFanOutResult { get; set; }
 
     public SendResult ToResult(in Answer answer) => answer.Outcome == SendOutcome.Handled ? _handled : answer.ToResult(Instance);
 

@@ -8,15 +8,15 @@ namespace Gossip.Tests.Messaging.Lanes;
 
 /// <summary>A reliable message to several nodes.</summary>
 [Virtual]
-public sealed class JointSendTests : IDisposable
+public sealed class FanOutTests : IDisposable
 {
     private const int Type = TestCluster.Type;
 
-    private readonly TestCluster _cluster = new() { HoldsTime = true, Meter = new Meter(nameof(JointSendTests)) };
+    private readonly TestCluster _cluster = new() { HoldsTime = true, Meter = new Meter(nameof(FanOutTests)) };
     private readonly TestNode _sender;
     private readonly TestNode[] _workers;
 
-    public JointSendTests()
+    public FanOutTests()
     {
         _sender = _cluster.Add([]);
         _workers = [_cluster.Add(["worker"]), _cluster.Add(["worker"]), _cluster.Add(["worker"])];

@@ -2,8 +2,8 @@ using Gossip.Primitives;
 
 namespace Gossip.Messaging;
 
-/// <summary>Ends the leg of a <see cref="JointSend"/> that goes to this node's own handler: with its answer, its timeout or its cancellation.</summary>
-internal sealed class OwnLeg(SendLeg leg, OwnDelivery own, TimeProvider time) : AnswerPath
+/// <summary>Ends the call of a <see cref="FanOut"/> that goes to this node's own handler: with its answer, its timeout or its cancellation.</summary>
+internal sealed class OwnCall(TargetCall call, OwnDelivery own, TimeProvider time) : AnswerPath
 {
     private ITimer? _timer;
     private bool _hasEnded;
@@ -18,7 +18,7 @@ internal sealed class OwnLeg(SendLeg leg, OwnDelivery own, TimeProvider time) : 
 
     public void Cancel(CancellationToken token) => End(result: null, new OperationCanceledException(token));
 
-    /// <summary>Called when only one leg is left. The own handler is mostly the first to end, so most calls need no timer.</summary>
+    /// <summary>Called when only one call is left. The own handler is mostly the first to end, so most sends need no timer.</summary>
     public void WatchDeadline()
     {
         if (Volatile.Read(ref _hasEnded))
@@ -26,8 +26,8 @@ internal sealed class OwnLeg(SendLeg leg, OwnDelivery own, TimeProvider time) : 
             return;
         }
 
-        var left = TimeSpan.FromTicks(Math.Max(0, leg.Deadline - time.GetTicks()));
-        var timer = time.CreateTimer(_ => End(Answer.NoneWithin(leg.Timeout)), state: null, left, Timeout.InfiniteTimeSpan);
+        var left = TimeSpan.FromTicks(Math.Max(0, call.Deadline - time.GetTicks()));
+        var timer = time.CreateTimer(_ => End(Answer.NoneWithin(call.Timeout)), state: null, left, Timeout.InfiniteTimeSpan);
         Interlocked.Exchange(ref _timer, timer); // a full fence: either End sees the timer, or this thread sees the end
         if (Volatile.Read(ref _hasEnded))
         {
@@ -40,7 +40,7 @@ internal sealed class OwnLeg(SendLeg leg, OwnDelivery own, TimeProvider time) : 
         if (!Interlocked.Exchange(ref _hasEnded, true))
         {
             Volatile.Read(ref _timer)?.Dispose();
-            leg.End(result, error);
+            call.End(result, error);
         }
     }
 }

@@ -1,0 +1,63 @@
+using Gossip.Topics;
+
+namespace Gossip.Messaging;
+
+/// <summary>The reasons for a failure on which a sender acts. The wire has only their texts.</summary>
+internal enum FailureReason
+{
+    /// <summary>No failure, or one whose text is only for people.</summary>
+    Other,
+
+    Stopping,
+
+    /// <summary>The message was addressed to another generation of its target.</summary>
+    Restarted,
+
+    /// <summary>Its timeout passed in the handler's queue.</summary>
+    Expired,
+
+    /// <summary>A limit for the application's messages was reached, at the sender or at the target.</summary>
+    Overloaded,
+
+    /// <summary>The target's queue for the library's own requests is full. It empties quickly, so a part of a large message is sent again.</summary>
+    LibraryBusy,
+
+    /// <summary>A codec or compressor is missing. A retry cannot succeed until it is added.</summary>
+    UnknownEncoding,
+
+    TooLarge,
+
+    /// <summary>The member cannot reach the client that handles a request to a topic.</summary>
+    ClientUnreachable,
+
+    /// <summary>That client has got the request, and is gone.</summary>
+    ClientLeft,
+
+    /// <inheritdoc cref="Answer.SenderForgotten"/>
+    SenderForgotten,
+}
+
+/// <summary>The only code that reads the text of a failure. Released versions write these texts, so they must not change.</summary>
+internal static class FailureReasons
+{
+    public static FailureReason Read(string? text) => text switch
+    {
+        null => FailureReason.Other,
+        Refusal.Stopping => FailureReason.Stopping,
+        Refusal.WrongGeneration => FailureReason.Restarted,
+        Refusal.Expired => FailureReason.Expired,
+        Refusal.Overloaded => FailureReason.LibraryBusy,
+        Refusal.SenderForgotten => FailureReason.SenderForgotten,
+        TopicRequests.ClientUnreachable => FailureReason.ClientUnreachable,
+        TopicRequests.ClientLeft => FailureReason.ClientLeft,
+        _ when text.StartsWith(Refusal.Overloaded, StringComparison.Ordinal) => FailureReason.Overloaded,
+        _ when text.StartsWith(Refusal.UnknownCodecPrefix, StringComparison.Ordinal) => FailureReason.UnknownEncoding,
+        _ when text.StartsWith(Refusal.UnknownCompressionPrefix, StringComparison.Ordinal) => FailureReason.UnknownEncoding,
+        _ when text.StartsWith(Refusal.TooLargePrefix, StringComparison.Ordinal) => FailureReason.TooLarge,
+        _ => FailureReason.Other,
+    };
+
+    /// <summary>Whether a refusal shows that no handler began. Not every one does: older versions refuse replies, and a node's own options can.</summary>
+    public static bool IsBeforeHandling(this FailureReason reason) =>
+        reason is FailureReason.Stopping or FailureReason.Restarted or FailureReason.Expired or FailureReason.Overloaded or FailureReason.LibraryBusy;
+}

@@ -1,0 +1,86 @@
+using System.Collections.Immutable;
+using Gossip.Runtime;
+using Gossip.Silos;
+
+namespace Gossip.Messaging;
+
+/// <summary>Sends a checked message to a target that selects members, such as a tag. It applies the <see cref="GroupRule"/> before and after.</summary>
+internal sealed class GroupSender(INodeContext host, SiloRoster silos, MessageSender sender, BestEffortSender bestEffort, OwnDelivery own)
+{
+    private Func<SendResult, SendResult> FailureFilter => field ??= WithoutIgnoredFailures;
+
+    public ValueTask<SendResult> SendAsync(
+        Target target, int type, in MessagePayload payload, SendOptions options, ref CallMeasurement measurement, CancellationToken cancellationToken)
+    {
+        var recipients = sender.Resolve(target, type);
+        if (target.IsGroup && options.Delivery == Delivery.Reliable)
+        {
+            recipients = GroupRule.Awaited(recipients, out var notAwaited);
+            SendWithoutWaiting(notAwaited, type, payload, options);
+        }
+
+        if (recipients.IsEmpty)
+        {
+            return new(sender.SkipsSender(target, type) ? SendResult.WithoutSender : SendResult.Empty);
+        }
+
+        return target.IsAll && recipients is not [{ IsLocal: true }]
+            ? BroadcastAsync(recipients, type, payload, options, cancellationToken)
+            : sender.SendToRecipientsAsync(recipients.AsSpan(), type, payload, options, FilterFor(target, type), ref measurement, cancellationToken);
+    }
+
+    private void SendWithoutWaiting(ImmutableArray<Target.Recipient> recipients, int type, in MessagePayload payload, SendOptions options)
+    {
+        foreach (var recipient in recipients)
+        {
+            _ = sender.SendAsync(recipient.ToTarget(), type, payload.Copy(), GroupRule.ForNotAwaited(options), CancellationToken.None).AsTask();
+        }
+    }
+
+    private Func<SendResult, SendResult> FilterFor(Target target, int type) =>
+        target.IsGroup && MessageTypeNumber.IsApplication(type) ? FailureFilter : MessageSender.Unchanged;
+
+    private SendResult WithoutIgnoredFailures(SendResult result)
+    {
+        if (result.Succeeded)
+        {
+            return result;
+        }
+
+        var audience = silos.Audience;
+        var counted = GroupRule.WithoutIgnoredFailures(result, audience);
+        HandledRule.NoteView(counted, audience.View);
+        return counted;
+    }
+
+    private async ValueTask<SendResult> BroadcastAsync(
+        ImmutableArray<Target.Recipient> to, int type, MessagePayload payload, SendOptions options, CancellationToken token)
+    {
+        var sending = options.Delivery == Delivery.Reliable
+            ? sender.SendToRecipientsAsync(to.AsSpan(), type, payload, options, token)
+            : SpreadAsync(to, type, payload, options, token);
+        var result = await sending.ConfigureAwait(false);
+        var filter = FilterFor(Target.All, type);
+        if (host.Hooks.Wants(typeof(BroadcastSent)))
+        {
+            var others = result.Targets.RemoveAll(each => each.Target.Id == host.Self.Id);
+            host.Hooks.Publish(new BroadcastSent(type, payload.Size, filter(others == result.Targets ? result : new(others))));
+        }
+
+        return filter(result);
+    }
+
+    /// <summary>Sends a best-effort message to all members: by gossip if it can, and otherwise to each.</summary>
+    private async ValueTask<SendResult> SpreadAsync(
+        ImmutableArray<Target.Recipient> to, int type, MessagePayload payload, SendOptions options, CancellationToken token)
+    {
+        var encoder = sender.Encoder;
+        var others = to.RemoveAll(static recipient => recipient.IsLocal);
+        var here = others.Length < to.Length ? own.Post(type, payload, options).Targets : [];
+        var there = !encoder.FormsDiffer(others.AsSpan(), payload)
+            && await bestEffort.TryBroadcastAsync(type, encoder.FormFor(others[0], payload), options, token).ConfigureAwait(false) is { } outcome
+                ? [.. others.Select(recipient => new TargetResult(recipient.Instance, outcome.Outcome, outcome.Error))]
+                : (await sender.SendToRecipientsAsync(others.AsSpan(), type, payload, options, token).ConfigureAwait(false)).Targets;
+        return new(there.InsertRange(to.TakeWhile(static recipient => !recipient.IsLocal).Count(), here));
+    }
+}
