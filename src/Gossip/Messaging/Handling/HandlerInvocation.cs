@@ -63,7 +63,7 @@ internal sealed class HandlerInvocation(
             var token = arrival.Cancellation?.Token ?? stopped.Token;
             var measurement = series?.Begin(context.Size, now) ?? default;
             var margin = message.Handler.Margin is { } used && TimeMargin.HasWaited(arrival, now) ? used : null;
-            var marginAtStart = margin?.Ticks ?? 0;
+            var marginAtStart = margin?.For(arrival) ?? 0;
             var running = (IsObserved || MayContinueTrace(context)) && context.Type >= MessageTypeNumber.FirstLibrary
                 ? new ValueTask(RunObservedAsync(message, measurement, token))
                 : FinishOrAwait(message, Invoke(message.Handler.Run, context, token), measurement, token);

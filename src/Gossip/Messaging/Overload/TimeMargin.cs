@@ -9,24 +9,23 @@ namespace Gossip.Messaging;
 /// </remarks>
 internal sealed class TimeMargin
 {
-    /// <summary>
-    /// The share of a timeout that is for the ways of a message and its answer. It is also the first margin, and the shortest wait that counts.
-    /// </summary>
+    /// <summary>The share of a timeout for the ways of a message and its answer. It is also the first margin, and the shortest wait that counts.</summary>
     private const double Step = 0.02;
 
     /// <summary>Messages that have only just arrived must still be begun.</summary>
     private const double LargestShare = 0.9;
 
-    private long _ticks;
+    private volatile Size? _size;
 
-    public long Ticks => Volatile.Read(ref _ticks);
-
-    /// <summary>Only such a message can be refused, or make the margin grow. A best-effort message has no timeout.</summary>
+    /// <summary>Only such a message can make the margin grow. A best-effort message has no timeout.</summary>
     public static bool HasWaited(in Arrival arrival, long now) => arrival.Answers is not null && now - arrival.Arrived > StepOf(arrival);
+
+    /// <summary>Gets the margin of a message in ticks. Late calls with one timeout must not take most of a much shorter or much longer one.</summary>
+    public long For(in Arrival arrival) => _size is { } size ? Math.Min(size.Ticks, (long)Math.Round(arrival.Timeout.Ticks * size.Share)) : 0;
 
     public bool Refuses(in Arrival arrival, long now)
     {
-        var margin = Math.Min(Ticks, (long)(arrival.Timeout.Ticks * LargestShare));
+        var margin = For(arrival);
         return margin > 0 && arrival.Answers is not null && arrival.Deadline - now < margin + StepOf(arrival);
     }
 
@@ -42,20 +41,17 @@ internal sealed class TimeMargin
         var isDueToWaiting = now - began < arrival.Timeout.Ticks;
         if (isTooLate && isDueToWaiting)
         {
-            RaiseTo(Math.Min((2 * marginAtStart) + StepOf(arrival), arrival.Timeout.Ticks));
+            var ticks = (2 * marginAtStart) + StepOf(arrival);
+            var share = Math.Min((double)ticks / arrival.Timeout.Ticks, LargestShare);
+            var before = _size; // if another thread's growth is lost, the next late call repeats it
+            _size = new Size(Math.Max(ticks, before?.Ticks ?? 0), Math.Max(share, before?.Share ?? 0));
         }
     }
 
-    public void OnNothingWaits() => Volatile.Write(ref _ticks, 0);
+    public void OnNothingWaits() => _size = null;
 
     private static long StepOf(in Arrival arrival) => (long)(arrival.Timeout.Ticks * Step);
 
-    private void RaiseTo(long ticks)
-    {
-        var seen = Ticks;
-        while (seen < ticks && Interlocked.CompareExchange(ref _ticks, ticks, seen) != seen)
-        {
-            seen = Ticks;
-        }
-    }
+    /// <summary>The margin as a time, and as a share of the timeout. The smaller one holds.</summary>
+    private sealed record Size(long Ticks, double Share);
 }

@@ -37,7 +37,7 @@ public sealed class TimeMarginTests
             _margin.OnEnded(Message, Ticks(90), marginAtStart: 0, Ticks(130));
         }
 
-        Assert.Equal(Ticks(2), _margin.Ticks);
+        Assert.Equal(Ticks(2), _margin.For(Message));
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class TimeMarginTests
     {
         var margins = Enumerable.Range(0, 7).Select(_ => End(began: 50, ended: 101) / TimeSpan.TicksPerSecond);
 
-        Assert.Equal([2, 6, 14, 30, 62, 100, 100], margins);
+        Assert.Equal([2, 6, 14, 30, 62, 90, 90], margins);
         Assert.False(Refuses(at: 7.9));
         Assert.True(Refuses(at: 8.1));
     }
@@ -57,6 +57,16 @@ public sealed class TimeMarginTests
 
         Assert.Equal(Ticks(2), End(began: 96, ended: 97.9));
         Assert.Equal(Ticks(6), End(began: 96, ended: 99));
+    }
+
+    [Fact]
+    public void Margin_takes_no_larger_share_of_a_short_timeout_and_no_more_time_of_a_long_one()
+    {
+        End(began: 90, ended: 101);
+        End(began: 90, ended: 101);
+
+        Assert.Equal(Ticks(0.6), _margin.For(Message with { Timeout = TimeSpan.FromSeconds(10) }));
+        Assert.Equal(Ticks(6), _margin.For(Message with { Timeout = TimeSpan.FromSeconds(1000) }));
     }
 
     [Fact]
@@ -83,7 +93,7 @@ public sealed class TimeMarginTests
 
     private long End(double began, double ended)
     {
-        _margin.OnEnded(Message, Ticks(began), _margin.Ticks, Ticks(ended));
-        return _margin.Ticks;
+        _margin.OnEnded(Message, Ticks(began), _margin.For(Message), Ticks(ended));
+        return _margin.For(Message);
     }
 }
