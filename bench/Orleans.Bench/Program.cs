@@ -28,6 +28,8 @@ switch (args)
         return await new Rows(count, ended.Token).MeasureAsync(rows is [] ? Rows.Names : rows);
     case ["messages", var rounds] when IsCount(rounds, out var count):
         return await MessageRows.MeasureAsync(count, ended.Token);
+    case ["sizes", var rounds] when IsCount(rounds, out var count):
+        return await MessageRows.MeasureSizesAsync(count, ended.Token);
     case ["calls"]:
         return await GrainCalls.MeasureAsync(DefaultCallRuns, ended.Token);
     case ["calls", var runs] when IsCount(runs, out var count):
@@ -57,6 +59,7 @@ switch (args)
             compare RUNS [kill] [host] [tuned] [beside-kill] [beside-host] [beside-tuned] [start]
                              failures and starts beside Redis clustering; needs root
             messages ROUNDS  a message to five silos beside a grain service, in several shapes; needs root
+            sizes ROUNDS     large messages to three silos beside a grain service; needs root
             waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service
             overload         successes and heaps at one, two and ten times a handler's capacity, beside a grain service
             rollout [ROUNDS [default] [migrating] [distributed]]

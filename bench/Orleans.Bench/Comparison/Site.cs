@@ -60,12 +60,14 @@ internal sealed class Site(SeverableNetwork network) : IAsyncDisposable
         string Move(string address, int index) => address.Replace("127.0.0.1", HostOf(index).Address, StringComparison.Ordinal);
     }
 
-    /// <summary>Counts the packets between the silos on the first silo's host, including TCP's own acknowledgements.</summary>
-    public long CountPackets()
+    /// <summary>Counts the traffic between the silos on the first silo's host, including TCP's own acknowledgements.</summary>
+    public (long Packets, long Bytes) CountTraffic()
     {
+        const int BytesColumn = 1;
         const int PacketsColumn = 2;
         var devices = File.ReadLines($"/proc/{Silos[0].ProcessId}/net/dev").Select(static line => line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries));
-        return long.Parse(devices.First(static columns => columns[0] == "lo")[PacketsColumn], CultureInfo.InvariantCulture);
+        var loopback = devices.First(static columns => columns[0] == "lo");
+        return (long.Parse(loopback[PacketsColumn], CultureInfo.InvariantCulture), long.Parse(loopback[BytesColumn], CultureInfo.InvariantCulture));
     }
 
     public async Task CutAsync() => _ = await network.CutAsync() ? true : throw new InvalidOperationException("The network could not be cut.");

@@ -20,8 +20,7 @@ internal sealed class MessageRows(Site site, int rounds, CancellationToken cance
 
     public static async Task<int> MeasureAsync(int rounds, CancellationToken cancellationToken)
     {
-        Console.WriteLine("| A message to five silos | here, 1/s | peer, 1/s | ratio (middle half) | packets a call | µs of processor time a call |");
-        Console.WriteLine("|---|---:|---:|---:|---:|---:|");
+        PrintHead("A message to five silos");
         await using (var secured = await Site.CreateAsync())
         {
             secured.Certificate = SiloTls.CreateCertificate();
@@ -35,6 +34,20 @@ internal sealed class MessageRows(Site site, int rounds, CancellationToken cance
         return 0;
     }
 
+    public static async Task<int> MeasureSizesAsync(int rounds, CancellationToken cancellationToken)
+    {
+        PrintHead("A message to three silos, 8 at a time");
+        await using var site = await Site.CreateAsync();
+        await new MessageRows(site, rounds, cancellationToken).CompareAsync(Shape.Sizes, Shape.SilosForSizes);
+        return 0;
+    }
+
+    private static void PrintHead(string title)
+    {
+        Console.WriteLine($"| {title} | here, 1/s | peer, 1/s | ratio (middle half) | packets a call | µs of processor time a call | KB a call |");
+        Console.WriteLine("|---|---:|---:|---:|---:|---:|---:|");
+    }
+
     private static void Print(Shape shape, IEnumerable<Sample> samples)
     {
         var ours = samples.Where(static sample => sample.Side == Side.Gossip).ToList();
@@ -45,15 +58,16 @@ internal sealed class MessageRows(Site site, int rounds, CancellationToken cance
             $"| {shape.Name} | {Median(ours, static s => s.Rate):0} | {Median(theirs, static s => s.Rate):0} "
             + $"| {Deaths.Median(ratios):0.00} ({ratios[ratios.Count / 4]:0.00} to {ratios[ratios.Count * 3 / 4]:0.00}) "
             + $"| {Median(ours, static s => s.Packets):0.00} and {Median(theirs, static s => s.Packets):0.00} "
-            + $"| {Median(ours, static s => s.Microseconds):0} and {Median(theirs, static s => s.Microseconds):0} |"));
+            + $"| {Median(ours, static s => s.Microseconds):0} and {Median(theirs, static s => s.Microseconds):0} "
+            + $"| {Median(ours, static s => s.Kilobytes):0.0} and {Median(theirs, static s => s.Kilobytes):0.0} |"));
 
         static double Median(List<Sample> side, Converter<Sample, double> read) => Deaths.Median(side.ConvertAll(read));
     }
 
-    private async Task CompareAsync(Shape[] shapes)
+    private async Task CompareAsync(Shape[] shapes, int silos = Shape.Silos)
     {
-        await site.StartAsync(Shape.Silos, usesRedis: false, remote: -1, cancellationToken);
-        await Compiler.WarmUpAsync("a message to five silos", () => SumAsync(Verb.Compiled), () => PlayEachAsync(shapes, WarmUpTime));
+        await site.StartAsync(silos, usesRedis: false, remote: -1, cancellationToken);
+        await Compiler.WarmUpAsync($"a message to {silos} silos", () => SumAsync(Verb.Compiled), () => PlayEachAsync(shapes, WarmUpTime));
         List<Sample> samples = [];
         for (var round = 0; round < rounds; round++)
         {
@@ -103,18 +117,18 @@ internal sealed class MessageRows(Site site, int rounds, CancellationToken cance
     {
         var round = JsonSerializer.Serialize(new Round(side, shape, time));
         var microsecondsBefore = await SumAsync(Verb.ProcessorTime);
-        var packetsBefore = site.CountPackets();
+        var before = site.CountTraffic();
         var clock = Stopwatch.StartNew();
         var counts = await Task.WhenAll(site.Silos.Take(shape.SendingSilos).Select(silo => silo.AskAsync<double>(Verb.Send, cancellationToken, round)));
         var seconds = clock.Elapsed.TotalSeconds;
-        var packets = site.CountPackets() - packetsBefore;
+        var after = site.CountTraffic();
         var microseconds = await SumAsync(Verb.ProcessorTime) - microsecondsBefore;
         var calls = counts.Sum();
-        return new Sample(side, shape, calls / seconds, packets / calls, microseconds / calls);
+        return new Sample(side, shape, calls / seconds, (after.Packets - before.Packets) / calls, microseconds / calls, (after.Bytes - before.Bytes) / calls / 1024);
     }
 
     private async Task<double> SumAsync(string verb) => (await Task.WhenAll(site.Silos.Select(silo => silo.AskAsync<double>(verb, cancellationToken)))).Sum();
 
     /// <summary>One round: its calls a second, and what all silos together spend on each call.</summary>
-    private sealed record Sample(Side Side, Shape Shape, double Rate, double Packets, double Microseconds);
+    private sealed record Sample(Side Side, Shape Shape, double Rate, double Packets, double Microseconds, double Kilobytes);
 }

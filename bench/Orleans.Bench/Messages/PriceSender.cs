@@ -87,6 +87,7 @@ internal sealed class PriceSender(IGossipMessaging messaging, IClusterMembership
     {
         Work.List => messaging.SendAsync(Target.Silos(Tag), Prices),
         Work.GrainCall => messaging.SendAsync(Target.Silos(Tag), Note),
+        _ when Documents.Find(work) is { } document => messaging.SendAsync(Target.Silos(Tag), document),
         _ => messaging.SendAsync(Target.Silos(Tag), Price),
     };
 
@@ -94,8 +95,11 @@ internal sealed class PriceSender(IGossipMessaging messaging, IClusterMembership
     {
         Work.List => Array.ConvertAll(Services, static service => service.HandleAsync(Prices).AsTask()),
         Work.GrainCall => Array.ConvertAll(Services, static service => service.HandleAsync(Note).AsTask()),
+        _ when Documents.Find(work) is { } document => CallEach(document),
         _ => Array.ConvertAll(Services, static service => service.HandleAsync(Price).AsTask()),
     });
+
+    private Task[] CallEach(Document document) => Array.ConvertAll(Services, service => service.HandleAsync(document).AsTask());
 
     private void Check(SendResult result)
     {

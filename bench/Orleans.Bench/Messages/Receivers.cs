@@ -17,6 +17,9 @@ public interface IPriceService : IGrainService
     /// <summary>Does nothing.</summary>
     ValueTask HandleAsync(PriceList message);
 
+    /// <summary>Does nothing.</summary>
+    ValueTask HandleAsync(Document message);
+
     /// <summary>Awaits a grain.</summary>
     ValueTask HandleAsync(PriceToNote message);
 
@@ -48,6 +51,8 @@ internal sealed class PriceService(GrainId id, Silo silo, ILoggerFactory loggers
 
     public ValueTask HandleAsync(PriceList message) => default;
 
+    public ValueTask HandleAsync(Document message) => default;
+
     public async ValueTask HandleAsync(PriceToNote message) => await grains.GetGrain<IPriceBook>(local.Name).NoteAsync(message.Product, message.Price);
 
     public ValueTask HandleAsync(PriceToStore message) => SlowDatabase.WriteAsync();
@@ -64,8 +69,11 @@ internal sealed class PriceServices(IServiceProvider services) : GrainServiceCli
     public IPriceService Of(SiloAddress silo) => GetGrainService(silo);
 }
 
-internal sealed class PriceHandler : IMessageHandler<PriceChanged>, IMessageHandler<PriceList>, IMessageHandler<PriceToStore>, IMessageHandler<Block>
+internal sealed class PriceHandler
+    : IMessageHandler<PriceChanged>, IMessageHandler<PriceList>, IMessageHandler<Document>, IMessageHandler<PriceToStore>, IMessageHandler<Block>
 {
+    public ValueTask HandleAsync(Document message, MessageContext context, CancellationToken cancellationToken) => default;
+
     public ValueTask HandleAsync(PriceChanged message, MessageContext context, CancellationToken cancellationToken) => default;
 
     public ValueTask HandleAsync(PriceList message, MessageContext context, CancellationToken cancellationToken) => default;

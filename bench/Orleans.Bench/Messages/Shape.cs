@@ -24,6 +24,21 @@ public enum Work
 
     /// <summary>Blocks its thread for a millisecond, and sends a record. The cores are mostly idle, so a thread that spins shows in the processor time.</summary>
     SleepAndRecord,
+
+    /// <summary>Sends a <see cref="Document"/> with a text of 4 KB. All later kinds send documents too.</summary>
+    Text,
+
+    /// <summary>Sends 100 records.</summary>
+    HundredRecords,
+
+    /// <summary>Sends 2000 records.</summary>
+    ThousandsOfRecords,
+
+    /// <summary>Sends 64 KB of random bytes.</summary>
+    Kilobytes,
+
+    /// <summary>Sends 1 MB of random bytes.</summary>
+    Megabyte,
 }
 
 /// <summary>One row of the comparison.</summary>
@@ -34,6 +49,7 @@ public enum Work
 internal sealed record Shape(string Name, int AtATime, Work Work = Work.Record, int SendingSilos = 1)
 {
     public const int Silos = 5;
+    public const int SilosForSizes = 3;
 
     public static Shape Many { get; } = new("64 at a time", 64);
 
@@ -48,6 +64,15 @@ internal sealed record Shape(string Name, int AtATime, Work Work = Work.Record, 
         new("a list of 30 records", 64, Work.List),
         Single,
         new("8 senders that block for 1 ms", 8, Work.SleepAndRecord),
+    ];
+
+    public static Shape[] Sizes { get; } =
+    [
+        new("a text of 4 KB", 8, Work.Text),
+        new("100 records", 8, Work.HundredRecords),
+        new("2000 records", 8, Work.ThousandsOfRecords),
+        new("64 KB of bytes", 8, Work.Kilobytes),
+        new("1 MB of bytes", 8, Work.Megabyte),
     ];
 
     public static Shape[] BesideTls { get; } = [Many with { Name = "64 at a time, beside TLS" }, Single with { Name = "one at a time, beside TLS" }];

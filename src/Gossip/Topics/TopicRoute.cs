@@ -83,8 +83,10 @@ internal sealed class TopicRoute
         return result.Outcome == SendOutcome.NoHandler ? standing.IsSilo : GroupRule.IsIgnoredFailure(standing, result.Outcome, result.Reason);
     }
 
-    private PublishResult Convert(SendResult sent) =>
-        new([.. sent.Targets.RemoveAll(IsIgnoredFailure).Select(static result => new PublishedTarget(result.Target, QueueGroup: null, result.Outcome, result.Error))]);
+    private PublishResult Convert(SendResult sent) => new(
+    [
+        .. sent.Targets.RemoveAll(IsIgnoredFailure).Select(static each => new PublishedTarget(each.Target, QueueGroup: null, each.Outcome, each.Error)),
+    ]);
 }
 
 /// <summary>The nodes of a queue group, which take turns. Cordoned silos come after the others. Last are suspects, and silos that start or stop.</summary>

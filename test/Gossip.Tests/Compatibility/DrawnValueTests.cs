@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Text;
 using System.Text.Json;
 using Gossip.SiloProgram.Values;
 using Samples;
@@ -21,7 +20,6 @@ public sealed class DrawnValueTests : IDisposable
     private const string OfTodayHalfFull = "today, half full";
     private const string OfTodayWhole = "today, half full, with StoreWholeValues";
 
-    /// <summary>The values of more seeds could fill a tenth of the store, which must count as empty.</summary>
     private const int Seeds = 300;
 
     private static readonly int FirstSeed = int.Parse(Environment.GetEnvironmentVariable("GOSSIP_FIRST_SEED") ?? "1", CultureInfo.InvariantCulture);
@@ -57,7 +55,7 @@ public sealed class DrawnValueTests : IDisposable
         List<string> faults = [];
         foreach (var (reader, readings, expected) in new[] { ("0.5", by05, control), ("0.6", by06, control), ("today", byToday, drawn) })
         {
-            foreach (var shelf in new[] { Of05, OfToday, OfTodayWhole })
+            foreach (var shelf in new[] { Of05, OfTodayWhole })
             {
                 faults.AddRange(Compare(reader, readings[shelf], expected));
             }
@@ -66,9 +64,13 @@ public sealed class DrawnValueTests : IDisposable
             faults.AddRange(Compare(reader, readings[Of06Again], Returned(by06[Of06]), mayMendFailure: true));
         }
 
-        faults.AddRange(Compare("today", byToday[OfTodayHalfFull], drawn));
-        faults.AddRange(Compare("0.6", by06[OfTodayHalfFull], control));
-        faults.AddRange(Compare("0.5", by05[OfTodayHalfFull], by05[OfTodayHalfFull].Zip(control, by05[Of06HalfFull]).Select(ExpectedWithoutRoom)));
+        foreach (var (shelf, sameOf06) in new[] { (OfToday, Of06), (OfTodayHalfFull, Of06HalfFull) })
+        {
+            faults.AddRange(Compare("today", byToday[shelf], drawn));
+            faults.AddRange(Compare("0.6", by06[shelf], control));
+            faults.AddRange(Compare("0.5", by05[shelf], by05[shelf].Zip(control, by05[sameOf06]).Select(ExpectedWithoutSetting)));
+        }
+
         faults.AddRange(Compare("today", byToday[Of06], Returned(by06[Of06]), mayMendFailure: true));
         faults.AddRange(Compare("today", byToday[Of06HalfFull], Returned(by06[Of06HalfFull]), mayMendFailure: true));
         Assert.True(faults.Count == 0, $"{faults.Count} readings differ. GOSSIP_FIRST_SEED chooses the seeds.\n{string.Join('\n', faults.Take(30))}");
@@ -76,12 +78,9 @@ public sealed class DrawnValueTests : IDisposable
 
     private static IEnumerable<string> Returned(IEnumerable<ValueReading> readings) => readings.Select(static each => each.Returned);
 
-    /// <summary>Without the setting, a half-full store keeps a long text once. Only such a value may be read by 0.5 as if 0.6 had stored it.</summary>
-    private static string ExpectedWithoutRoom((ValueReading Reading, string Control, ValueReading Of06) seed)
-    {
-        var hasLongText = seed.Reading.Drawn.Split('(', ')').Where(static text => text.Length >= 40).Sum(Encoding.UTF8.GetByteCount) >= 256;
-        return hasLongText && seed.Reading.Returned != seed.Control ? seed.Of06.Returned : seed.Control;
-    }
+    /// <summary>Without the setting, nothing is kept for 0.5. It must still read a value as well as if 0.6 had stored it.</summary>
+    private static string ExpectedWithoutSetting((ValueReading Reading, string Control, ValueReading Of06) seed) =>
+        seed.Reading.Returned == seed.Control ? seed.Control : seed.Of06.Returned;
 
     private static IEnumerable<string> Compare(string reader, IEnumerable<ValueReading> readings, IEnumerable<string> expected, bool mayMendFailure = false)
     {

@@ -102,7 +102,6 @@ public sealed class StoredValueTests
         var small = new Carrying<Dictionary<int, int>>(new() { [1] = 7 });
         var needed = new Timed<string>(LongText, Local);
         Assert.NotNull(Read<MessagePayload>(Store(small)).Bundle);
-        Assert.Equal(ValueForm.Whole, Read<MessagePayload>(Store(needed)).Bundle!.Layout); // as version 0.5 reads it
 
         _facts = new(StoreFill.High);
 
@@ -115,30 +114,50 @@ public sealed class StoredValueTests
     [Fact]
     public void Forms_follow_the_table_of_the_manual()
     {
-        Assert.Equal("CommonOnly CommonOnly CommonOnly CommonOnly", FormsOf(new HashSet<Guid> { Guid.Empty }));
-        Assert.Equal("CommonOnly CommonOnly CommonOnly CommonOnly", FormsOf(new Carrying<Secret>(new("open-sesame"))));
-        Assert.Equal("OrleansFirst OrleansFirst OrleansFirst OrleansFirst", FormsOf(new Carrying<object>(7)));
-        Assert.Equal("Whole Whole Whole OrleansFirst", FormsOf(new Noted<object>(7)));
-        Assert.Equal("Whole OrleansFirst OrleansFirst OrleansFirst", FormsOf(new Noted<object[]>([7, LongText])));
-        Assert.Equal("Whole Whole Whole Whole", FormsOf(new Timed<string>("tea", Local)));
-        Assert.Equal("Whole Whole Shared Shared", FormsOf(new Timed<string>(LongText, Local)));
-        Assert.Equal("Whole Whole Whole CommonOnly", FormsOf(new Noted<string>("tea")));
-        Assert.Equal("Whole Shared Shared CommonOnly", FormsOf(new Noted<string>(LongText[..400])));
-        Assert.Equal("Whole Shared Shared Shared", FormsOf(new Noted<string>(LongText)));
-        Assert.Equal("Whole Whole Whole CommonOnly", FormsOf(new Carrying<HashSet<Guid>>([])));
-        Assert.Equal("Whole Shared Shared Shared", FormsOf(new Carrying<Dictionary<DayOfWeek, string>>(new() { [DayOfWeek.Friday] = LongText })));
-        Assert.Equal("Whole Whole CommonOnly CommonOnly", FormsOf(new Carrying<Dictionary<string, int>>(new() { ["tea"] = 7 })));
-        Assert.Equal("Shared Shared Shared Shared", FormsOf(new Carrying<string>(LongText)));
+        Assert.Equal("CommonOnly CommonOnly CommonOnly", FormsOf(new HashSet<Guid> { Guid.Empty }));
+        Assert.Equal("CommonOnly CommonOnly CommonOnly", FormsOf(new Carrying<Secret>(new("open-sesame"))));
+        Assert.Equal("OrleansFirst OrleansFirst OrleansFirst", FormsOf(new Carrying<object>(7)));
+        Assert.Equal("OrleansFirst OrleansFirst OrleansFirst", FormsOf(new Noted<object>(7)));
+        Assert.Equal("OrleansFirst OrleansFirst OrleansFirst", FormsOf(new Noted<object[]>([7, LongText])));
+        Assert.Equal("Whole Whole Whole", FormsOf(new Timed<string>("tea", Local)));
+        Assert.Equal("Shared Shared Shared", FormsOf(new Timed<string>(LongText, Local)));
+        Assert.Equal("Whole Whole CommonOnly", FormsOf(new Noted<string>("tea")));
+        Assert.Equal("Shared Shared CommonOnly", FormsOf(new Noted<string>(LongText[..400])));
+        Assert.Equal("Shared Shared Shared", FormsOf(new Noted<string>(LongText)));
+        Assert.Equal("Whole CommonOnly CommonOnly", FormsOf(new Carrying<HashSet<Guid>>([])));
+        Assert.Equal("Shared Shared Shared", FormsOf(new Carrying<Dictionary<DayOfWeek, string>>(new() { [DayOfWeek.Friday] = LongText })));
+        Assert.Equal("Whole CommonOnly CommonOnly", FormsOf(new Carrying<Dictionary<string, int>>(new() { ["tea"] = 7 })));
+        Assert.Equal("Shared Shared Shared", FormsOf(new Carrying<string>(LongText)));
+    }
+
+    [Fact]
+    public void Mark_for_one_form_changes_no_stored_value() => Assert.Equal(new Marked(7), _plain.Decode<Marked>(Store(new Marked(7))));
+
+    [Fact]
+    public void Marked_type_is_sent_in_the_form_of_Orleans_alone()
+    {
+        var marked = new Marked(7);
+        var derived = new MarkedNote(LongText);
+
+        Assert.Equal((PayloadKind.Orleans, true), (_silo.Encode(marked).Payload.Kind, _silo.Encode(marked).Payload.Bundle is null));
+        Assert.Equal(marked, _silo.Decode<Marked>(_silo.Encode(marked).Payload));
+        Assert.Throws<PayloadException>(() => _plain.Decode<Marked>(_silo.Encode(marked).Payload));
+        Assert.Equal(marked, _silo.Decode<Marked>(_plain.Encode(marked).Payload));
+        foreach (var payload in new[] { _silo.Encode(derived).Payload, _silo.Encode<UnmarkedBase>(derived).Payload })
+        {
+            Assert.InRange(payload.Bundle!.Size, LongText.Length, LongText.Length + 300);
+            Assert.Equal(derived, _silo.Decode<UnmarkedBase>(payload));
+        }
     }
 
     [Fact]
     public void Running_older_nodes_get_their_layout_however_full_the_store_is()
     {
-        Assert.Equal("Whole Whole Whole Whole", FormsOf(new Noted<string>(LongText), StoreReaders.NeedWhole));
-        Assert.Equal("Whole Whole Whole Whole", FormsOf(new Carrying<HashSet<int>>([7]), StoreReaders.NeedWhole));
-        Assert.Equal("Whole Whole Whole Whole", FormsOf(new Carrying<object>(7), StoreReaders.NeedWhole));
-        Assert.Equal("Whole Whole Shared Shared", FormsOf(new Carrying<string>(LongText), StoreReaders.NeedWhole));
-        Assert.Equal("OrleansFirst OrleansFirst OrleansFirst OrleansFirst", FormsOf(new Noted<object>(7), StoreReaders.NeedOrleansFirst));
+        Assert.Equal("Whole Whole Whole", FormsOf(new Noted<string>(LongText), StoreReaders.NeedWhole));
+        Assert.Equal("Whole Whole Whole", FormsOf(new Carrying<HashSet<int>>([7]), StoreReaders.NeedWhole));
+        Assert.Equal("Whole Whole Whole", FormsOf(new Carrying<object>(7), StoreReaders.NeedWhole));
+        Assert.Equal("Whole Shared Shared", FormsOf(new Carrying<string>(LongText), StoreReaders.NeedWhole));
+        Assert.Equal("OrleansFirst OrleansFirst OrleansFirst", FormsOf(new Noted<object>(7), StoreReaders.NeedOrleansFirst));
     }
 
     [Fact]
@@ -156,8 +175,7 @@ public sealed class StoredValueTests
 
     [Theory]
     [InlineData(0, 9, (int)StoreFill.Low)]
-    [InlineData(0, 10, (int)StoreFill.Tenth)]
-    [InlineData(49, 40, (int)StoreFill.Tenth)]
+    [InlineData(49, 40, (int)StoreFill.Low)]
     [InlineData(50, 24, (int)StoreFill.Half)]
     [InlineData(50, 25, (int)StoreFill.High)]
     [InlineData(75, 0, (int)StoreFill.High)]
@@ -295,3 +313,14 @@ public sealed class StoredValueTests
         public override void Write(Utf8JsonWriter writer, Secret value, JsonSerializerOptions options) => writer.WriteStringValue(string.Concat(value.Text.Reverse()));
     }
 }
+
+[GenerateSerializer]
+[OrleansFormOnly]
+public sealed record Marked(int Number);
+
+[GenerateSerializer]
+public record UnmarkedBase;
+
+[GenerateSerializer]
+[OrleansFormOnly]
+public sealed record MarkedNote(string Text) : UnmarkedBase;

@@ -8,7 +8,6 @@ namespace Gossip.Coordination;
 /// <summary>Gathers the <see cref="StoreFacts"/>. Thread-safe.</summary>
 internal sealed class StoreSurvey(INodeContext node, SiloRoster silos, Func<StoreUsage?> readUsage, bool storesWholeValues)
 {
-    private const int TenthPercent = 10;
     private const int HalfPercent = 50;
     private const int HighPercent = 75;
 
@@ -17,9 +16,6 @@ internal sealed class StoreSurvey(INodeContext node, SiloRoster silos, Func<Stor
 
     /// <summary>A survey looks at all members, which is too slow for each write.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>A node learns the usage only after its first call to the store.</summary>
-    private static readonly StoreShare Unknown = new("application", Size: 0, GossipStore.MaxSize);
 
     private volatile Findings? _latest;
     private long _pendingBytes;
@@ -48,16 +44,16 @@ internal sealed class StoreSurvey(INodeContext node, SiloRoster silos, Func<Stor
         return new(FillOf(findings.Share, Volatile.Read(ref _pendingBytes)), findings.Readers);
     }
 
+    /// <summary>A node learns its share only after its first call to the store.</summary>
     public static StoreFill FillOf(StoreShare? share, long pendingBytes)
     {
-        share ??= Unknown;
-        var expected = share with { Size = share.Size + pendingBytes };
-        if (share.Percent >= HalfPercent)
+        if (share is null || share.Percent < HalfPercent)
         {
-            return expected.Percent < HighPercent ? StoreFill.Half : StoreFill.High;
+            return StoreFill.Low;
         }
 
-        return expected.Percent < TenthPercent ? StoreFill.Low : StoreFill.Tenth;
+        var expected = share with { Size = share.Size + pendingBytes };
+        return expected.Percent < HighPercent ? StoreFill.Half : StoreFill.High;
     }
 
     private sealed record Findings(ClusterView View, StoreShare? Share, StoreReaders Readers, long ValidUntil);

@@ -100,7 +100,8 @@ internal sealed class PartSender(LibraryRequestSender request, TimeProvider time
 
             // Retry transient failures until the whole message times out. A broken connection may recover, and on a slow network a connection's queue can stay
             // full for a long time.
-            if (answer is not ({ Outcome: SendOutcome.Refused, Reason: FailureReason.LibraryBusy } or { Outcome: SendOutcome.TimedOut or SendOutcome.Unreachable }))
+            var isBusy = answer is { Outcome: SendOutcome.Refused, Reason: FailureReason.LibraryBusy };
+            if (!isBusy && answer is not { Outcome: SendOutcome.TimedOut or SendOutcome.Unreachable })
             {
                 return answer;
             }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text.Json.Serialization.Metadata;
+using Gossip.Primitives;
 
 namespace Gossip.Messaging;
 
@@ -34,7 +35,7 @@ internal sealed class TypeCheckingCodec(IMessageCodec orleans) : IMessageCodec
     /// <summary>Writes a value. With <paramref name="namesType"/>, a reader of a base type can create it too.</summary>
     public MessagePayload Write<T>(T value, bool namesType)
     {
-        var buffer = MessagePayload.Rent();
+        using var buffer = new PooledBufferWriter();
         WriteName(buffer, value);
         if (namesType && IsDeclaredType(value))
         {
@@ -45,7 +46,7 @@ internal sealed class TypeCheckingCodec(IMessageCodec orleans) : IMessageCodec
             orleans.Encode(buffer, value, contract: null);
         }
 
-        return MessagePayload.TakeFrom(buffer, Kind);
+        return new(Kind, buffer.ToArray());
     }
 
     public void Encode<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract) => output.Write(Write(value, namesType: false).Encoded.Span);
@@ -83,7 +84,7 @@ internal sealed class TypeCheckingCodec(IMessageCodec orleans) : IMessageCodec
 
     private static bool IsDeclaredType<T>(T value) => typeof(T).IsValueType || value?.GetType() == typeof(T);
 
-    private static void WriteName<T>(ArrayBufferWriter<byte> output, T value)
+    private static void WriteName<T>(PooledBufferWriter output, T value)
     {
         BinaryPrimitives.WriteInt32LittleEndian(output.GetSpan(sizeof(int)), IsDeclaredType(value) ? MessageTypeNames.NumberOf<T>() : 0);
         output.Advance(sizeof(int));

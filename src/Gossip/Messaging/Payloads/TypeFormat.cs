@@ -34,6 +34,8 @@ internal abstract class TypeFormat(IMessageCodec? codec)
 internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered, JsonTypeInfo<T>? registered, IMessageCodec? codec) : TypeFormat(codec)
 {
     private readonly ConcurrentDictionary<Type, byte[]> _namesOfDerived = new(concurrencyLevel: 1, capacity: 1);
+    private readonly ConcurrentDictionary<Type, bool> _derivedHaveOneForm = new(concurrencyLevel: 1, capacity: 1);
+    private readonly bool _hasOneForm = IsMarkedForOneForm(typeof(T));
     private readonly bool[] _isInspected = new bool[2]; // by ValueUse
     private byte[]? _ownNames;
     private volatile Plan? _plan;
@@ -77,7 +79,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         var plan = CurrentPlan;
         if (OrleansBeside(plan) is { } orleans)
         {
-            var written = WriteBoth(value, plan, orleans);
+            var written = use == ValueUse.Sent && HasOneForm(value) ? WriteOrleansForm(value, orleans) : WriteBoth(value, plan, orleans);
             if (written.Bundle is { Orleans.IsEmpty: false } both)
             {
                 WarnOfDifferences(both, plan, use);
@@ -147,6 +149,19 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         var plan when OrleansBeside(plan) is not null => PayloadContracts.ForUnregistered<T>(codec: null),
         _ => PayloadContracts.ForUnregistered<T>(reader),
     };
+
+    private static bool IsMarkedForOneForm(Type type) => type.IsDefined(typeof(OrleansFormOnlyAttribute), inherit: true);
+
+    private bool HasOneForm(T value) =>
+        typeof(T).IsValueType || value!.GetType() == typeof(T) ? _hasOneForm : _derivedHaveOneForm.GetOrAdd(value.GetType(), IsMarkedForOneForm);
+
+    /// <summary>Writes a value as one with a grain reference has always been written, so older silos read it too.</summary>
+    private MessagePayload WriteOrleansForm(T value, TypeCheckingCodec orleans)
+    {
+        var names = NamesOf(value);
+        var only = orleans.Write(value, namesType: names.Length > 0);
+        return names.Length > 0 ? new(new PayloadBundle(only, Orleans: default, names)) : only;
+    }
 
     private MessagePayload WriteBoth(T value, Plan plan, TypeCheckingCodec orleans)
     {

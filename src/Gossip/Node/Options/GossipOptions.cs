@@ -256,7 +256,7 @@ public class GossipOptions
     /// </remarks>
     public bool UseVersion04Rules { get; set; }
 
-    /// <summary>Whether this node stores values so that silos of version 0.5 can read them, however full the store is. Default: false.</summary>
+    /// <summary>Whether this node stores values so that silos of version 0.5 can read them, even if no such silo runs. Default: false.</summary>
     /// <remarks>Set it on all silos and Orleans clients while you may roll back to that version. Some values then take twice the room.</remarks>
     public bool StoreWholeValues { get; set; }
 

@@ -59,7 +59,7 @@ internal static class FormRule
             return new(smallest, smallest == ValueForm.CommonOnly ? RuleDifference.StoredByName : null);
         }
 
-        if (store.Readers == StoreReaders.NeedWhole || store.Fill < EndOfWhole(value, reading))
+        if (store.Readers != StoreReaders.ReadAll)
         {
             return new(ValueForm.Whole, smallest == ValueForm.OrleansFirst ? RuleDifference.StoredCommonFirst : null);
         }
@@ -85,18 +85,7 @@ internal static class FormRule
         return value.HasLongTexts ? ValueForm.Shared : ValueForm.Whole;
     }
 
-    /// <summary>Gets the fill from which room matters more than a rollback. The data of a healthy store of the last release must still fit.</summary>
-    private static StoreFill EndOfWhole(in ValueFacts value, CommonReading reading)
-    {
-        if (!value.HasLongTexts)
-        {
-            return StoreFill.High;
-        }
-
-        return reading == CommonReading.Changed && !value.Bundle.MayNeedOrleans ? StoreFill.Half : StoreFill.Tenth;
-    }
-
-    /// <summary>Whether a form also serves the silos that see only its first part, as after a rollback. A read as a base type needs both parts.</summary>
+    /// <summary>Whether a form also serves the silos that see only its first part. A read as a base type needs both parts.</summary>
     private static bool IsReadWellByAll(ValueForm form, PayloadBundle bundle, CommonReading reading, StoreReaders readers) => (form, readers) switch
     {
         (ValueForm.Whole, _) => true,

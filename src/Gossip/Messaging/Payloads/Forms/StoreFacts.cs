@@ -5,9 +5,6 @@ internal enum StoreFill
 {
     Low,
 
-    /// <summary>Texts that were stored twice up to here cost a twentieth of the room.</summary>
-    Tenth,
-
     /// <summary>The entries could no longer all double.</summary>
     Half,
 
