@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Gossip.Containers.Tests.Clusters;
 using Gossip.Containers.Tests.Images;
+using Gossip.Tests;
 using Xunit;
 
 namespace Gossip.Containers.Tests;

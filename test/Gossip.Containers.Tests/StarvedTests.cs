@@ -3,6 +3,7 @@ using Gossip.Containers.Tests.Clusters;
 using Gossip.Containers.Tests.Images;
 using Gossip.Engine;
 using Gossip.Simulation;
+using Gossip.Tests;
 using Xunit;
 
 namespace Gossip.Containers.Tests;

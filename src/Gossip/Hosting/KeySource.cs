@@ -21,7 +21,8 @@ internal static partial class KeySource
     private static string Describe(string key, IConfiguration? configuration)
     {
         var section = Array.Find(
-            Sections, path => configuration is not null && TextValue.SplitList(configuration.GetSection(path), commasOnly: true).Contains(key));
+            Sections,
+            path => configuration is not null && TextValue.SplitList(configuration.GetSection(path), commasOnly: true).Contains(key, StringComparer.Ordinal));
         return section is null ? "code" : $"{section} in the host's configuration, whose keys come before those that code adds";
     }
 

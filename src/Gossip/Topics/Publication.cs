@@ -153,11 +153,13 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
             Number = number,
             ValueType = valueType,
         };
-        return !reader.Malformed
-            && type is >= MessageTypeNumber.FirstLibrary and <= MessageTypeNumber.Max
-            && codec is > 0 and <= MessageTypeRegistry.MaxCodec
-            && (ReferenceEquals(topic, known?.Topic) || TopicSyntax.FindError(topic, isPattern: false, out _) is null);
+        return !reader.Malformed && IsValidHead(topic, type, codec, known);
     }
+
+    private static bool IsValidHead(string topic, int type, int codec, Head? known) =>
+        type is >= MessageTypeNumber.FirstLibrary and <= MessageTypeNumber.Max
+        && codec is > 0 and <= MessageTypeRegistry.MaxCodec
+        && (ReferenceEquals(topic, known?.Topic) || TopicSyntax.FindError(topic, isPattern: false, out _) is null);
 
     private static void WriteHead(ref WireWriter writer, Publication publication)
     {

@@ -45,12 +45,12 @@ public sealed class DrainRuleTests : IAsyncDisposable
         await StartAsync(_ => isAsked);
         RequestContext.Set(IPlacementDirector.PlacementHintKey, _cluster[1].Address());
         var queue = _cluster[0].Get<IGrainFactory>().GetGrain<global::Orleans.Providers.IMemoryStreamQueueGrain>(Guid.Empty);
-        await queue.Enqueue(new global::Orleans.Providers.MemoryMessageData { Payload = new byte[] { 7 } });
+        await queue.Enqueue(new global::Orleans.Providers.MemoryMessageData { Payload = new byte[] { 7 } }, Token);
 
         var result = await _cluster.DrainAsync(1);
 
         Assert.Equal(isAsked is true ? (1, 0) : (0, 1), (result.Moved, result.Stayed.Count));
-        Assert.Single(await queue.Dequeue(10));
+        Assert.Single(await queue.Dequeue(10, Token));
     }
 
     [Fact]
