@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json;
 using System.Xml.Linq;
 using Gossip.Containers.Tests.Images;
 using Gossip.Tests;
@@ -32,12 +33,26 @@ public sealed class TutorialTests(NodeImage image) : IDisposable
 
     private static string LastBlock(string start) => RequiredSteps.Split($"```{start}\n")[^1].Split("```")[0];
 
+    private static void AssertOneOrleans(string project)
+    {
+        using var assets = JsonDocument.Parse(File.ReadAllText(Path.Combine(project, "obj", "project.assets.json")));
+        var libraries = assets.RootElement.GetProperty("libraries").EnumerateObject().Select(static library => library.Name.Split('/'));
+        var versions = libraries.Where(static name => name[0].StartsWith("Microsoft.Orleans.", StringComparison.Ordinal)).Select(static name => name[1]);
+        var tested = XDocument.Parse(RepositoryFile.Read("Directory.Packages.props")).Descendants("OrleansVersion").First().Value;
+        Assert.Equal([tested], versions.Distinct(StringComparer.Ordinal));
+    }
+
     /// <summary>Builds the shop's image, and returns its name.</summary>
     private async Task<string> BuildShopAsync()
     {
         var shop = Path.Combine(_folder, "Shop");
         await DotnetAsync("new", "worker", "-o", "Shop", "--no-restore");
         await DotnetAsync("add", "Shop", "reference", Path.Combine(RepositoryFile.Folder, "src", "Orleans.Clustering.Gossip"));
+        foreach (var line in Page.Split('\n').Where(static line => line.StartsWith("dotnet add ../Shop package ", StringComparison.Ordinal)))
+        {
+            await DotnetAsync(["add", "Shop", .. line.Split(' ')[3..], "--no-restore"]);
+        }
+
         File.Delete(Path.Combine(shop, "Worker.cs"));
         await File.WriteAllTextAsync(Path.Combine(shop, "appsettings.json"), LastBlock("json"));
         await File.WriteAllTextAsync(Path.Combine(shop, "Dockerfile"), LastBlock("dockerfile"));
@@ -50,6 +65,7 @@ public sealed class TutorialTests(NodeImage image) : IDisposable
         // The library is not built again, because other tests use its files meanwhile.
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
         await DotnetAsync("restore", "Shop", "--no-dependencies", "--disable-build-servers");
+        AssertOneOrleans(shop);
         await DotnetAsync("publish", "Shop", "-o", "Shop/bin/publish", "-c", configuration, "--no-restore", "-p:BuildProjectReferences=false", "--disable-build-servers");
 
         var shopImage = image.Engine.Image("gossip-tutorial").WithDockerfileDirectory(shop).WithBuildArgument("DOTNET_RUNTIME", NodeImage.Machine).Build();
