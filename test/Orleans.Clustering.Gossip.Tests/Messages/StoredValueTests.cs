@@ -110,7 +110,7 @@ public sealed class StoredValueTests
         Assert.Equal(DateTimeKind.Local, Pass(needed).At.Kind);
     }
 
-    /// <summary>The rows of the table in codecs.md, for each fill of the store.</summary>
+    /// <summary>The rows of the table in feature-internals.md, for each fill of the store.</summary>
     [Fact]
     public void Forms_follow_the_table_of_the_manual()
     {
