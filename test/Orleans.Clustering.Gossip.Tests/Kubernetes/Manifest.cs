@@ -5,7 +5,7 @@ using YamlDotNet.RepresentationModel;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>The manifests of the page on discovery, as far as a <see cref="StatefulSet"/> of processes uses them.</summary>
+/// <summary>The manifests of the page on Kubernetes, as far as a <see cref="StatefulSet"/> of processes uses them.</summary>
 internal sealed partial class Manifest
 {
     private const int DefaultFailures = 3;
@@ -45,7 +45,7 @@ internal sealed partial class Manifest
     public static Manifest Read(bool startsInOrder)
     {
         var stream = new YamlStream();
-        using var text = new StringReader(Example().Match(RepositoryFile.Read("docs", "operations", "discovery.md")).Groups["yaml"].Value);
+        using var text = new StringReader(Example().Match(RepositoryFile.Read("docs", "operations", "kubernetes.md")).Groups["yaml"].Value);
         stream.Load(text);
         return new Manifest(stream.Documents.Select(static document => document.RootNode).ToDictionary(static root => Text(root["kind"]), StringComparer.Ordinal)) { StartsInOrder = startsInOrder };
     }
