@@ -185,6 +185,7 @@ public sealed class StoredValueTests
     [Fact]
     public void Value_that_does_not_fit_whole_can_still_be_read_as_its_interface()
     {
+        _facts = new(Readers: StoreReaders.NeedWhole);
         var value = new Noted<string>(new('a', 600_000));
         var transaction = new StoreTransaction(new StoredForms(_silo, () => _facts)).Set("key", value);
 
