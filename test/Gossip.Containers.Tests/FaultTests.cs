@@ -1,5 +1,6 @@
 using Gossip.Containers.Tests.Clusters;
 using Gossip.Containers.Tests.Images;
+using Gossip.Tests;
 using Node;
 using Xunit;
 
@@ -12,6 +13,7 @@ public sealed class FaultTests(NodeImage image) : ContainerTest(image)
     private const int Nodes = 5;
 
     [Fact]
+    [Full]
     public async Task Killed_node_is_declared_dead_and_rejoins_at_old_or_new_address()
     {
         var cluster = await StartAsync(Nodes);

@@ -1,5 +1,6 @@
 using Gossip.Containers.Tests.Clusters;
 using Gossip.Containers.Tests.Images;
+using Gossip.Tests;
 using Xunit;
 
 namespace Gossip.Containers.Tests;
@@ -20,6 +21,7 @@ public sealed class LimitTests(NodeImage image) : ContainerTest(image)
     private const long LittleMemory = 192 * 1024 * 1024;
 
     [Fact]
+    [Full]
     public async Task Node_with_a_full_disk_stops_voting_and_a_spare_replaces_it()
     {
         var cluster = await StartAsync(Founders, static builder => builder
@@ -42,6 +44,7 @@ public sealed class LimitTests(NodeImage image) : ContainerTest(image)
     }
 
     [Fact]
+    [Full]
     public async Task Nodes_with_little_memory_keep_running()
     {
         const int Rounds = 5;

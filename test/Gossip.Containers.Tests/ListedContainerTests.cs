@@ -1,6 +1,7 @@
 using DotNet.Testcontainers.Builders;
 using Gossip.Containers.Tests.Clusters;
 using Gossip.Containers.Tests.Images;
+using Gossip.Tests;
 using Xunit;
 
 namespace Gossip.Containers.Tests;
@@ -10,6 +11,7 @@ namespace Gossip.Containers.Tests;
 public sealed class ListedContainerTests(NodeImage image) : ContainerTest(image)
 {
     [Fact]
+    [Full]
     public async Task Table_heals_without_a_person_when_two_of_three_containers_are_gone()
     {
         var cluster = await StartAsync(3, TrustList);

@@ -13,6 +13,7 @@ public sealed class PartitionTests(NodeImage image) : ContainerTest(image)
     private const int Seats = 3;
 
     [Fact]
+    [Full]
     public async Task Majority_keeps_the_table_in_a_partition_and_both_sides_rejoin()
     {
         var cluster = await StartCutAsync();

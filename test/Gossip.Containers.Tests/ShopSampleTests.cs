@@ -15,6 +15,7 @@ public sealed class ShopSampleTests(NodeImage image)
 
     [Theory]
     [MemberData(nameof(Tables))]
+    [Full]
     public async Task Tests_of_the_sample_pass(string table)
     {
         Skipping.Unless(image.Obstacle is null, $"Containers cannot be run here: {image.Obstacle}");

@@ -18,6 +18,7 @@ public sealed class TutorialTests(NodeImage image) : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-tutorial-").FullName;
 
     [Fact]
+    [Full]
     public async Task Test_of_the_tutorial_passes()
     {
         Skipping.Unless(image.Obstacle is null, $"Containers cannot be run here: {image.Obstacle}");

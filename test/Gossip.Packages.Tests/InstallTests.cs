@@ -47,6 +47,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     [Theory]
     [InlineData("web")]
     [InlineData("worker")]
+    [Full]
     public async Task Package_in_a_new_web_application_maps_the_endpoint(string template)
     {
         await workshop.WithPackagesAsync();
@@ -56,6 +57,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     }
 
     [Fact]
+    [Full]
     public async Task Packages_of_a_web_farm_work_together_in_a_new_MVC_application_with_a_silo()
     {
         await workshop.WithPackagesAsync();
@@ -76,6 +78,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     [InlineData("Snappy", "received 100000 bytes")]
     [InlineData("Testing", "b declares a dead")]
     [InlineData("DistributedLock", "the second node gets the lock after the first")]
+    [Full]
     public async Task Package_in_a_new_worker_adds_to_two_nodes(string package, string said)
     {
         await workshop.WithPackagesAsync();
@@ -148,6 +151,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     }
 
     [Fact]
+    [Full]
     public async Task Silo_of_the_docs_runs_twice_on_one_machine_and_returns_after_a_crash()
     {
         await using var network = await OwnNetwork.CreateAsync();

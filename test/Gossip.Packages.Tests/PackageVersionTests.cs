@@ -12,6 +12,7 @@ public sealed class PackageVersionTests(Workshop workshop) : IClassFixture<Works
     private const int Time = 1_700_000_000;
 
     [Fact]
+    [Full]
     public async Task Other_sources_get_another_number()
     {
         Skipping.Unless(Workshop.HasProgram("git"), "git is not installed.");
@@ -40,8 +41,8 @@ public sealed class PackageVersionTests(Workshop workshop) : IClassFixture<Works
         string[] different = [first, later, otherBranch, sameSecond, shallow, edited, editedOtherwise, added, archive, archiveOfTwin];
         var versions = await NumberAsync([.. different, shallowTwin, built, builtArchive]);
 
-        Assert.Equal(new Version(0, 7, Time), versions[first]);
-        Assert.Equal(new Version(0, 7, Time + 1), versions[later]);
+        Assert.Equal(new Version(0, 8, Time), versions[first]);
+        Assert.Equal(new Version(0, 8, Time + 1), versions[later]);
         Assert.Equal(versions[first], versions[built]);
         Assert.Equal(versions[archive], versions[builtArchive]);
         Assert.Equal(Time + 1, versions[shallow].Build);

@@ -34,7 +34,7 @@ public class ReleasedSamplesTests
         var shared = files.Where(static file => file.Folder == Shared).ToList();
         var samples = files.Where(static file => file.Folder != Shared && !LeftOut.Contains(file.Folder)).GroupBy(static file => file.Folder).ToList();
 
-        Assert.True(samples.Count > 10, $"There are only {samples.Count} samples.");
+        Assert.True(samples.Count >= (commit == "89310ef3" ? 10 : 11), $"There are only {samples.Count} samples."); // 0.7 has merged some
         var errors = samples.SelectMany(sample => Compiler.Errors([.. sample.UnionBy(shared, static file => file.Name).Select(static file => Compiler.Parse(WithoutAlias(file.Text))), Compiler.Parse(Usings)])
             .Select(error => $"{sample.Key}: {error}")).ToList();
         Assert.True(errors.Count == 0, string.Join(Environment.NewLine, errors));

@@ -30,6 +30,7 @@ public sealed partial class TutorialTests
     /// <summary>Runs only the last step's program, because it contains those of all steps, and each start of a silo is costly.</summary>
     [Fact]
     [Long]
+    [Full]
     public async Task Three_silos_share_the_work_and_continue_the_numbers_after_a_kill()
     {
         await using var shop = new Shop();

@@ -8,6 +8,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Processes that each call <c>builder.AddGossip()</c>. They use the default ports, so each test gets a network of its own.</summary>
 [Long]
+[Full]
 public sealed class LocalSplitTests
 {
     private const string Warning = "[116]";

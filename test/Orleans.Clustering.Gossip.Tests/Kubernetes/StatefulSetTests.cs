@@ -6,6 +6,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 /// <summary>The manifests of the page on Kubernetes, with silos in processes as pods. Nothing else runs beside them.</summary>
 [Collection(SamplesAlone.Name)]
 [Long]
+[Full]
 public sealed class StatefulSetTests
 {
     [Theory]

@@ -6,6 +6,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Tests rolling restarts of silos while grains are called.</summary>
 [Long]
+[Full]
 public sealed class ChurnTests
 {
     private const int Grains = 200;

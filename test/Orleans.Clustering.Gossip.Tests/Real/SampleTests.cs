@@ -25,6 +25,7 @@ public sealed partial class SampleTests
     }
 
     [Fact]
+    [Full]
     public async Task Killed_sample_leaves_no_silo_behind()
     {
         await using var tour = SampleProcess.Start(Quickstart);
@@ -38,6 +39,7 @@ public sealed partial class SampleTests
     }
 
     [Fact]
+    [Full]
     public async Task Aspire_sample_runs_silos_and_a_client_by_configuration_alone()
     {
         var (exitCode, output) = await SampleProcess.RunAsync("OrleansAspire");

@@ -100,6 +100,7 @@ public sealed class SiloProcessTests
     }
 
     [Fact]
+    [Full]
     public async Task Ten_silo_processes_start_at_once()
     {
         const int Many = 10;
