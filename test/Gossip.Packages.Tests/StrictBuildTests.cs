@@ -4,6 +4,7 @@ namespace Gossip.Packages.Tests;
 
 /// <summary>Builds a small project with the repository's settings. The compiler, an analyzer and a rule of style each object to its code.</summary>
 [Real]
+[Full]
 public sealed class StrictBuildTests(Workshop workshop) : IClassFixture<Workshop>
 {
     private const string UnusedVariable = "CS0219";

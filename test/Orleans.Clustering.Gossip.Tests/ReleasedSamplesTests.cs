@@ -8,6 +8,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Programs that were written for versions 0.1 and 0.4 to 0.6 compile with this version. Old names only cause warnings.</summary>
 [Long]
+[Full]
 public class ReleasedSamplesTests
 {
     private const string Shared = "Shared";
