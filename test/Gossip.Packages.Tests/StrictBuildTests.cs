@@ -1,3 +1,4 @@
+using Gossip.Tests;
 using Xunit;
 
 namespace Gossip.Packages.Tests;

@@ -134,6 +134,10 @@ public sealed class StoredValueTests
     public void Mark_for_one_form_changes_no_stored_value() => Assert.Equal(new Marked(7), _plain.Decode<Marked>(Store(new Marked(7))));
 
     [Fact]
+    public void Marked_value_that_Orleans_cannot_write_is_sent_as_MessagePack() =>
+        Assert.Equal(PayloadKind.MessagePack, _silo.Encode(new MarkedBag(new UnknownToOrleans(1))).Payload.Kind);
+
+    [Fact]
     public void Marked_type_is_sent_in_the_form_of_Orleans_alone()
     {
         var marked = new Marked(7);
@@ -325,3 +329,9 @@ public record UnmarkedBase;
 [GenerateSerializer]
 [OrleansFormOnly]
 public sealed record MarkedNote(string Text) : UnmarkedBase;
+
+[GenerateSerializer]
+[OrleansFormOnly]
+public sealed record MarkedBag(object Value);
+
+public sealed record UnknownToOrleans(int Number);

@@ -66,7 +66,7 @@ internal sealed class TypeCheckingCodec(IMessageCodec orleans) : IMessageCodec
             ? derived
             : throw new PayloadException(
                 $"The payload was written as type {MessageTypeNames.Describe(written)}, and cannot be read as {typeof(T)}. "
-                + "If that type was renamed, give it its former full name with [Alias].");
+                + "If that type was renamed, give it its former full name with [Alias]. If it has [OrleansFormOnly], read it as itself, or remove that.");
     }
 
     /// <summary>Reads a value that names its own type, as each one with a base does. An entry in this form alone has no list of its bases.</summary>

@@ -79,7 +79,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         var plan = CurrentPlan;
         if (OrleansBeside(plan) is { } orleans)
         {
-            var written = use == ValueUse.Sent && HasOneForm(value) ? WriteOrleansForm(value, orleans) : WriteBoth(value, plan, orleans);
+            var written = (use == ValueUse.Sent && HasOneForm(value) ? TryWriteOrleansForm(value, orleans) : null) ?? WriteBoth(value, plan, orleans);
             if (written.Bundle is { Orleans.IsEmpty: false } both)
             {
                 WarnOfDifferences(both, plan, use);
@@ -136,7 +136,8 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
     {
         var reader = (Codec?.Kind == payload.Kind ? Codec : types.FindCodec((int)payload.Kind)) ?? throw new PayloadException(
             payload.Kind == PayloadKind.Orleans
-                ? $"The payload was written by Orleans' serializer, so only a silo or an Orleans client can read it as {typeof(T)}."
+                ? $"The payload was written by Orleans' serializer, so only a silo or an Orleans client can read it as {typeof(T)}. "
+                    + "If the sent type has [OrleansFormOnly], remove that."
                 : $"The payload is {payload.Kind} and cannot be read as {typeof(T)}.");
         return payload.Read(reader, isRegistered || payload.Kind == PayloadKind.Orleans ? registered : ContractFor(reader));
     }
@@ -156,11 +157,18 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         typeof(T).IsValueType || value!.GetType() == typeof(T) ? _hasOneForm : _derivedHaveOneForm.GetOrAdd(value.GetType(), IsMarkedForOneForm);
 
     /// <summary>Writes a value as one with a grain reference has always been written, so older silos read it too.</summary>
-    private MessagePayload WriteOrleansForm(T value, TypeCheckingCodec orleans)
+    private MessagePayload? TryWriteOrleansForm(T value, TypeCheckingCodec orleans)
     {
-        var names = NamesOf(value);
-        var only = orleans.Write(value, namesType: names.Length > 0);
-        return names.Length > 0 ? new(new PayloadBundle(only, Orleans: default, names)) : only;
+        try
+        {
+            var names = NamesOf(value);
+            var only = orleans.Write(value, namesType: names.Length > 0);
+            return names.Length > 0 ? new MessagePayload(new PayloadBundle(only, Orleans: default, names)) : only;
+        }
+        catch (PayloadException)
+        {
+            return null; // it holds an object that no grain call can carry, so MessagePack is its one form
+        }
     }
 
     private MessagePayload WriteBoth(T value, Plan plan, TypeCheckingCodec orleans)
