@@ -64,11 +64,11 @@ public sealed class DrawnValueTests : IDisposable
             faults.AddRange(Compare(reader, readings[Of06Again], Returned(by06[Of06]), mayMendFailure: true));
         }
 
-        foreach (var (shelf, sameOf06) in new[] { (OfToday, Of06), (OfTodayHalfFull, Of06HalfFull) })
+        foreach (var shelf in new[] { OfToday, OfTodayHalfFull })
         {
             faults.AddRange(Compare("today", byToday[shelf], drawn));
             faults.AddRange(Compare("0.6", by06[shelf], control));
-            faults.AddRange(Compare("0.5", by05[shelf], by05[shelf].Zip(control, by05[sameOf06]).Select(ExpectedWithoutSetting)));
+            faults.AddRange(Compare("0.5", by05[shelf], by05[shelf].Zip(control, by05[Of06HalfFull]).Select(ExpectedWithoutSetting)));
         }
 
         faults.AddRange(Compare("today", byToday[Of06], Returned(by06[Of06]), mayMendFailure: true));
@@ -78,7 +78,7 @@ public sealed class DrawnValueTests : IDisposable
 
     private static IEnumerable<string> Returned(IEnumerable<ValueReading> readings) => readings.Select(static each => each.Returned);
 
-    /// <summary>Without the setting, nothing is kept for 0.5. It must still read a value as well as if 0.6 had stored it.</summary>
+    /// <summary>Without the setting, nothing is kept for 0.5. It must still read a value as well as if 0.6 had put it into a half-full store.</summary>
     private static string ExpectedWithoutSetting((ValueReading Reading, string Control, ValueReading Of06) seed) =>
         seed.Reading.Returned == seed.Control ? seed.Control : seed.Of06.Returned;
 
