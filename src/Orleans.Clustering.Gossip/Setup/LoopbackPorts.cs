@@ -28,11 +28,16 @@ internal sealed class LoopbackPorts(int gossipPort) : IDisposable
         // GossipAddress rejects port 0 (any free port), because other nodes cannot connect to it. To check the host anyway, port 0 is replaced with 1 before
         // parsing.
         var isAnyPort = bind.EndsWith(":0", StringComparison.Ordinal) && !bind.EndsWith("::0", StringComparison.Ordinal);
-        return GossipAddress.TryParse(isAnyPort ? $"{bind[..^1]}1" : bind, out var address)
-            && (address.Host == "localhost" || (IPAddress.TryParse(address.Host, out var ip) && IPAddress.IsLoopback(ip)))
-            ? isAnyPort ? 0 : address.Port
-            : null;
+        var parsable = isAnyPort ? $"{bind[..^1]}1" : bind;
+        if (!GossipAddress.TryParse(parsable, out var address) || !IsLoopback(address.Host))
+        {
+            return null;
+        }
+
+        return isAnyPort ? 0 : address.Port;
     }
+
+    private static bool IsLoopback(string host) => host == "localhost" || (IPAddress.TryParse(host, out var ip) && IPAddress.IsLoopback(ip));
 
     public void Dispose()
     {

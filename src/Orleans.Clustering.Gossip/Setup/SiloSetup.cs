@@ -56,8 +56,12 @@ internal sealed record SiloSetup(TableMode Mode, AddressSource Source, IPAddress
     }
 
     /// <summary>Whether Orleans has fallen back to loopback, while other machines reach the node at its address.</summary>
-    public bool IsCutOffFrom(IPEndPoint node) =>
-        Source == AddressSource.NoNetwork && IPAddress.IsLoopback(Silo) && node.Port != 0 && !IPAddress.IsLoopback(node.Address);
+    public bool IsCutOffFrom(IPEndPoint node)
+    {
+        var hasFallenBack = Source == AddressSource.NoNetwork && IPAddress.IsLoopback(Silo);
+        var isNodeReachable = node.Port != 0 && !IPAddress.IsLoopback(node.Address);
+        return hasFallenBack && isNodeReachable;
+    }
 
     private SiloSetup WithNode(AddressRule rule, GossipOptions node)
     {

@@ -10,9 +10,6 @@ internal static partial class DiskAdvice
 {
     private const string Option = $"{nameof(TableOptions)}.{nameof(TableOptions.DataDirectory)}";
 
-    /// <summary>ERROR_HANDLE_DISK_FULL, ERROR_DISK_FULL and ERROR_DISK_QUOTA_EXCEEDED on Windows. Elsewhere ENOSPC and EDQUOT.</summary>
-    private static readonly int[] Full = OperatingSystem.IsWindows() ? [39, 112, 1295] : OperatingSystem.IsLinux() ? [28, 122] : [28, 69];
-
     /// <summary>ERROR_WRITE_PROTECT on Windows, and elsewhere EROFS.</summary>
     private static readonly int ReadOnly = OperatingSystem.IsWindows() ? 19 : 30;
 
@@ -26,7 +23,7 @@ internal static partial class DiskAdvice
         }
 
         var number = cause.HResult & ushort.MaxValue;
-        if (Full.Contains(number))
+        if (IsDiskFull(number))
         {
             return $"Free up disk space, or choose another directory ({Option}).";
         }
@@ -34,6 +31,18 @@ internal static partial class DiskAdvice
         return number == ReadOnly
             ? $"Mount a writable volume there, or choose another directory ({Option})."
             : $"Check the path and its disk, or choose another directory ({Option}).";
+    }
+
+    private static bool IsDiskFull(int number)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return number is 39 or 112 or 1295; // ERROR_HANDLE_DISK_FULL, ERROR_DISK_FULL, ERROR_DISK_QUOTA_EXCEEDED
+        }
+
+        const int NoSpace = 28; // ENOSPC
+        var overQuota = OperatingSystem.IsLinux() ? 122 : 69; // EDQUOT
+        return number == NoSpace || number == overQuota;
     }
 
     /// <summary>The user of a container often has a number, but no name.</summary>

@@ -22,7 +22,12 @@ internal sealed class TypeGuard(int number, Func<MessageContext, bool> isAllowed
             return number >= MessageTypeNames.First && HasName(context.Payload, number);
         }
 
-        return context.ValueType == known.Name || HasName(context.Payload, known.Name) || IsDerived(context.Type) || IsDerived(context.ValueType);
+        if (context.ValueType == known.Name || HasName(context.Payload, known.Name))
+        {
+            return true;
+        }
+
+        return IsDerived(context.Type) || IsDerived(context.ValueType);
 
         bool IsDerived(int other) => known.Type.IsAssignableFrom(types.FindByName(other)?.Type ?? types.Find(other));
     }

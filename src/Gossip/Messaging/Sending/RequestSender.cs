@@ -115,8 +115,9 @@ internal sealed class RequestSender(
             var (target, answer) = await RequestAsync(to, type, payload, options with { Timeout = remaining }, cancellationToken).ConfigureAwait(false);
             var delay = RetrySchedule.AfterFailure(attempts);
             remaining = options.Timeout - host.TimeProvider.Since(start) - delay;
-            if (answer.Outcome is not (SendOutcome.Refused or SendOutcome.Unreachable or SendOutcome.Left)
-                || answer.Reason == FailureReason.UnknownEncoding || to == host.Self.Id || remaining <= TimeSpan.Zero)
+            var mayPass = answer.Outcome is SendOutcome.Refused or SendOutcome.Unreachable or SendOutcome.Left;
+            var wouldRepeat = answer.Reason == FailureReason.UnknownEncoding || to == host.Self.Id;
+            if (!mayPass || wouldRepeat || remaining <= TimeSpan.Zero)
             {
                 return (target, answer);
             }

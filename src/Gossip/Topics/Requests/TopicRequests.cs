@@ -36,8 +36,12 @@ internal static class TopicRequests
     }
 
     /// <summary>Whether an answer shows that no handler began the request.</summary>
-    public static bool IsNotBegun(in Answer answer) => answer.Outcome is SendOutcome.NoHandler or SendOutcome.Unreachable
-        || (answer.Outcome == SendOutcome.Refused && (answer.Reason == FailureReason.ClientUnreachable || answer.Reason.IsBeforeHandling()));
+    public static bool IsNotBegun(in Answer answer) => answer.Outcome switch
+    {
+        SendOutcome.NoHandler or SendOutcome.Unreachable => true,
+        SendOutcome.Refused => answer.Reason == FailureReason.ClientUnreachable || answer.Reason.IsBeforeHandling(),
+        _ => false,
+    };
 }
 
 /// <summary>The handler of the requests to a pattern.</summary>
