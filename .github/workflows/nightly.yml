@@ -26,6 +26,7 @@ jobs:
           - history
           - native platforms
           - twins
+          - oldest
           - behaviour
           - procedures
     runs-on: ubuntu-latest

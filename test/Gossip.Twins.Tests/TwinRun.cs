@@ -37,7 +37,8 @@ internal sealed class TwinRun(string name, TwinScene scene)
             return null;
         }
 
-        var repeat = $"To repeat it: {TwinTests.ScenesVariable}={scene} .ci/run twins";
+        var stage = scene.HasOldestOrleans ? "oldest" : "twins";
+        var repeat = $"To repeat it: {TwinTests.ScenesVariable}={scene} .ci/run {stage}";
         Print($"FAILED. {repeat}");
         return string.Join("\n  ", [$"{name} failed. Its logs are in {_folder}", .. _failures, repeat]);
     }

@@ -9,6 +9,7 @@ internal sealed class ClusterRound(TwinCluster cluster, Fault fault)
     private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(6);
 
     private long _earlierReads;
+    private TimeSpan? _deadAfter;
     private TroubleException? _trouble;
     private string? _messageTrouble;
 
@@ -41,6 +42,7 @@ internal sealed class ClusterRound(TwinCluster cluster, Fault fault)
             Votes = [.. FindVotes().Distinct()],
             Accusations = [.. FindAccusations().Distinct()],
             Overlap = TwinComparison.LongestOverlap(activations.Where(activation => activation.Round == cluster.Round)),
+            DeadAfter = _deadAfter,
             Trouble = _trouble?.Message,
             MessageTrouble = _messageTrouble,
             FailedJobs = [.. FindFailedJobs()],
@@ -52,7 +54,9 @@ internal sealed class ClusterRound(TwinCluster cluster, Fault fault)
     private async Task SufferAsync()
     {
         cluster.Note($"{fault} begins");
-        await new FaultPlayer(cluster, fault).PlayAsync();
+        var player = new FaultPlayer(cluster, fault);
+        await player.PlayAsync();
+        _deadAfter = player.DeadAfter;
         cluster.Note($"{fault} has ended");
         await Recovery.WaitForViewsAsync(cluster);
         var calm = Protocol.Now + Aftermath;

@@ -26,6 +26,9 @@ internal sealed class FaultPlayer(TwinCluster cluster, Fault fault)
     /// <summary>The silos, beginning with the victim.</summary>
     private readonly AppProcess[] _silos = [.. cluster.Silos.Skip(fault.Victim), .. cluster.Silos.Take(fault.Victim)];
 
+    /// <summary>Gets how long the others took to declare the victim dead, or null if the fault has not waited for that.</summary>
+    public TimeSpan? DeadAfter { get; private set; }
+
     private AppProcess Victim => _silos[0];
 
     private AppProcess[] Minority => _silos[..Math.Max(1, (_silos.Length - 1) / 2)];
@@ -133,7 +136,7 @@ internal sealed class FaultPlayer(TwinCluster cluster, Fault fault)
         await otherFault;
         if (canBeDeclaredDead)
         {
-            await Recovery.WaitForViewsAsync(cluster);
+            DeadAfter = await Recovery.WaitForDeathAsync(cluster);
         }
 
         await cluster.StartAsync(Role.Silo, Victim.Machine);
@@ -169,7 +172,7 @@ internal sealed class FaultPlayer(TwinCluster cluster, Fault fault)
             throw new LostMajorityException($"the table was on {Victim}");
         }
 
-        await Recovery.WaitForViewsAsync(cluster);
+        DeadAfter = await Recovery.WaitForDeathAsync(cluster);
         await OnNewMachineAsync(machine => cluster.StartAsync(Role.Silo, machine));
     }
 

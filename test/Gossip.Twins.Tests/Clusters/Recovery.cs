@@ -16,6 +16,9 @@ internal static class Recovery
     /// <summary>Outlasts the longest wait of Orleans: a client can shun a gateway for two periods of a minute.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(180);
 
+    /// <summary>Orleans 10.2 votes against a lost machine only when the answer to an indirect probe beats that probe's timeout, which can take minutes.</summary>
+    private static readonly TimeSpan OldestOrleansPatience = TimeSpan.FromMinutes(20);
+
     /// <summary>Outlasts two timeouts of a message.</summary>
     private static readonly TimeSpan MessagePatience = TimeSpan.FromSeconds(60);
 
@@ -23,6 +26,14 @@ internal static class Recovery
 
     /// <summary>Waits until all processes have started, and each silo lists just the running silos.</summary>
     public static Task WaitForViewsAsync(TwinCluster cluster) => WaitAsync(() => ViewTroubles(cluster).FirstOrDefault());
+
+    /// <summary>Waits until the other silos have declared an ended silo dead. Returns how long that took.</summary>
+    public static async Task<TimeSpan> WaitForDeathAsync(TwinCluster cluster)
+    {
+        var start = Protocol.Now;
+        await WaitAsync(() => ViewTroubles(cluster).FirstOrDefault(), cluster.HasOldestOrleans ? OldestOrleansPatience : Patience);
+        return Protocol.Now - start;
+    }
 
     /// <summary>Also waits for the voters, and until each silo and client has called its grains after some time.</summary>
     public static Task WaitForCallsAsync(TwinCluster cluster, TimeSpan after) =>

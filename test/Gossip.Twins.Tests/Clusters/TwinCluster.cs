@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Gossip.Tests;
 
 namespace Gossip.Twins.Tests;
 
@@ -33,6 +34,8 @@ internal sealed class TwinCluster(TwinScene scene, Way way, string folder) : IAs
     public IReadOnlyList<AppProcess> Silos => [.. Processes.Where(static process => process.Role == Role.Silo)];
 
     public AppProcess Clients => Processes.Last(static process => process.Role == Role.Clients);
+
+    public bool HasOldestOrleans => scene.HasOldestOrleans;
 
     public bool HasMessages => way != Way.Redis;
 
@@ -80,7 +83,8 @@ internal sealed class TwinCluster(TwinScene scene, Way way, string folder) : IAs
 
     public async Task<AppProcess> StartAsync(Role role, Machine machine, string? key = null)
     {
-        var process = await AppProcess.StartAsync(role, machine, SettingsOf(role, machine, key ?? _key));
+        var program = scene.HasOldestOrleans ? BuiltProgram.OfOldestSilos : BuiltProgram.OfSilos;
+        var process = await AppProcess.StartAsync(program, role, machine, SettingsOf(role, machine, key ?? _key));
         _history.Add(process);
         await process.SendAsync(Command.BeginRound, Round);
         return process;

@@ -15,6 +15,9 @@ internal sealed record RoundResult
     /// <summary>Gets the longest time for which two activations of a grain both served.</summary>
     public TimeSpan Overlap { get; init; }
 
+    /// <summary>Gets how long an ended silo took to be declared dead, to about a second. It is printed, and not judged.</summary>
+    public TimeSpan? DeadAfter { get; init; }
+
     /// <summary>Gets why the cluster has not healed, or null if it has.</summary>
     public string? Trouble { get; init; }
 
@@ -32,5 +35,9 @@ internal sealed record RoundResult
     /// <summary>Whether the cluster can take a further fault on equal terms with its twin.</summary>
     public bool IsIntact => Lost.Count == 0 && Votes.Count == 0 && Trouble is null;
 
-    public override string ToString() => $"{Lost.Count} lost, {Votes.Count} votes, {Overlap.TotalSeconds:0.#} s twice, {Reads} reads";
+    public override string ToString()
+    {
+        var harm = $"{Lost.Count} lost, {Votes.Count} votes, {Overlap.TotalSeconds:0.#} s twice, {Reads} reads";
+        return DeadAfter is { } time ? $"{harm}, dead after {time.TotalSeconds:0} s" : harm;
+    }
 }

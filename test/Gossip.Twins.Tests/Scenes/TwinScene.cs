@@ -13,6 +13,9 @@ internal enum NetworkKind
 /// <summary>A cluster, and the faults that it suffers one after the other. Its text is <c>CLUSTERING,SILOS,NETWORK,FAULT...</c>.</summary>
 internal sealed record TwinScene(Way Way, int Silos, NetworkKind Network, IReadOnlyList<Fault> Faults)
 {
+    /// <summary>Whether the silos have the oldest Orleans that the package allows. The scene's text does not say that.</summary>
+    public bool HasOldestOrleans { get; init; }
+
     public bool HasUdp => Network is NetworkKind.Plain or NetworkKind.Sidecars;
 
     public bool HasSidecars => Network is NetworkKind.Sidecars or NetworkKind.SidecarsNoUdp;
