@@ -56,8 +56,8 @@ switch (args)
         return await Starts.MeasureAsync(count, ended.Token);
     default:
         await Console.Error.WriteLineAsync("""
-            compare RUNS [kill] [host] [tuned] [beside-kill] [beside-host] [beside-tuned] [start]
-                             failures and starts beside Redis clustering; needs root
+            compare RUNS [kill] [container] [pause] [host] [tuned] [start]
+                             failures and starts beside Redis clustering; needs root. With beside- before a failure, our silos call AddGossip
             messages ROUNDS  a message to five silos beside a grain service, in several shapes; needs root
             sizes ROUNDS     large messages to three silos beside a grain service; needs root
             waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service

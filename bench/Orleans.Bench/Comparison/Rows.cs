@@ -16,7 +16,24 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
     /// <summary>The time before a failure. It lets the cluster settle, and Orleans adapt the timeout of its probes.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(30);
 
-    public static string[] Names { get; } = ["kill", "host", "tuned", "beside-kill", "beside-host", "beside-tuned", "start", "tag"];
+    /// <summary>How long a container's address outlasts its process.</summary>
+    private static readonly TimeSpan ContainerRemoval = TimeSpan.FromMilliseconds(50);
+
+    private static readonly Dictionary<string, FailureRow> Failures = new(StringComparer.Ordinal)
+    {
+        ["kill"] = new(Failure.Kill),
+        ["container"] = new(Failure.Container),
+        ["pause"] = new(Failure.Pause),
+        ["host"] = new(Failure.LostHost),
+        ["tuned"] = new(Failure.LostHost) { IgnoresConnections = true },
+        ["beside-kill"] = new(Failure.Kill) { KeepsRedis = true },
+        ["beside-container"] = new(Failure.Container) { KeepsRedis = true },
+        ["beside-pause"] = new(Failure.Pause) { KeepsRedis = true },
+        ["beside-host"] = new(Failure.LostHost) { KeepsRedis = true },
+        ["beside-tuned"] = new(Failure.LostHost) { KeepsRedis = true, IgnoresConnections = true },
+    };
+
+    public static string[] Names { get; } = [.. Failures.Keys, "start", "tag"];
 
     public async Task<int> MeasureAsync(IEnumerable<string> names)
     {
@@ -25,26 +42,22 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
         {
             await (name switch
             {
-                "kill" => CompareAsync("silo killed, until all grains answer, s", (isPeer, run) => FailAsync(isPeer, run, losesHost: false)),
-                "host" => CompareAsync("host lost, until all grains answer, s", (isPeer, run) => FailAsync(isPeer, run, losesHost: true)),
-                "tuned" => CompareAsync("host lost, both without EnableConnectionLivenessCheck, s", (isPeer, run) => FailAsync(isPeer, run, losesHost: true, isTuned: true)),
-                "beside-kill" => CompareAsync("silo killed, Redis with and without AddGossip, s", (isPeer, run) => FailAsync(usesRedis: true, run, losesHost: false, addsGossip: !isPeer)),
-                "beside-host" => CompareAsync("host lost, Redis with and without AddGossip, s", (isPeer, run) => FailAsync(usesRedis: true, run, losesHost: true, addsGossip: !isPeer)),
-                "beside-tuned" => CompareAsync("host lost, Redis with and without AddGossip, both without EnableConnectionLivenessCheck, s", (isPeer, run) => FailAsync(usesRedis: true, run, losesHost: true, isTuned: true, addsGossip: !isPeer)),
                 "start" => CompareAsync("ten silos start, until each sees all as active, s", (isPeer, _) => StartAsync(isPeer)),
-                _ => MessageRows.MeasureAsync(runs * RoundsOfEachRun, cancellationToken),
+                "tag" => MessageRows.MeasureAsync(runs * RoundsOfEachRun, cancellationToken),
+                _ => CompareAsync($"{name}, until all grains answer, s", (isPeer, run) => MeasureFailureAsync(Failures[name], isPeer, run)),
             });
         }
 
         return 0;
     }
 
-    private async Task<double> FailAsync(bool usesRedis, int run, bool losesHost, bool isTuned = false, bool addsGossip = false)
+    private async Task<double> MeasureFailureAsync(FailureRow row, bool isPeer, int run)
     {
         var victim = run % (FailingSilos - 1); // each voter in turn
         await using var site = await Site.CreateAsync();
-        (site.IgnoresConnections, site.AddsGossip) = (isTuned, addsGossip);
-        await site.StartAsync(FailingSilos, usesRedis, victim, cancellationToken);
+        site.IgnoresConnections = row.IgnoresConnections;
+        site.AddsGossip = row.KeepsRedis && !isPeer;
+        await site.StartAsync(FailingSilos, usesRedis: row.KeepsRedis || isPeer, victim, cancellationToken);
         var caller = site.Silos[^1];
         if (await caller.AskAsync<int>(Verb.CallAll, cancellationToken, Grains) != FailingSilos)
         {
@@ -53,10 +66,31 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
 
         await Task.Delay(Rest + TimeSpan.FromSeconds(5 * Random.Shared.NextDouble()), cancellationToken); // at a random phase of Orleans' probes
         var clock = Stopwatch.StartNew();
-        await (losesHost ? site.CutAsync() : Task.CompletedTask);
-        await site.Silos[victim].KillAsync();
+        await InflictAsync(row.Failure, site, site.Silos[victim]);
         await caller.AskAsync<int>(Verb.CallAll, cancellationToken, Grains);
         return clock.Elapsed.TotalSeconds;
+    }
+
+    private async Task InflictAsync(Failure failure, Site site, SiloProcess victim)
+    {
+        switch (failure)
+        {
+            case Failure.Kill:
+                await victim.KillAsync();
+                break;
+            case Failure.Container:
+                await victim.KillAsync();
+                await Task.Delay(ContainerRemoval, cancellationToken);
+                await site.CutAsync();
+                break;
+            case Failure.Pause:
+                await victim.SignalAsync("STOP");
+                break;
+            case Failure.LostHost:
+                await site.CutAsync();
+                await victim.KillAsync();
+                break;
+        }
     }
 
     private async Task<double> StartAsync(bool usesRedis)
