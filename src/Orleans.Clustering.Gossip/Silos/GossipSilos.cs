@@ -102,7 +102,7 @@ public sealed class GossipSilos
     }
 
     /// <summary>
-    /// Cordons a silo, and empties it. A grain migrates if its class asks for that, or is nothing but its stored state. Any other grain is deactivated, and
+    /// Cordons a silo, and empties it. A grain migrates if its class or <c>ShouldMigrate</c> asks for that. Any other grain is deactivated, and
     /// its next call activates it elsewhere. If the silo is draining already, this follows that drain.
     /// </summary>
     /// <param name="silo">The silo, which can be this one.</param>
