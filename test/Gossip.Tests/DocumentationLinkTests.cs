@@ -10,7 +10,7 @@ public sealed partial class DocumentationLinkTests
     private static readonly string Root = RepositoryFile.Folder;
 
     public static TheoryData<string> Pages =>
-        [.. FilesIn("", "*.md", deep: false).Concat(FilesIn("docs", "*.md")).Concat(FilesIn("src", "*.md")).Concat(FilesIn("samples", "*.md"))];
+        [.. FilesIn("", "*.md", deep: false).Concat(FilesIn("docs", "*.md")).Concat(FilesIn("src", "*.md")).Concat(FilesIn("samples", "*.md")), "bench/README.md"];
 
     [Theory]
     [MemberData(nameof(Pages))]

@@ -15,7 +15,7 @@ public sealed partial class GuaranteeListTests
         "Locks and the store");
 
     [Fact]
-    public void List_quotes_the_section_on_voters() => AssertQuoted(Section(RepositoryFile.Read("docs", "features", "table.md"), "Voters"), "Voters");
+    public void List_quotes_the_section_on_voters() => AssertQuoted(Section(RepositoryFile.Read("docs", "internals", "voters.md"), "Promises"), "Voters");
 
     [Fact]
     public void Each_sentence_names_tests_that_exist()

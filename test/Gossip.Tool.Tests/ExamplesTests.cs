@@ -56,6 +56,7 @@ public sealed partial class ExamplesTests
 
     [Theory]
     [InlineData("docs/operations/operations.md")]
+    [InlineData("docs/operations/security.md")]
     [InlineData("docs/reference/tool.md")]
     [InlineData("docs/orleans/outage.md")]
     [InlineData("docs/orleans/production.md")]

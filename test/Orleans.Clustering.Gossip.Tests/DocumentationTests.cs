@@ -63,6 +63,7 @@ public partial class DocumentationTests
     [InlineData("README.md")]
     [InlineData("docs/orleans/tutorial.md")]
     [InlineData("docs/orleans/clustering.md")]
+    [InlineData("src/Orleans.Clustering.Gossip/README.md")]
     public void First_steps_add_the_Orleans_that_is_tested(string page)
     {
         var tested = XDocument.Parse(RepositoryFile.Read("Directory.Packages.props")).Descendants("OrleansVersion").First().Value;

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.SignalR;
 namespace Gossip;
 
 /// <summary>Tells who is connected to a hub, on all nodes. The answers come from this node's memory. Thread-safe.</summary>
+/// <remarks>That memory fills just after the node starts, and lags behind a slow node.</remarks>
 /// <typeparam name="THub">The hub.</typeparam>
 public interface IHubPresence<THub>
     where THub : Hub

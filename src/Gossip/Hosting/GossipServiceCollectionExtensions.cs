@@ -122,6 +122,7 @@ public static class GossipServiceCollectionExtensions
     /// <remarks>
     /// A value can have at most 1 048 552 bytes. The cache holds 4 MiB, and then evicts the entries that were written or renewed longest ago. If no
     /// expiration is set, an entry expires after an hour. Each read queries the voters (the nodes that replicate the store), so it is never stale.
+    /// A sliding expiration ends up to a tenth late, and never early, if the nodes' clocks agree.
     /// </remarks>
     public static IServiceCollection AddGossipDistributedCache(this IServiceCollection services)
     {

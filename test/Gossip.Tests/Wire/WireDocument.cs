@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Gossip.Tests.Wire;
 
-/// <summary>Reads the dumps of docs/internals/wire.md, docs/internals/disk.md and docs/operations/backup.md, and the schema of gossip.proto.</summary>
+/// <summary>Reads the dumps of docs/internals/wire.md and docs/internals/disk.md, and the schema of gossip.proto.</summary>
 internal static partial class WireDocument
 {
-    private static readonly string Text = RepositoryFile.Read("docs", "internals", "wire.md") + RepositoryFile.Read("docs", "internals", "disk.md") + RepositoryFile.Read("docs", "operations", "backup.md");
+    private static readonly string Text = RepositoryFile.Read("docs", "internals", "wire.md") + RepositoryFile.Read("docs", "internals", "disk.md");
 
     /// <summary>The bytes of an annotated dump: on each line the hexadecimal digits up to the remark, which two spaces begin.</summary>
     public static byte[] Dump(string name)

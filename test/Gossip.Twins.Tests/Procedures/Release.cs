@@ -24,7 +24,7 @@ internal sealed record Release(ChosenIn Chosen, ShopRole Role = ShopRole.Silo)
 
     /// <summary>Gets the silos of a cluster without a database, with their reminders in the store.</summary>
     public static Release WithoutDatabase(ChosenIn chosen) =>
-        new Release(chosen).Set(Manual.ReadSettings("production.md", "Without a database")).Choose(Call.GossipClustering).Choose(Call.GossipReminders);
+        new Release(chosen).Set(Manual.ReadSettings("clustering.md", "Several machines")).Choose(Call.GossipClustering).Choose(Call.GossipReminders);
 
     /// <summary>Gets a client of a cluster without a database. It has only the ids and the seeds.</summary>
     public static Release GossipClient(ChosenIn chosen) => new Release(chosen, ShopRole.Client)

@@ -21,7 +21,7 @@ public sealed class CouncilTests
             Judge("SA", silence: 2),
         ];
 
-        var rows = RepositoryFile.ReadTable("docs/features/caching.md", "| Case | Applies if | The side |").ToList();
+        var rows = RepositoryFile.ReadTable("docs/internals/feature-internals.md", "| Case | Applies if | The side |").ToList();
         Assert.Equal(rows.Select(static row => $"{row[0].Trim('`')} {row[2]}"), found);
         Assert.Equal(rows.Select(static row => row[0].Trim('`')), Enum.GetNames<QuorumFinding>());
     }

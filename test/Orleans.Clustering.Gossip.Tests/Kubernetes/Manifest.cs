@@ -5,7 +5,7 @@ using YamlDotNet.RepresentationModel;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>The manifests of the page on Kubernetes, as far as a <see cref="StatefulSet"/> of processes uses them.</summary>
+/// <summary>The manifests of samples/Kubernetes/statefulset.yaml, as far as a <see cref="StatefulSet"/> of processes uses them.</summary>
 internal sealed partial class Manifest
 {
     private const int DefaultFailures = 3;
@@ -45,7 +45,7 @@ internal sealed partial class Manifest
     public static Manifest Read(bool startsInOrder)
     {
         var stream = new YamlStream();
-        using var text = new StringReader(Example().Match(RepositoryFile.Read("docs", "operations", "kubernetes.md")).Groups["yaml"].Value);
+        using var text = new StringReader(RepositoryFile.Read("samples", "Kubernetes", "statefulset.yaml"));
         stream.Load(text);
         return new Manifest(stream.Documents.Select(static document => document.RootNode).ToDictionary(static root => Text(root["kind"]), StringComparer.Ordinal)) { StartsInOrder = startsInOrder };
     }
@@ -66,6 +66,7 @@ internal sealed partial class Manifest
         {
             "status.podIP" => ip,
             "metadata.name" => pod,
+            "spec.nodeName" => $"machine-of-{pod}",
             var other => throw new InvalidDataException($"No pod of this test has {other}."),
         };
     }
@@ -73,9 +74,6 @@ internal sealed partial class Manifest
     private static string Text(YamlNode node) => ((YamlScalarNode)node).Value!;
 
     private static int Number(YamlNode node) => int.Parse(Text(node), CultureInfo.InvariantCulture);
-
-    [GeneratedRegex(@"^```yaml\r?\n(?<yaml>apiVersion: v1\r?\nkind: Service.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
-    private static partial Regex Example();
 
     [GeneratedRegex(@"\$\((?<name>\w+)\)", RegexOptions.ExplicitCapture)]
     private static partial Regex Reference();

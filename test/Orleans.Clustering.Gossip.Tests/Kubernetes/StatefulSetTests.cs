@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>The manifests of the page on Kubernetes, with silos in processes as pods. Nothing else runs beside them.</summary>
+/// <summary>The sample's manifest of a StatefulSet, with silos in processes as pods. Nothing else runs beside them.</summary>
 [Collection(SamplesAlone.Name)]
 [Long]
 [Full]

@@ -5,7 +5,7 @@ using Gossip.Wire;
 namespace Gossip.Coordination;
 
 /// <summary>
-/// The layout of a backup, which docs/operations/backup.md describes: the signature, a frame with the header, frames with entries, and a frame with
+/// The layout of a backup, which docs/internals/disk.md describes: the signature, a frame with the header, frames with entries, and a frame with
 /// the checksum. The frames are those of the disk.
 /// </summary>
 internal static class BackupFormat

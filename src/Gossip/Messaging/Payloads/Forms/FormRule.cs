@@ -5,7 +5,7 @@ namespace Gossip.Messaging;
 /// <summary>A form, and what the log must say about it.</summary>
 internal readonly record struct FormChoice(ValueForm Form, RuleDifference? Cost = null);
 
-/// <summary>Chooses the forms of a silo's value. Pure. <c>docs/features/codecs.md</c> and <c>docs/internals/feature-internals.md</c> have the tables.</summary>
+/// <summary>Chooses the forms of a silo's value. Pure. <c>docs/internals/feature-internals.md</c> has the tables.</summary>
 internal static class FormRule
 {
     /// <summary>Gets the form that stays where a limit or a receiver allows only one.</summary>
