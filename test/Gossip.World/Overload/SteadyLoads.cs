@@ -194,7 +194,8 @@ internal sealed class SteadyLoads
         // A refusal tells the sender that it may try elsewhere. A timeout does not.
         var excess = Array.FindAll(calls, call => !call.IsHandled && call.Began >= steadyFrom && call.Ended < start + Seconds);
         var refused = excess.Count(static call => call.IsRefusedForRoom);
-        Demand("refused in time", refused >= 0.95 * excess.Length, $"{refused} of {excess.Length} failed calls were refused: {_pattern}");
+        var other = Array.Find(excess, static call => !call.IsRefusedForRoom);
+        Demand("refused in time", refused >= 0.95 * excess.Length, $"{refused} of {excess.Length} failed calls were refused, but not {other}");
         Demand("names the silo", calls.Where(static call => call.IsRefusedForRoom), static call => call.To.IsClient || call.Error!.Contains($"silo {call.To} ", StringComparison.Ordinal));
         Demand("recovers", [afterwards], static call => call.IsHandled && call.Seconds < call.Runs + AtOnce);
     }

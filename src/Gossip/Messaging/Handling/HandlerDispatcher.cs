@@ -171,7 +171,7 @@ internal sealed class HandlerDispatcher
         }
     }
 
-    /// <summary>Removes the first messages of each queue that would be refused at their turn. The caller answers them.</summary>
+    /// <summary>Removes the waiting messages that would be refused at their turn. The caller answers them.</summary>
     public List<InboundMessage> Sweep(long now)
     {
         lock (_gate)

@@ -127,18 +127,17 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
         }
     }
 
-    /// <summary>Moves the messages at the front of each gate that would be refused at their turn to a list.</summary>
+    /// <summary>Moves the messages at the gates that would be refused at their turn to a list.</summary>
     public void TakeLateAtGates(long now, List<InboundMessage> late)
     {
         foreach (var gate in _gatesByKey.Values)
         {
-            while (gate.TryTakeLate(now, out var message))
-            {
-                late.Add(message);
-            }
+            gate.TakeLate(now, late);
         }
 
-        while (_concurrencyGate is not null && _concurrencyGate.TryTakeLate(now, out var message))
+        List<InboundMessage> pastKeyGates = [];
+        _concurrencyGate?.TakeLate(now, pastKeyGates);
+        foreach (var message in pastKeyGates)
         {
             late.Add(message);
             _ = LeaveKeyGate(message, out _); // the next one cannot pass the handler's own gate either

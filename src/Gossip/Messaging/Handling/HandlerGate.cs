@@ -66,8 +66,8 @@ internal sealed class HandlerGate(int limit)
         return count;
     }
 
-    /// <inheritdoc cref="WaitingMessages.TryTakeLate"/>
-    public bool TryTakeLate(long now, out InboundMessage message) => _waiting.TryTakeLate(now, out message);
+    /// <inheritdoc cref="WaitingMessages.TakeLate"/>
+    public void TakeLate(long now, List<InboundMessage> late) => _waiting.TakeLate(now, late);
 
     /// <summary>Removes and returns the waiting messages.</summary>
     public InboundMessage[] Clear() => _waiting.TakeAll();

@@ -78,7 +78,7 @@ internal sealed class HandlerTurns(FlowLimits limits, Load node)
         return group is not null;
     }
 
-    /// <summary>Removes the messages at the front of each queue that would be refused at their turn.</summary>
+    /// <summary>Removes the messages that would be refused at their turn.</summary>
     public List<InboundMessage> TakeLate(long now)
     {
         List<InboundMessage> late = [];

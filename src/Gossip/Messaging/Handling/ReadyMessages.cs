@@ -55,17 +55,13 @@ internal sealed class ReadyMessages
         RemoveIfUnused(group);
     }
 
-    /// <summary>Removes the messages at the front of each group that would be refused at their turn.</summary>
+    /// <summary>Removes the messages that would be refused at their turn.</summary>
     public List<InboundMessage> TakeLate(long now)
     {
         List<InboundMessage> late = [];
         foreach (var group in AllGroups())
         {
-            while (group.Waiting.TryTakeLate(now, out var message))
-            {
-                late.Add(message);
-            }
-
+            group.Waiting.TakeLate(now, late);
             RemoveIfUnused(group);
         }
 

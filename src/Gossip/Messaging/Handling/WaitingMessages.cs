@@ -24,8 +24,24 @@ internal sealed class WaitingMessages
         return true;
     }
 
-    /// <summary>Removes the first message, if it would be refused at its turn.</summary>
-    public bool TryTakeLate(long now, out InboundMessage message) => _messages.TryPeek(out message) && message.IsTooLate(now) && TryTake(out message);
+    /// <summary>Moves the messages that would be refused at their turn to a list. One with a short timeout can stand behind others that have time.</summary>
+    public void TakeLate(long now, List<InboundMessage> late)
+    {
+        for (var unseen = _messages.Count; unseen > 0; unseen--)
+        {
+            var message = _messages.Dequeue();
+            if (message.IsTooLate(now))
+            {
+                late.Add(message);
+            }
+            else
+            {
+                _messages.Enqueue(message);
+            }
+        }
+
+        FreeMemoryIfEmpty();
+    }
 
     public InboundMessage[] TakeAll()
     {

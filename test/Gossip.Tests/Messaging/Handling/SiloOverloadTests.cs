@@ -225,6 +225,25 @@ public sealed class SiloOverloadTests
             SendAsync(sender, target, new() { Timeout = TimeSpan.FromSeconds(seconds), Headers = new Dictionary<string, string> { ["key"] = $"{key}" } });
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData(2)]
+    public async Task Expired_messages_leave_from_behind_patient_ones(int? maxConcurrency)
+    {
+        const int Patient = MessageLimits.DefaultConcurrency + 20;
+        var (sender, target) = (AddSilo(), AddSilo());
+        Hang(target, new() { MaxConcurrency = maxConcurrency });
+        var patient = Begin(Patient, _ => SendAsync(sender, target, new() { Timeout = TimeSpan.FromSeconds(60) }));
+        await PassAsync(1);
+        var waiting = target.Messages.Service.WaitingMessages;
+
+        _ = Begin(10, _ => SendAsync(sender, target, new() { Timeout = TimeSpan.FromSeconds(2) }));
+        await PassAsync(5);
+
+        Assert.Equal(waiting, target.Messages.Service.WaitingMessages);
+        Assert.All(await ReleaseAsync(patient), static result => Assert.True(result.Succeeded, result.Error));
+    }
+
     [Fact]
     public async Task Publications_wait_for_the_reader_of_an_inbox()
     {
