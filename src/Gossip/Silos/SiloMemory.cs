@@ -3,9 +3,13 @@ using System.Collections.Immutable;
 namespace Gossip.Silos;
 
 /// <summary>Remembers the node of each silo until Orleans declares the silo dead, because a client forgets all members while none answers.</summary>
+/// <remarks>A silo that gossip has found since the latest copy of Orleans' membership may be missing from that copy. It stays until the next one.</remarks>
 internal sealed class SiloMemory
 {
+    private readonly HashSet<string> _awaitingCopy = [];
     private Dictionary<string, ClusterMember> _byAddress = [];
+    private IReadOnlyDictionary<string, MessageHostState>? _latestCopy;
+    private HashSet<string> _knownAtLatestCopy = [];
 
     /// <summary>Records the silos of a view.</summary>
     /// <returns>The view's members with the silos that it has forgotten, and the active silos that no view has had. Both are ordered by id.</returns>
@@ -17,6 +21,9 @@ internal sealed class SiloMemory
             .OrderBy(static silo => silo.Instance.Id);
         return (Merge(view, forgotten), [.. unfound]);
     }
+
+    /// <summary>Whether the view has forgotten a present silo, of which only the next copy of Orleans' membership can say whether it lives.</summary>
+    public bool AwaitsCopy(ClusterMember silo) => SiloMetadata.AddressOf(silo) is { } address && _awaitingCopy.Contains(address);
 
     private static List<ClusterMember> Merge(ClusterView view, List<ClusterMember> forgotten)
     {
@@ -54,10 +61,25 @@ internal sealed class SiloMemory
             }
         }
 
-        List<ClusterMember> forgotten = [];
-        foreach (var (address, state) in membership)
+        if (!ReferenceEquals(membership, _latestCopy))
         {
-            if (state != MessageHostState.Dead && !_byAddress.ContainsKey(address) && before.TryGetValue(address, out var last))
+            _latestCopy = membership;
+            _knownAtLatestCopy = [.. before.Keys, .. _byAddress.Keys];
+            _awaitingCopy.Clear();
+        }
+
+        List<ClusterMember> forgotten = [];
+        foreach (var (address, last) in before.Where(silo => !_byAddress.ContainsKey(silo.Key)))
+        {
+            // A node without Orleans gets no copy, so nothing would ever end its memory.
+            var isNewerThanCopy = membership.Count > 0 && !_knownAtLatestCopy.Contains(address);
+            if (isNewerThanCopy && last.IsPresent)
+            {
+                _awaitingCopy.Add(address);
+            }
+
+            var mayLive = membership.TryGetValue(address, out var state) ? state != MessageHostState.Dead : _awaitingCopy.Contains(address);
+            if (mayLive)
             {
                 var silo = last.State == MemberState.Left ? last : last with { State = MemberState.Dead };
                 _byAddress[address] = silo;

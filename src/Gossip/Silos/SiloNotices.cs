@@ -37,9 +37,11 @@ internal sealed class SiloNotices(INodeContext node, SiloRoster roster, ISubscri
     private static bool HasTagsOf(ClusterView view, NodeInstance silo) =>
         view.Find(silo.Id) is { IsPresent: true, AwaitsFacts: false } member && member.Instance == silo;
 
+    /// <summary>Each member tells all its clients. A client's contact alone is not enough: it may be stopping, and a new client has none yet.</summary>
     private Task SendToClientsAsync(SiloNotice notice, CancellationToken cancellationToken)
     {
-        var clients = node.ClientDirectory.List(polling: true).Where(client => node.ClientDirectory.AbilitiesOf(client).UsesSiloNotices);
+        var directory = node.ClientDirectory;
+        var clients = directory.Current.Values.Select(static client => client.Instance).Where(client => directory.AbilitiesOf(client).UsesSiloNotices);
         return SendAsync(clients, notice, cancellationToken);
     }
 

@@ -134,8 +134,16 @@ internal sealed class SiloRoster(INodeContext node)
     }
 
     /// <summary>Orleans decides which silos are alive. So gossip's verdict on a serving silo in Orleans' membership is only a suspicion.</summary>
-    private ClusterMember KeepWhileListed(ClusterMember member, Standing standing) =>
-        member.State == MemberState.Dead && standing.Serves && FindInOrleans(member) is not null ? member with { State = MemberState.Suspect } : member;
+    private ClusterMember KeepWhileListed(ClusterMember member, Standing standing)
+    {
+        if (member.State != MemberState.Dead || !standing.Serves)
+        {
+            return member;
+        }
+
+        var mayBeListed = FindInOrleans(member) is not null || _memory.AwaitsCopy(member);
+        return mayBeListed ? member with { State = MemberState.Suspect } : member;
+    }
 
     private MessageHostState? FindInOrleans(ClusterMember member) =>
         SiloMetadata.AddressOf(member) is { } address && _membership.TryGetValue(address, out var state) ? state : null;

@@ -34,6 +34,6 @@ internal sealed class NoticeRequests(INodeContext node, MessagingService messagi
         return MessagePayload.Empty;
     }
 
-    /// <summary>A member gets a notice from the silo itself. A client gets it from its contact.</summary>
+    /// <summary>A member gets a notice from the silo itself. A client gets it from the members.</summary>
     private bool MayComeFrom(SiloNotice notice, NodeInstance sender) => notice.Silo == sender || !node.SpreadsFacts;
 }

@@ -1,0 +1,94 @@
+using Gossip.Silos;
+using Gossip.Tests.Engine;
+using Xunit;
+
+namespace Gossip.Tests.Silos;
+
+/// <summary>A client whose copy of Orleans' membership lists the silo a. It finds the silo b, and then loses all members.</summary>
+public sealed class SiloRosterTests
+{
+    private static readonly ClusterMember Client = new(TestNodes.Instance('c').Id) { IsLocal = true };
+    private static readonly ClusterMember A = Silo('a');
+    private static readonly ClusterMember B = Silo('b');
+
+    private readonly StubContext _node = new();
+    private readonly SiloRoster _roster;
+
+    public SiloRosterTests() => _roster = new SiloRoster(_node);
+
+    [Fact]
+    public void Silo_that_is_newer_than_the_copy_stays_while_the_client_finds_the_others_again()
+    {
+        TakeCopy();
+        See(A, B);
+
+        Assert.Contains(B.Id, See());
+        Assert.Contains(B.Id, See(A));
+    }
+
+    [Fact]
+    public void Next_copy_ends_the_memory_of_a_silo_that_it_lacks()
+    {
+        TakeCopy();
+        See(A, B);
+        See();
+
+        TakeCopy();
+
+        Assert.DoesNotContain(B.Id, See());
+    }
+
+    [Fact]
+    public void Silo_that_a_later_copy_lacks_is_forgotten_at_once()
+    {
+        See(A, B);
+        TakeCopy();
+
+        Assert.DoesNotContain(B.Id, See());
+    }
+
+    [Fact]
+    public void Unlisted_silo_that_has_given_notice_of_its_stop_is_no_target()
+    {
+        TakeCopy();
+        See(A, B);
+
+        _roster.TakeNotice(new SiloNotice(B.Instance, IsStopping: true, Subscriptions: 0));
+
+        Assert.DoesNotContain(B.Id, See());
+    }
+
+    [Theory]
+    [InlineData(MemberState.Dead)]
+    [InlineData(MemberState.Left)]
+    public void Unlisted_silo_that_gossip_has_seen_end_is_forgotten(MemberState end)
+    {
+        TakeCopy();
+        See(A, B with { State = end });
+
+        Assert.DoesNotContain(B.Id, See());
+    }
+
+    [Fact]
+    public void Node_without_Orleans_remembers_no_silo()
+    {
+        See();
+        See(A, B);
+
+        Assert.Equal([Client.Id], See());
+    }
+
+    private static ClusterMember Silo(char name) => new(TestNodes.Instance(name).Id)
+    {
+        Metadata = new(new Dictionary<string, MetadataValue> { ["orleans.silo"] = $"{name}" }),
+    };
+
+    private void TakeCopy() => _roster.TakeMembership(new Dictionary<string, MessageHostState> { ["a"] = MessageHostState.Active });
+
+    /// <summary>Changes gossip's view, and returns the nodes that a message can then select.</summary>
+    private List<NodeId> See(params ClusterMember[] silos)
+    {
+        _node.Views.Publish(new ClusterView([Client, .. silos]));
+        return [.. _roster.Audience.View.Present.Select(static member => member.Id)];
+    }
+}
