@@ -86,14 +86,16 @@ internal sealed class Council(PartitionTable table, Seat own, Func<NodeInstance,
         return Ended | table.Where(seat => Includes(accused, seat.Bit) && HasEnoughAccusers(seat, suspects));
     }
 
-    /// <summary>Whether this seat suspects most seats, while exactly half suspect it. Others can then find it sick although it does not.</summary>
+    /// <summary>Whether others can find this seat sick although it does not: exactly half suspect it, and the blame is not simply mutual.</summary>
     public bool IsDisputed(ulong suspects)
     {
         var remaining = Remaining;
         var count = PartitionTable.CountOf(remaining);
-        var isAccusedByHalf = 2 * PartitionTable.CountOf(AccusersOf(own)) == count;
+        var accusers = AccusersOf(own);
+        var isAccusedByHalf = 2 * PartitionTable.CountOf(accusers) == count;
         var suspectsMost = 2 * PartitionTable.CountOf(suspects & remaining) > count;
-        return isAccusedByHalf && suspectsMost;
+        var trustsAnAccuser = !Includes(suspects, accusers);
+        return isAccusedByHalf && (suspectsMost || trustsAnAccuser);
     }
 
     /// <summary>Finds the starved seats that no partition depends on. They get no new lease, so the old one runs out while they are judged.</summary>

@@ -37,6 +37,28 @@ public sealed class CouncilTests
     [InlineData("SAA", 60, "Minority waits")]
     public void Wait_without_a_majority_depends_on_the_rest(string nodes, int silence, string expected) => Assert.Equal(expected, Judge(nodes, silence));
 
+    /// <summary>Four seats, of which the oldest judges. Each set has a bit for each seat.</summary>
+    [Theory]
+    [InlineData(0b0110, 0b0000, true)]
+    [InlineData(0b0110, 0b0010, true)]
+    [InlineData(0b0110, 0b1110, true)]
+    [InlineData(0b0110, 0b0110, false)]
+    [InlineData(0b0010, 0b0000, false)]
+    public void Seat_that_half_suspect_is_disputed_unless_the_blame_is_mutual(ulong accusers, ulong suspects, bool isDisputed)
+    {
+        var seats = Enumerable.Range(0, 4).Select(static slot => new Seat((ulong)slot + 1, default, Generation: (ulong)slot + 1, slot)).ToList();
+        var own = seats[0];
+        var table = PartitionTable.Found(own) with { Seats = [.. seats] };
+        var peers = seats.ToDictionary(static seat => seat.Node, static seat => new Peer(seat.Node));
+        foreach (var seat in table.In(accusers))
+        {
+            var status = new NodeStatus { TableId = table.Id, SeatId = seat.Id, Suspects = own.Bit };
+            peers[seat.Node].OnStatus(TimeSpan.FromSeconds(1), status, table);
+        }
+
+        Assert.Equal(isDisputed, new Council(table, own, node => peers[node]).IsDisputed(suspects));
+    }
+
     private static string Judge(string nodes, int silence, bool wasPaused = false)
     {
         var seats = Enumerable.Range(0, nodes.Length).Select(static slot => new Seat((ulong)slot + 1, default, Generation: (ulong)slot + 1, slot)).ToList();
