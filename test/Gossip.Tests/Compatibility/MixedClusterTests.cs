@@ -101,7 +101,8 @@ public sealed class MixedClusterTests
         }
 
         await using var next = await ours[0].Locks.AcquireAsync("job", cancellationToken: Token).InTime();
-        Assert.True(next.Token > token && held.IsHeld);
+        Assert.True(next.Token > token, $"The token {next.Token} follows {token}.\n{Transport.TestLog.Read()}");
+        Assert.True(held.IsHeld, $"The lock of a new node is lost.\n{Transport.TestLog.Read()}");
         Assert.Equal(["red", "green"], (await ours[1].Store.ListAsync("", Token)).Select(static entry => entry.ReadText()));
     }
 
