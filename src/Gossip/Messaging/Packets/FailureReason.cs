@@ -1,5 +1,3 @@
-using Gossip.Topics;
-
 namespace Gossip.Messaging;
 
 /// <summary>The reasons for a failure on which a sender acts. The wire has only their texts.</summary>
@@ -48,8 +46,8 @@ internal static class FailureReasons
         Refusal.Expired => FailureReason.Expired,
         Refusal.Overloaded => FailureReason.LibraryBusy,
         Refusal.SenderForgotten => FailureReason.SenderForgotten,
-        TopicRequests.ClientUnreachable => FailureReason.ClientUnreachable,
-        TopicRequests.ClientLeft => FailureReason.ClientLeft,
+        Refusal.ClientUnreachable => FailureReason.ClientUnreachable,
+        Refusal.ClientLeft => FailureReason.ClientLeft,
         _ when text.StartsWith(Refusal.Overloaded, StringComparison.Ordinal) => FailureReason.Overloaded,
         _ when text.StartsWith(Refusal.UnknownCodecPrefix, StringComparison.Ordinal) => FailureReason.UnknownEncoding,
         _ when text.StartsWith(Refusal.UnknownCompressionPrefix, StringComparison.Ordinal) => FailureReason.UnknownEncoding,

@@ -17,6 +17,10 @@ internal static class Refusal
     public const string Stopping = "stopping";
     public const string SenderForgotten = "the member had given this node up, and may lack the message";
 
+    // A member reports the fate of the client that handles a request to a topic with these reasons, because only refusals can be sent.
+    public const string ClientUnreachable = "the client that handles the topic cannot be reached";
+    public const string ClientLeft = "the client that got the request is gone";
+
     public const string UnknownCodecPrefix = "unknown codec";
     public const string UnknownCompressionPrefix = "unknown compression";
 

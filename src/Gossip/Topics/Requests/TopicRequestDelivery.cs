@@ -150,7 +150,7 @@ internal sealed class TopicRequestDelivery
     {
         _forwardings.TryGetValue(context, out var forwarding);
         var (body, consumers, deadline) = forwarding!;
-        var result = consumers.Any(static consumer => consumer is RequestConsumer) ? Answer.Refused(TopicRequests.ClientUnreachable) : NoHandler;
+        var result = consumers.Any(static consumer => consumer is RequestConsumer) ? Answer.Refused(Refusal.ClientUnreachable) : NoHandler;
         foreach (var client in consumers.OfType<ForwardingConsumer>().Select(static consumer => consumer.Client).Distinct())
         {
             var timeout = TimeSpan.FromTicks(Math.Max(1, deadline - _host.TimeProvider.GetTicks()));
@@ -160,8 +160,8 @@ internal sealed class TopicRequestDelivery
             result = answer.Outcome switch
             {
                 SendOutcome.NoHandler => result,
-                SendOutcome.Unreachable => Answer.Refused(TopicRequests.ClientUnreachable),
-                SendOutcome.Left => Answer.Refused(TopicRequests.ClientLeft),
+                SendOutcome.Unreachable => Answer.Refused(Refusal.ClientUnreachable),
+                SendOutcome.Left => Answer.Refused(Refusal.ClientLeft),
                 _ => answer,
             };
             if (!TopicRequests.IsNotBegun(answer))

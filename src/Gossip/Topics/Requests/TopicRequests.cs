@@ -10,10 +10,6 @@ internal static class TopicRequests
 {
     public const string Group = "$request";
 
-    // A member reports the fate of its client with these reasons, because only refusals can be sent. Requesters compare them, so they must not change.
-    public const string ClientUnreachable = "the client that handles the topic cannot be reached";
-    public const string ClientLeft = "the client that got the request is gone";
-
     private const string Prefix = Group + ".";
 
     /// <summary>Gets the announced form of a topic or pattern that is known to be valid. The result may be too long.</summary>
