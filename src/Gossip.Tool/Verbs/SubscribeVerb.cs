@@ -25,7 +25,7 @@ internal static class SubscribeVerb
         {
             var node = await call.JoinAsync();
             var printer = new MessagePrinter(call, printing);
-            var subscribing = new TaskCompletionSource<IAsyncDisposable>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var subscribing = new TaskCompletionSource<Lazy<Task>>(TaskCreationOptions.RunContinuationsAsynchronously);
             var options = new SubscribeOptions
             {
                 QueueGroup = call.Get(group),
@@ -33,14 +33,24 @@ internal static class SubscribeVerb
                 Ordering = MessageOrdering.BySender,
                 MaxConcurrency = 1,
             };
-            await using var subscription = await node.Topics.SubscribeAsync(call.Get(pattern), HandleAsync, options, call.Token);
-            subscribing.SetResult(subscription);
-            call.Output.Hint($"Subscribed to {call.Get(pattern)}. Ctrl+C ends it.");
-            return await printer.WaitAsync();
+            var subscription = await node.Topics.SubscribeAsync(call.Get(pattern), HandleAsync, options, call.Token);
+
+            // A second disposal would return at once. The node must answer the member's publications until that member has confirmed the first.
+            var withdrawal = new Lazy<Task>(() => subscription.DisposeAsync().AsTask());
+            subscribing.SetResult(withdrawal);
+            try
+            {
+                call.Output.Hint($"Subscribed to {call.Get(pattern)}. Ctrl+C ends it.");
+                return await printer.WaitAsync();
+            }
+            finally
+            {
+                await withdrawal.Value;
+            }
 
             async ValueTask HandleAsync(MessageContext context, CancellationToken cancellationToken)
             {
-                var own = await subscribing.Task.WaitAsync(cancellationToken);
+                var ownWithdrawal = await subscribing.Task.WaitAsync(cancellationToken);
                 try
                 {
                     printer.Print(context);
@@ -50,7 +60,7 @@ internal static class SubscribeVerb
                     if (printer.IsDone)
                     {
                         // Before the next publication begins, so that its publisher passes it to another subscriber of the queue group.
-                        _ = own.DisposeAsync().AsTask();
+                        _ = ownWithdrawal.Value;
                     }
                 }
             }
