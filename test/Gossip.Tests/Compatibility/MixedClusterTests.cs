@@ -19,7 +19,8 @@ public sealed class MixedClusterTests
     private const string ReleasedWithNames = "e6051433"; // version 0.4
     private const string ReleasedWithForms = "b48185ed"; // version 0.5
     private const string ReleasedWithLifelines = "5d15f8a9"; // version 0.6
-    private const string LastReleased = "89310ef3"; // version 0.7
+    private const string ReleasedWithDrains = "89310ef3"; // version 0.7
+    private const string LastReleased = "22ef1546"; // version 0.8
     private const string ReleasedTag = "released";
     private const string OurTag = "ours";
     private const int Voters = 3;
@@ -65,6 +66,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithNames)]
     [FullData(ReleasedWithForms)]
     [FullData(ReleasedWithLifelines)]
+    [FullData(ReleasedWithDrains)]
     [InlineData(LastReleased)]
     public async Task Released_nodes_share_locks_and_the_store_and_are_replaced_one_by_one(string commit)
     {
@@ -113,6 +115,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithNames, true)]
     [FullData(ReleasedWithForms, true)]
     [FullData(ReleasedWithLifelines, true)]
+    [FullData(ReleasedWithDrains, true)]
     [InlineData(LastReleased, true)]
     public async Task Released_client_that_has_only_joined_answers_in_the_format_it_announced(string commit, bool hasLanes)
     {
@@ -132,6 +135,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithNames, DateTimeKind.Utc)]
     [FullData(ReleasedWithForms, DateTimeKind.Unspecified)]
     [FullData(ReleasedWithLifelines, DateTimeKind.Unspecified)]
+    [FullData(ReleasedWithDrains, DateTimeKind.Unspecified)]
     [InlineData(LastReleased, DateTimeKind.Unspecified)]
     public async Task Request_and_reply_keep_the_form_of_Orleans_from_0_5_on(string commit, DateTimeKind expected)
     {
@@ -181,6 +185,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithNames)]
     [FullData(ReleasedWithForms)]
     [FullData(ReleasedWithLifelines)]
+    [FullData(ReleasedWithDrains)]
     [InlineData(LastReleased)]
     public async Task Released_and_current_listed_nodes_heal_together_with_their_store(string commit)
     {
