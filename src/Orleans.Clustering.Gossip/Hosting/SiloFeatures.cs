@@ -1,3 +1,4 @@
+using System.Net.NetworkInformation;
 using Gossip;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -34,9 +35,10 @@ internal static class SiloFeatures
     /// <summary>The defaults are inserted first, so that they come before Orleans' choice of an address, and before the application's own values.</summary>
     private static void AddSetup(IServiceCollection services)
     {
-        services.AddSingleton<ISiloMachine, SiloMachine>();
+        services.AddSingleton<ISiloMachine>(static _ => new SiloMachine(NetworkInterface.GetAllNetworkInterfaces));
         services.AddSingleton<KubernetesPod>();
         services.AddSingleton<SiloEndpoints>();
+        services.AddSingleton<IValidateOptions<EndpointOptions>>(static provider => provider.GetRequiredService<SiloEndpoints>());
         services.AddSingleton(SiloSetup.Resolve);
         services.AddSingleton<IConfigurationValidator, SiloClusteringValidator>();
         services.AddSingleton<IPostConfigureOptions<GossipClusteringOptions>>(static provider => provider.GetRequiredService<KubernetesPod>());

@@ -8,13 +8,13 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>The only place that changes Orleans' endpoints. It chooses once, and gives each instance of the options the same result.</summary>
 internal sealed class SiloEndpoints(
     TableMode mode, KubernetesPod pod, ISiloMachine machine, IEnumerable<IConfigureOptions<EndpointOptions>> setups, IServiceProvider services)
-    : IPostConfigureOptions<EndpointOptions>, IDisposable
+    : IPostConfigureOptions<EndpointOptions>, IValidateOptions<EndpointOptions>, IDisposable
 {
-    private readonly List<(EndpointOptions Options, IPAddress? Address)> _readEarly = [];
+    private readonly List<EndpointOptions> _readEarly = [];
     private LoopbackPorts? _ports;
     private bool _isReadingNode;
 
-    /// <summary>Null until Orleans has read its endpoints.</summary>
+    /// <summary>Null until Orleans has read its endpoints, and for good if the application has registered an instance of the options.</summary>
     public AddressChoice? Choice { get; private set; }
 
     public void PostConfigure(string? name, EndpointOptions options)
@@ -27,20 +27,36 @@ internal sealed class SiloEndpoints(
         // A program may derive the node's options from the endpoints, such as all its ports from the silo port. It then gets those that it has set itself.
         if (_isReadingNode)
         {
-            _readEarly.Add((options, options.AdvertisedIPAddress));
+            _readEarly.Add(options);
             return;
         }
 
         Choice ??= Choose(options);
         Apply(Choice, options);
+    }
 
-        // ILocalSiloDetails keeps the instance that it got. One whose address the application has changed meanwhile stays as it is.
-        foreach (var (early, _) in _readEarly.Where(static early => ReferenceEquals(early.Options.AdvertisedIPAddress, early.Address)))
+    /// <summary>Gives the final endpoints to the instances that were read early, because <c>ILocalSiloDetails</c> keeps the one that it got.</summary>
+    /// <remarks>Only a validator runs after each <c>PostConfigure</c> of Orleans and of the application.</remarks>
+    public ValidateOptionsResult Validate(string? name, EndpointOptions options)
+    {
+        if (name != Options.DefaultName || _isReadingNode)
         {
-            Apply(Choice, early);
+            return ValidateOptionsResult.Skip;
+        }
+
+        foreach (var early in _readEarly)
+        {
+            if (options.AdvertisedIPAddress is { } address)
+            {
+                early.AdvertisedIPAddress = address;
+            }
+
+            early.SiloPort = options.SiloPort;
+            early.GatewayPort = options.GatewayPort;
         }
 
         _readEarly.Clear();
+        return ValidateOptionsResult.Skip;
     }
 
     public void Dispose() => _ports?.Dispose();

@@ -22,7 +22,7 @@ internal interface ISiloMachine
 }
 
 /// <summary>Reads the real machine. Its addresses and the seeds are read once, so that a silo and its node see the same ones.</summary>
-internal sealed class SiloMachine : ISiloMachine
+internal sealed class SiloMachine(Func<NetworkInterface[]> listInterfaces) : ISiloMachine
 {
     /// <summary>Orleans reads its endpoints without awaiting, so the start blocks for at most this long.</summary>
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(2);
@@ -32,11 +32,21 @@ internal sealed class SiloMachine : ISiloMachine
     public MachineAddresses Addresses => field ??= MachineAddresses.Read();
 
     /// <summary>Unlike <see cref="Addresses"/>, Orleans counts link-local addresses too.</summary>
-    public IPAddress? FindOrleansDefault(AddressFamily family) => NetworkInterface.GetAllNetworkInterfaces()
-        .Where(static each => each.OperationalStatus == OperationalStatus.Up)
-        .SelectMany(static each => each.GetIPProperties().UnicastAddresses, static (_, unicast) => unicast.Address)
-        .Where(address => address.AddressFamily == family && !IPAddress.IsLoopback(address))
-        .MinBy(static address => Convert.ToHexString(address.GetAddressBytes()), StringComparer.Ordinal);
+    public IPAddress? FindOrleansDefault(AddressFamily family)
+    {
+        try
+        {
+            return listInterfaces()
+                .Where(static each => each.OperationalStatus == OperationalStatus.Up)
+                .SelectMany(static each => each.GetIPProperties().UnicastAddresses, static (_, unicast) => unicast.Address)
+                .Where(address => address.AddressFamily == family && !IPAddress.IsLoopback(address))
+                .MinBy(static address => Convert.ToHexString(address.GetAddressBytes()), StringComparer.Ordinal);
+        }
+        catch (NetworkInformationException)
+        {
+            return null; // systemd's RestrictAddressFamilies can forbid netlink. Orleans then finds no address either
+        }
+    }
 
     public IReadOnlyList<IPAddress> FindSeeds(GossipOptions node)
     {

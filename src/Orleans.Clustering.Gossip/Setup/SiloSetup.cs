@@ -18,6 +18,7 @@ internal sealed record SiloSetup(TableMode Mode, AddressSource Source, IPAddress
     public IPAddress? MovedFrom { get; private init; }
 
     /// <summary>Whether this package has moved Orleans to an address at which the silo port, whose endpoint was set later, does not listen.</summary>
+    /// <remarks>A listener on loopback does not count, because that is where a sidecar forwards to.</remarks>
     public bool IsSiloUnreachable { get; private init; }
 
     /// <summary>The address that the node must advertise, or null if its options decide.</summary>
@@ -31,7 +32,7 @@ internal sealed record SiloSetup(TableMode Mode, AddressSource Source, IPAddress
         var endpoints = services.GetRequiredService<IOptions<EndpointOptions>>().Value;
         return Resolve(
             services.GetRequiredService<TableMode>(),
-            services.GetRequiredService<SiloEndpoints>().Choice!,
+            services.GetRequiredService<SiloEndpoints>().Choice ?? new AddressChoice(AddressSource.Application),
             new GivenEndpoints(endpoints.AdvertisedIPAddress, endpoints.SiloListeningEndpoint is { } listener ? [listener.Address] : []),
             services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value,
             services.GetRequiredService<ISiloMachine>());
@@ -49,7 +50,11 @@ internal sealed record SiloSetup(TableMode Mode, AddressSource Source, IPAddress
         if (silo.Equals(choice.Address))
         {
             var usual = machine.FindOrleansDefault(AddressFamily.InterNetwork);
-            setup = silo.Equals(usual) ? setup : setup with { MovedFrom = usual, IsSiloUnreachable = !final.ListenAt(silo) };
+            if (!silo.Equals(usual))
+            {
+                var isReachable = final.ListenAt(silo) || final.Listeners.All(IPAddress.IsLoopback);
+                setup = setup with { MovedFrom = usual, IsSiloUnreachable = !isReachable };
+            }
         }
 
         return AddressRule.AppliesTo(node) ? setup.WithNode(new AddressRule(node, machine.Addresses, machine.FindSeeds(node)), node) : setup;

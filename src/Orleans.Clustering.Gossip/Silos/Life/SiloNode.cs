@@ -191,11 +191,17 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
                 + "Set AdvertisedIPAddress there too, or set the listening endpoints with Configure.");
         }
 
-        if (setup.Source == AddressSource.Network && !silo.Endpoint.Address.Equals(setup.Silo))
+        var isAddressReadEarly = setup.Source != AddressSource.Application && !silo.Endpoint.Address.Equals(setup.Silo);
+        if (isAddressReadEarly && setup.Source == AddressSource.Network)
         {
             throw new GossipClusteringException(
                 $"AdvertiseNetwork puts this silo at {setup.Silo}, but the code that sets the gossip options has already read its SiloAddress, {silo}. "
                 + "Name the silo's address in Orleans:Endpoints:AdvertisedIPAddress.");
+        }
+
+        if (isAddressReadEarly)
+        {
+            LogAddressReadEarly(silo, setup.Silo);
         }
 
         _options.Metadata[SiloMetadata.AddressKey] = SiloRow.KeyOf(silo);
@@ -220,6 +226,11 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
         Message = "The store or a lock is used before Orleans has listed this silo, and the voters find each other by that list. A call that holds up the "
             + "silo's start can fail. Make it in AddStartupTask at the default stage, or in a hosted service after UseOrleans. Or set Gossip:Seeds.")]
     private partial void LogUsedEarly();
+
+    [LoggerMessage(EventId = 103, Level = LogLevel.Warning,
+        Message = "This silo advertises {Silo}, because the code that sets the gossip options has read its SiloAddress. Its endpoints are at {Address}, "
+            + "so other silos and clients may not reach it. Name the silo's address in Orleans:Endpoints:AdvertisedIPAddress.")]
+    private partial void LogAddressReadEarly(SiloAddress silo, IPAddress address);
 
     private Task BeginStop(CancellationToken cancellationToken)
     {

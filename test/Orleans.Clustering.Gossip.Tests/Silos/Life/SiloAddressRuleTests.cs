@@ -1,7 +1,4 @@
-extern alias provider;
-
 using System.Net;
-using System.Net.Sockets;
 using Gossip;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -116,16 +113,4 @@ public sealed class SiloAddressRuleTests
     private static GossipOptions OnAllAddresses(string? network) => new() { BindAddress = "0.0.0.0:11511", AdvertiseNetwork = network };
 
     private sealed record Builder(IServiceCollection Services, IConfiguration Configuration) : ISiloBuilder;
-
-    private sealed class PlayedMachine(params (string Address, string Name)[] interfaces) : ISiloMachine
-    {
-        public provider::Gossip.Node.MachineAddresses Addresses { get; } =
-            new([.. interfaces.Select(static each => new provider::Gossip.Node.InterfaceAddress(IPAddress.Parse(each.Address), 24, each.Name))], static _ => null);
-
-        public IPAddress? FindOrleansDefault(AddressFamily family) => interfaces.Length == 0 ? null : IPAddress.Parse(Bridge);
-
-        public IReadOnlyList<IPAddress> FindSeeds(GossipOptions node) => [];
-
-        public IReadOnlyList<IPAddress> Resolve(string? host) => host is null ? [] : [IPAddress.Parse(host)];
-    }
 }

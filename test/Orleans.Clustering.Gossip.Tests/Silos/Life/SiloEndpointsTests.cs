@@ -1,7 +1,8 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Xunit;
@@ -12,6 +13,8 @@ namespace Orleans.Clustering.Gossip.Tests;
 [Real]
 public sealed class SiloEndpointsTests
 {
+    private static readonly IPAddress Public = IPAddress.Parse("203.0.113.11");
+
     [Fact]
     public void Silos_without_endpoints_take_different_loopback_ports()
     {
@@ -33,7 +36,7 @@ public sealed class SiloEndpointsTests
         _ = Endpoints(taken);
         using var silo = Silo(static silo => silo.Services.Configure<EndpointOptions>(static options => options.SiloPort = 11111));
 
-        Assert.Equal((null, 11111, 30000), ((IPAddress?)Endpoints(silo).AdvertisedIPAddress, Endpoints(silo).SiloPort, Endpoints(silo).GatewayPort));
+        Assert.Equal((FindOrleansDefault(), 11111, 30000), (Endpoints(silo).AdvertisedIPAddress, Endpoints(silo).SiloPort, Endpoints(silo).GatewayPort));
     }
 
     [Theory]
@@ -48,7 +51,7 @@ public sealed class SiloEndpointsTests
     {
         using var silo = Silo(silo => silo.UseGossipClustering(options => options.BindAddress = bindAddress));
 
-        Assert.Equal(staysHere ? IPAddress.Loopback : null, (IPAddress?)Endpoints(silo).AdvertisedIPAddress);
+        Assert.Equal(staysHere ? IPAddress.Loopback : FindOrleansDefault(), Endpoints(silo).AdvertisedIPAddress);
     }
 
     [Theory]
@@ -75,6 +78,59 @@ public sealed class SiloEndpointsTests
         var chosen = Endpoints(silo);
 
         Assert.Equal((IPAddress.Loopback, chosen.SiloPort), (kept!.AdvertisedIPAddress, kept.SiloPort));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("203.0.113.99")]
+    public void Silo_advertises_its_endpoints_after_gossip_options_read_its_name(string? lateAddress)
+    {
+        var expected = lateAddress is null ? Public : IPAddress.Parse(lateAddress);
+        using var silo = Silo(silo =>
+        {
+            UseServerWithDocker(silo);
+            silo.UseGossipClustering(static options => options.Configure<ILocalSiloDetails>(static (own, details) => own.Metadata["silo"] = details.Name));
+            if (lateAddress is not null)
+            {
+                silo.Services.PostConfigure<EndpointOptions>(options => options.AdvertisedIPAddress = expected);
+            }
+        });
+
+        Assert.Equal(expected, Endpoints(silo).AdvertisedIPAddress);
+        Assert.Equal(expected, silo.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint.Address);
+    }
+
+    [Fact]
+    public void Named_address_needs_no_list_of_interfaces()
+    {
+        using var silo = Silo(static silo => silo.ConfigureEndpoints(Public, 11111, 30000)
+            .Services.AddSingleton<ISiloMachine>(new SiloMachine(static () => throw new NetworkInformationException())));
+
+        Assert.Equal(Public, silo.GetRequiredService<SiloSetup>().Silo);
+    }
+
+    [Fact]
+    public void Registered_instance_of_the_options_is_the_choice_of_the_application()
+    {
+        using var silo = Silo(static silo => silo.Services.AddSingleton(Options.Create(new EndpointOptions { AdvertisedIPAddress = Public })));
+
+        var setup = silo.GetRequiredService<SiloSetup>();
+
+        Assert.Equal((AddressSource.Application, Public), (setup.Source, setup.Silo));
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", false)]
+    [InlineData("172.17.0.1", true)]
+    public void Late_listener_elsewhere_is_refused_unless_it_is_on_loopback(string listener, bool isRefused)
+    {
+        using var silo = Silo(silo =>
+        {
+            UseServerWithDocker(silo);
+            silo.Services.PostConfigure<EndpointOptions>(options => options.SiloListeningEndpoint = new IPEndPoint(IPAddress.Parse(listener), 11111));
+        });
+
+        Assert.Equal(isRefused, silo.GetRequiredService<SiloSetup>().IsSiloUnreachable);
     }
 
     [Fact]
@@ -110,14 +166,25 @@ public sealed class SiloEndpointsTests
 
     private static ServiceProvider Silo(Action<ISiloBuilder>? configure = null)
     {
-        var configuration = new ConfigurationBuilder().Build();
-        var services = new ServiceCollection();
-        services.AddSingleton<IConfiguration>(configuration).AddLogging();
-        services.Configure<ClusterOptions>(static options => (options.ClusterId, options.ServiceId) = ("orders", "shop"));
-        var silo = new Builder(services, configuration);
-        silo.UseGossipClustering();
-        configure?.Invoke(silo);
-        return services.BuildServiceProvider();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.UseOrleans(silo =>
+        {
+            silo.UseGossipClustering();
+            configure?.Invoke(silo);
+        });
+        return builder.Services.BuildServiceProvider();
+    }
+
+    private static void UseServerWithDocker(ISiloBuilder silo)
+    {
+        silo.UseGossipClustering(static options => (options.BindAddress, options.AllowPlaintext) = ("0.0.0.0:11511", true));
+        silo.Services.AddSingleton<ISiloMachine>(new PlayedMachine((Public.ToString(), "eth0"), ("172.17.0.1", "docker0")));
+    }
+
+    private static IPAddress FindOrleansDefault()
+    {
+        using var plain = Host.CreateEmptyApplicationBuilder(null).UseOrleans(static _ => { }).Services.BuildServiceProvider();
+        return Endpoints(plain).AdvertisedIPAddress;
     }
 
     private static EndpointOptions Endpoints(ServiceProvider silo) => silo.GetRequiredService<IOptions<EndpointOptions>>().Value;
@@ -129,6 +196,4 @@ public sealed class SiloEndpointsTests
             validator.ValidateConfiguration();
         }
     }
-
-    private sealed record Builder(IServiceCollection Services, IConfiguration Configuration) : ISiloBuilder;
 }
