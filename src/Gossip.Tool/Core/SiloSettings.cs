@@ -1,4 +1,5 @@
 using Gossip.Hosting;
+using Gossip.Primitives;
 using Microsoft.Extensions.Configuration;
 
 namespace Gossip.Tool;
@@ -61,6 +62,7 @@ internal static class SiloSettings
         Add(nameof(GossipOptions.ServiceId), application["Orleans:ServiceId"] ?? DefaultServiceId);
         if (clustering is not null)
         {
+            RemoveReplacedLists(settings, clustering, application);
             Add(nameof(GossipOptions.Seeds), clustering["ConnectionString"]);
             Add(nameof(GossipOptions.Seeds), application.GetConnectionString(clustering["ConnectionName"] ?? clustering["ServiceKey"] ?? ""));
         }
@@ -73,6 +75,28 @@ internal static class SiloSettings
             if (!string.IsNullOrWhiteSpace(value) && !gossipSection.GetSection(option).Exists())
             {
                 settings.TryAdd(option, value);
+            }
+        }
+    }
+
+    /// <summary>The moved settings form one source, in which both forms of a list would contradict each other.</summary>
+    private static void RemoveReplacedLists(Dictionary<string, string?> settings, IConfigurationSection clustering, IConfiguration application)
+    {
+        foreach (var option in new[] { nameof(GossipOptions.Seeds), nameof(GossipOptions.Tags), nameof(GossipOptions.DnsServers) })
+        {
+            var list = clustering.GetSection(option);
+            switch (ConfiguredList.FindReplaced(list, application))
+            {
+                case ListForm.Value:
+                    settings.Remove(option);
+                    break;
+                case ListForm.Entries:
+                    foreach (var entry in list.GetChildren())
+                    {
+                        settings.Remove(ConfigurationPath.Combine(option, entry.Key));
+                    }
+
+                    break;
             }
         }
     }

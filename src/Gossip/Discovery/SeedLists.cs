@@ -60,15 +60,14 @@ internal sealed class EnvironmentSeeds(string variable) : ISeedProvider
 
 /// <summary>Reads seeds from a list in the configuration, which may be reloaded.</summary>
 /// <param name="section">The configuration section that contains the list.</param>
-/// <param name="isAddedByHost">
-/// Whether the .NET host added this provider automatically. If so, its presence does not imply that the user has configured any seeds.
-/// </param>
-internal sealed class ConfigurationSeeds(IConfiguration section, bool isAddedByHost = false) : ISeedProvider
+/// <param name="host">The host's whole configuration, if the host has added this provider by itself.</param>
+internal sealed class ConfigurationSeeds(IConfiguration section, IConfiguration? host = null) : ISeedProvider
 {
-    public bool IsAddedByHost => isAddedByHost;
+    /// <summary>Whether the host has added this provider. Its presence then does not imply that the user has configured any seeds.</summary>
+    public bool IsAddedByHost => host is not null;
 
     public ValueTask<IReadOnlyList<string>> GetSeedsAsync(CancellationToken cancellationToken) =>
-        new([.. TextValue.SplitList(section)]);
+        new([.. section is IConfigurationSection list ? ConfiguredList.Read(list, host) : TextValue.SplitList(section)]);
 
     public override string ToString() => section is IConfigurationSection { Path: var path } ? $"the configuration {path}" : "the configuration";
 }

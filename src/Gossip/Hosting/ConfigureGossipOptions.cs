@@ -18,11 +18,12 @@ internal sealed class ConfigureGossipOptions(IConfiguration? configuration, Func
             GossipConfiguration.Bind(
                 options,
                 section,
+                configuration,
                 Interlocked.Exchange(ref _isLogged, true) ? static () => null : getLoggerFactory,
                 reader => MarkOtherKeys(reader, options));
 
             // Picks up seeds that a configuration reload adds.
-            options.SeedProviders.Add(new ConfigurationSeeds(section.GetSection(nameof(GossipOptions.Seeds)), isAddedByHost: true));
+            options.SeedProviders.Add(new ConfigurationSeeds(section.GetSection(nameof(GossipOptions.Seeds)), configuration));
         }
     }
 

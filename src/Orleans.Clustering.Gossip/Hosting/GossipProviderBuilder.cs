@@ -37,7 +37,7 @@ internal sealed class GossipProviderBuilder : IProviderBuilder<ISiloBuilder>, IP
         TextValue.TryParseBoolean(TextValue.Unquote(ProviderSection.Clustering.Find(configuration)?[Leases] ?? ""), out var useLeases) && useLeases;
 
     public static void Bind(GossipClusteringOptions target, IConfigurationSection section, IConfiguration configuration, IServiceProvider services) =>
-        GossipConfiguration.Bind(target, section, services.GetService<ILoggerFactory>, reader =>
+        GossipConfiguration.Bind(target, section, configuration, services.GetService<ILoggerFactory>, reader =>
         {
             reader.MarkKnown(ProviderSection.ProviderType);
             GossipConfiguration.WarnOfUnknownListenerKeys(reader);

@@ -8,6 +8,8 @@ using Orleans.Storage;
 
 [assembly: RegisterProvider("Gossip", "GrainStorage", "Silo", typeof(GossipGrainStorageProviderBuilder))]
 [assembly: RegisterProvider("Gossip", "Reminders", "Silo", typeof(GossipRemindersProviderBuilder))]
+[assembly: RegisterProvider("Gossip", "GrainStorage", "Client", typeof(SiloOnlyProviderBuilder))]
+[assembly: RegisterProvider("Gossip", "Reminders", "Client", typeof(SiloOnlyProviderBuilder))]
 
 namespace Orleans.Clustering.Gossip;
 
@@ -53,4 +55,12 @@ internal sealed class GossipRemindersProviderBuilder : IProviderBuilder<ISiloBui
             reader.MarkKnown(GossipProviderBuilder.ServiceKey); // Aspire sets it; ignored, because reminders use the node of Orleans:Clustering
             reader.Flag(nameof(options.AcceptLoss), value => options.AcceptLoss = value);
         });
+}
+
+/// <summary>Lets a client start with its silos' settings. Orleans demands a provider for each section, although a client has no storage or reminders.</summary>
+internal sealed class SiloOnlyProviderBuilder : IProviderBuilder<IClientBuilder>
+{
+    public void Configure(IClientBuilder builder, string? name, IConfigurationSection configurationSection)
+    {
+    }
 }

@@ -53,13 +53,15 @@ public static class GossipApplicationExtensions
         var isLogged = false; // a host creates options twice, once only to validate them
         return builder.Configure<IServiceProvider>((options, provider) =>
         {
-            if (provider.GetService<IConfiguration>()?.GetSection(name) is { } section)
+            var configuration = provider.GetService<IConfiguration>();
+            if (configuration?.GetSection(name) is { } section)
             {
                 GossipConfiguration.Bind(
                     typeof(TOptions),
                     section,
                     () => Interlocked.Exchange(ref isLogged, true) ? null : provider.GetService<ILoggerFactory>(),
-                    reader => read(new GossipSection(reader), options));
+                    reader => read(new GossipSection(reader), options),
+                    configuration);
             }
         });
     }

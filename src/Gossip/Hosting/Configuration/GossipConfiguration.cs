@@ -13,28 +13,37 @@ internal static partial class GossipConfiguration
     /// <summary>Sets the options that the section contains.</summary>
     /// <param name="options">The options.</param>
     /// <param name="section">The section.</param>
+    /// <param name="configuration">The configuration that has the section.</param>
     /// <param name="getLoggerFactory">Gets the logger factory. Called only if there is a warning to log.</param>
     /// <param name="readAdditional">Reads additional options from the same section, or null.</param>
     /// <exception cref="OptionsValidationException">A value cannot be parsed. The message names each invalid key and says how to correct it.</exception>
     public static void Bind(
         GossipOptions options,
         IConfigurationSection section,
+        IConfiguration configuration,
         Func<ILoggerFactory?> getLoggerFactory,
-        Action<OptionSection>? readAdditional = null) => Bind(options.GetType(), section, getLoggerFactory, root =>
+        Action<OptionSection>? readAdditional = null)
     {
-        Read(root, options);
-        readAdditional?.Invoke(root);
-    });
+        Bind(options.GetType(), section, getLoggerFactory, ReadAll, configuration);
+
+        void ReadAll(OptionSection root)
+        {
+            Read(root, options);
+            readAdditional?.Invoke(root);
+        }
+    }
 
     /// <summary>Reads options of any type.</summary>
     /// <param name="type">The options type, which the exception reports.</param>
     /// <param name="section">The section.</param>
     /// <param name="getLoggerFactory">Gets the logger factory. Called only if there is a warning to log.</param>
     /// <param name="read">Reads each option.</param>
+    /// <param name="configuration">The configuration that has the section. Only lists need it.</param>
     /// <exception cref="OptionsValidationException">A value cannot be parsed. The message names each invalid key and says how to correct it.</exception>
-    public static void Bind(Type type, IConfigurationSection section, Func<ILoggerFactory?> getLoggerFactory, Action<OptionSection> read)
+    public static void Bind(
+        Type type, IConfigurationSection section, Func<ILoggerFactory?> getLoggerFactory, Action<OptionSection> read, IConfiguration? configuration = null)
     {
-        var result = OptionSection.Read(section, read);
+        var result = OptionSection.Read(section, read, configuration);
         if (result.Failures.Count > 0)
         {
             throw new OptionsValidationException(Options.DefaultName, type, result.Failures);

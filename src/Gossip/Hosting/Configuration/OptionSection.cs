@@ -12,11 +12,13 @@ namespace Gossip.Hosting;
 internal sealed class OptionSection
 {
     private readonly string _path;
+    private readonly IConfiguration? _configuration;
     private readonly HashSet<string> _known = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, IConfigurationSection> _children;
 
-    private OptionSection(IConfiguration section, string path, OptionSection? parent)
+    private OptionSection(IConfiguration section, string path, IConfiguration? configuration, OptionSection? parent)
     {
+        _configuration = configuration;
         (_path, Failures, Warnings, UnknownKeys) = (path, parent?.Failures ?? [], parent?.Warnings ?? [], parent?.UnknownKeys ?? []);
         _children = section.GetChildren().ToDictionary(static child => child.Key, StringComparer.OrdinalIgnoreCase);
     }
@@ -29,10 +31,10 @@ internal sealed class OptionSection
 
     public List<UnknownKey> UnknownKeys { get; }
 
-    /// <summary>Reads a section with all its subsections.</summary>
-    public static OptionSection Read(IConfigurationSection section, Action<OptionSection> read)
+    /// <summary>Reads a section with all its subsections. Only the whole configuration shows which source of a list is the later one.</summary>
+    public static OptionSection Read(IConfigurationSection section, Action<OptionSection> read, IConfiguration? configuration = null)
     {
-        var root = new OptionSection(section, section.Path, null);
+        var root = new OptionSection(section, section.Path, configuration, null);
         read(root);
         root.CollectUnknownKeys();
         return root;
@@ -84,8 +86,11 @@ internal sealed class OptionSection
             return;
         }
 
-        var entries = option.GetChildren().ToList();
-        if (entries.Count > 0 && !string.IsNullOrWhiteSpace(option.Value))
+        var sources = isSecurityOption ? null : _configuration; // no source may drop another one's keys in silence
+        var parts = ConfiguredList.GetParts(option, sources);
+        var entries = parts.FindAll(part => part != option);
+        var hasValue = parts.Contains(option) && !string.IsNullOrWhiteSpace(option.Value);
+        if (entries.Count > 0 && hasValue)
         {
             Failures.Add(
                 $"{Path(key)} has a value and numbered entries such as {entries[0].Path}, which contradict each other: remove the value or the entries.");
@@ -97,12 +102,12 @@ internal sealed class OptionSection
             Failures.Add($"{entry.Path} is empty. If it comes from a variable, set the variable. Otherwise, remove the key.");
         }
 
-        foreach (var item in entries.Prepend(option).Where(item => TextValue.HasEmptyEntry(item.Value, mayEndWithComma: !isSecurityOption)))
+        foreach (var item in parts.Where(item => TextValue.HasEmptyEntry(item.Value, mayEndWithComma: !isSecurityOption)))
         {
             Failures.Add($"{item.Path} has an empty entry next to a comma. Remove the comma, or set the variable that should supply the entry.");
         }
 
-        foreach (var entry in TextValue.SplitList(option, commasOnly))
+        foreach (var entry in ConfiguredList.Read(option, sources, commasOnly))
         {
             list.Add(entry);
         }
@@ -173,7 +178,7 @@ internal sealed class OptionSection
         // An empty environment variable counts as unset.
         if (option.Value is not "" || option.GetChildren().Any())
         {
-            var subsection = new OptionSection(option, Path(key), this);
+            var subsection = new OptionSection(option, Path(key), _configuration, this);
             read(subsection, get());
             subsection.CollectUnknownKeys();
         }
