@@ -11,6 +11,17 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
+    [Theory]
+    [InlineData(true, "pause")]
+    [InlineData(false, "faster disk")]
+    public void Single_slow_flush_is_only_a_note(bool isSingle, string advice)
+    {
+        var finding = MemberCheck.FindSlowDisk("ana", new NodeActivity { SlowFlush = TimeSpan.FromSeconds(1.5), IsSlowFlushSingle = isSingle })!;
+
+        Assert.Equal(isSingle ? Verdict.Note : Verdict.Problem, finding.Verdict);
+        Assert.Contains(advice, finding.ToString(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Cluster_that_works_has_no_problem()
     {

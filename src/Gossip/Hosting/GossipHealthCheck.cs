@@ -58,7 +58,7 @@ internal sealed class GossipHealthCheck(
 
         if (node.SlowFlush is { } flush)
         {
-            result = new HealthCheckResult(status, $"{result.Description} {SlowFlushes.Describe(flush)}", result.Exception, result.Data);
+            result = new HealthCheckResult(status, $"{result.Description} {SlowFlushes.Describe(flush.Duration)}", result.Exception, result.Data);
         }
 
         if (node.Messages.HostLink.Unreached is [_, ..] silos)
@@ -77,7 +77,9 @@ internal sealed class GossipHealthCheck(
         }
 
         var (rivalry, role) = FindRivalry(node.View);
-        if (table is { IsAvailable: true, IsPreparing: false, Coordination: not { IsPreparing: true } } && rivalry is not { MustStop: true })
+        var isRivalUnlisted = rivalry is not null && IsUnlisted(rivalry.Other.Address, runtime);
+        var mustStop = rivalry is { MustStop: true } && !isRivalUnlisted;
+        if (table is { IsAvailable: true, IsPreparing: false, Coordination: not { IsPreparing: true } } && !mustStop)
         {
             history?.RecordReady();
         }
@@ -85,7 +87,13 @@ internal sealed class GossipHealthCheck(
         if (rivalry is { } found)
         {
             var description = $"{found.Describe(role.Name)} {result.Description}";
-            return found.MustStop ? context.Failed(description, data: result.Data) : new HealthCheckResult(status, description, data: result.Data);
+            if (isRivalUnlisted)
+            {
+                description = $"The seeds do not list the node at {found.Other.Address}. If it belongs to another deployment, keep the data of both, "
+                    + $"and give each deployment its own key or ClusterId. Otherwise: {description}";
+            }
+
+            return mustStop ? context.Failed(description, data: result.Data) : new HealthCheckResult(status, description, data: result.Data);
         }
 
         return table?.StoreUsage is { Warning.Length: > 0 } usage
@@ -126,6 +134,17 @@ internal sealed class GossipHealthCheck(
 
         var hasOthers = await runtime.Seeds.HasUnknownNodesAsync(includeUnresolved: true, cancellationToken).ConfigureAwait(false);
         return !hasOthers && runtime.Seeds.Endpoints.Count > 0;
+    }
+
+    /// <summary>Whether the seeds list all nodes, but not this one. A pod of another deployment can get the address of a dead member.</summary>
+    private bool IsUnlisted(NodeEndpoint rival, NodeRuntime runtime)
+    {
+        if (runtime.AllNodes is null || node.TableOrNull is not { } table)
+        {
+            return false;
+        }
+
+        return !table.Agreement.Setup.Bootstrap.ReadList().Nodes.Any(listed => listed.SharesAddressWith(rival));
     }
 
     /// <summary>Reads the configuration as well as the options, because a reload does not change the node's options.</summary>

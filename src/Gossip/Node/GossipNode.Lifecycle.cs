@@ -307,6 +307,7 @@ public sealed partial class GossipNode
             {
                 var claim = new DirectoryClaim(directory?.Own, TableOrNull.Agreement);
                 runtime.OpenClaim(claim.ReadGrounds(place, hasFixedSeeds: !NodeSetup.AddressMayChange(_options)), claim.Yield);
+                runtime.ConfirmDirectory = ConfirmDirectory;
             }
         }
 
@@ -381,6 +382,14 @@ public sealed partial class GossipNode
         {
             if (State == GossipNodeState.Left)
             {
+                if (!ConfirmDirectory())
+                {
+                    throw new TableStoreException(
+                        TableStoreFailure.InUse,
+                        $"This node cannot join again: another process has opened its data directory '{_options.Table?.DataDirectory}', or it cannot be read. "
+                        + "Stop this process. Start it again only if no other process uses the directory.");
+                }
+
                 _context.SetState(GossipNodeState.Running);
                 await Runtime.RejoinAsync().ConfigureAwait(false);
             }

@@ -105,11 +105,29 @@ public sealed partial class GossipNode
     internal Exception? StoreError => TableOrNull?.Agreement.StoreError ?? CoordinationOrNull?.Host?.Agreement.StoreError;
 
     /// <inheritdoc cref="SlowFlushes.Latest"/>
-    internal TimeSpan? SlowFlush => CoordinationOrNull?.Host?.Agreement.SlowFlush ?? TableOrNull?.Agreement.SlowFlush;
+    internal SlowFlush? SlowFlush => CoordinationOrNull?.Host?.Agreement.SlowFlush ?? TableOrNull?.Agreement.SlowFlush;
 
     private static InvalidOperationException CreateNoTableException() =>
         new("This node has no table, which the store and locks need. Set GossipOptions.Table, for example to a new TableOptions, before it starts. "
             + "With Orleans and AddGossip(), set Table.InitialNodes on all silos and clients to the number of silos that first start together, such as 3.");
+
+    /// <summary>Reads whether the data directory is still this process's. If another process has opened it, both registers give it up.</summary>
+    private bool ConfirmDirectory()
+    {
+        if (TableOrNull?.Agreement is not { DurableStore: { } store } table)
+        {
+            return true;
+        }
+
+        var token = store.ReadOpenToken();
+        if (token != store.OpenToken && token != Guid.Empty)
+        {
+            table.OnDirectoryLost();
+            CoordinationOrNull?.Host?.Agreement.OnDirectoryLost();
+        }
+
+        return token == store.OpenToken;
+    }
 
     private NodeTable GetTable() =>
         TableOrNull ?? throw (RuntimeOrNull is null ? new GossipStateException("This operation", State) : CreateNoTableException());

@@ -1,10 +1,11 @@
 using Gossip.Messaging;
+using Gossip.Registers;
 using Gossip.Runtime;
 
 namespace Gossip.Operations;
 
 /// <summary>Asks members for their current activity, and answers their requests.</summary>
-internal sealed class Activities(NodeContext node, MessagingService messages, GossipProfile profile, Func<TimeSpan?> getSlowFlush)
+internal sealed class Activities(NodeContext node, MessagingService messages, GossipProfile profile, Func<SlowFlush?> getSlowFlush)
 {
     /// <summary>The reserved message type number for an activity request.</summary>
     private const int ActivityMessageType = 33;
@@ -29,6 +30,7 @@ internal sealed class Activities(NodeContext node, MessagingService messages, Go
     private NodeActivity Capture()
     {
         var (runtime, counters) = (node.Runtime, messages.Counters);
+        var flush = getSlowFlush();
         return new NodeActivity
         {
             MessagesSent = counters.Sent.Value,
@@ -41,7 +43,8 @@ internal sealed class Activities(NodeContext node, MessagingService messages, Go
             RoundTrip = runtime.Probes.RoundTrip,
             Time = node.TimeProvider.GetUtcNow(),
             Profile = profile,
-            SlowFlush = getSlowFlush(),
+            SlowFlush = flush?.Duration,
+            IsSlowFlushSingle = flush is { IsSingle: true },
         };
     }
 }

@@ -45,6 +45,10 @@ public sealed partial record NodeActivity
     /// <summary>How long a flush to the node's data directory has taken, if one took a second or more within the last 20 s. Otherwise null.</summary>
     public TimeSpan? SlowFlush { get; init; }
 
+    /// <summary>Whether <see cref="SlowFlush"/> has ended, and was the only slow one. A pause of the node's process looks the same.</summary>
+    [Field(12)]
+    public bool IsSlowFlushSingle { get; init; }
+
     [Field(7, IsOptional = true)]
     private NodeId ProbedId { get => Probed ?? default; init => Probed = value.IsNone ? null : value; }
 

@@ -14,7 +14,6 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 {
     private readonly INodeContext _node;
     private readonly AgreementEngine _engine;
-    private readonly DirectoryStore? _durableStore;
     private readonly StoreWriter _writer;
     private readonly AgreementLinks _links;
     private readonly NoticePublisher _publisher;
@@ -43,10 +42,10 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         _directory = new PeerDirectory(role.Facts);
         _links = new AgreementLinks(node, setup.Self, setup.Format, role);
         _engine = new AgreementEngine(setup, store.Recovered ?? new Acceptor(setup.Acceptor), outbox);
-        _durableStore = store as DirectoryStore;
+        DurableStore = store as DirectoryStore;
         _writer = new StoreWriter(store, OnStoreConditionChanged, node.TimeProvider)
         {
-            Superseded = _durableStore is null ? null : new SupersededCopies(node, role, _durableStore),
+            Superseded = DurableStore is null ? null : new SupersededCopies(node, role, DurableStore),
             Flushes = new SlowFlushes(node.TimeProvider, OnSlowFlush),
         };
         _publisher = new NoticePublisher(role.Facts, node, error => AgreementLog.NoticeRefused(node.Logger, role.Name, error), _stop.Token);
@@ -61,6 +60,9 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     public RegisterRole Role { get; }
 
     public AgreementSetup Setup { get; }
+
+    /// <summary>Null if the votes are kept in memory.</summary>
+    public DirectoryStore? DurableStore { get; }
 
     public AgreementPump Pump { get; }
 
@@ -97,7 +99,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     public Exception? StoreError { get; private set; }
 
     /// <inheritdoc cref="SlowFlushes.Latest"/>
-    public TimeSpan? SlowFlush => _writer.Flushes?.Latest;
+    public SlowFlush? SlowFlush => _writer.Flushes?.Latest;
 
     /// <summary>The number of times that this node became the coordinator.</summary>
     public long Elections => _elections.Value;
@@ -108,7 +110,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 
     public void Start()
     {
-        _durableStore?.CountOpening();
+        DurableStore?.CountOpening();
         Pump.Start();
         OnViewChanged(_node.View);
     }
@@ -207,6 +209,13 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     /// <inheritdoc cref="StoreWriter.MarkOutdated"/>
     public void MarkOutdated() => _writer.MarkOutdated();
 
+    /// <summary>Members would take this process's count of openings for that of a copy, and have the directory's new owner mark it.</summary>
+    public void OnDirectoryLost()
+    {
+        _publisher.Withdraw();
+        Pump.Post((_, _) => _writer.Repair()); // the write fails, which reports the loss and ends the votes
+    }
+
     public void Rejoin() => Pump.Post(static (engine, now) => engine.CancelShutdown(now));
 
     public async ValueTask DisposeAsync()
@@ -295,7 +304,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         }
     }
 
-    private void OnSlowFlush(TimeSpan duration) => AgreementLog.FlushIsSlow(_node.Logger, SlowFlushes.Describe(duration), _durableStore?.Path);
+    private void OnSlowFlush(TimeSpan duration) => AgreementLog.FlushIsSlow(_node.Logger, SlowFlushes.Describe(duration), DurableStore?.Path);
 
     private void OnPumpFailed(Exception error)
     {

@@ -25,6 +25,7 @@ internal sealed class NoticePublisher : IAsyncDisposable
     private readonly Task _run;
     private AgreementNotice? _notice;
     private long _height = -1;
+    private bool _isWithdrawn;
 
     /// <param name="keys">The keys under which the notice and the height are announced.</param>
     /// <param name="node">Announces the values.</param>
@@ -49,6 +50,19 @@ internal sealed class NoticePublisher : IAsyncDisposable
 
             (_notice, _height) = (notice, Math.Max(height, _height));
             ScheduleNext();
+        }
+    }
+
+    /// <summary>Deletes the notice for good.</summary>
+    public void Withdraw()
+    {
+        lock (_gate)
+        {
+            if (!_isWithdrawn && !_run.IsCompleted)
+            {
+                _isWithdrawn = true;
+                ScheduleNext();
+            }
         }
     }
 
@@ -77,18 +91,20 @@ internal sealed class NoticePublisher : IAsyncDisposable
         while (true)
         {
             await Strand.ResumeCall(_due.WaitAsync(CancellationToken.None), stopped).ConfigureAwait(false);
-            AgreementNotice notice;
+            AgreementNotice? notice;
             long height;
             lock (_gate)
             {
-                (notice, height) = (_notice!, _height);
+                notice = _isWithdrawn ? null : _notice;
+                height = _height;
             }
 
             try
             {
                 if (notice != announcedNotice)
                 {
-                    await _node.AnnounceAsync(_keys.Notice, notice.Encode(), stopped).ConfigureAwait(false);
+                    var value = notice is null ? default(MetadataValue?) : notice.Encode();
+                    await _node.AnnounceAsync(_keys.Notice, value, stopped).ConfigureAwait(false);
                     announcedNotice = notice;
                 }
 

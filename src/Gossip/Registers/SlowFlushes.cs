@@ -17,10 +17,10 @@ internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
     private readonly Lock _gate = new();
     private long? _runningSince;
     private long? _warnedAt;
-    private (long EndedAt, TimeSpan Duration)? _lastSlow;
+    private (long EndedAt, SlowFlush Flush)? _lastSlow;
 
-    /// <summary>The time that the running write has taken so far, if that is long, or else that of a recent slow write. Otherwise null.</summary>
-    public TimeSpan? Latest
+    /// <summary>The running write, if it has taken long so far, or else a recent slow write. Otherwise null.</summary>
+    public SlowFlush? Latest
     {
         get
         {
@@ -28,10 +28,10 @@ internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
             {
                 if (_runningSince is { } start && time.Since(start) is var running && running >= Limit)
                 {
-                    return running;
+                    return new SlowFlush(running, IsSingle: false); // a process that can ask is not paused
                 }
 
-                return _lastSlow is { } last && time.Since(last.EndedAt) < Memory ? last.Duration : null;
+                return _lastSlow is { } last && time.Since(last.EndedAt) < Memory ? last.Flush : null;
             }
         }
     }
@@ -61,7 +61,8 @@ internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
                 return;
             }
 
-            _lastSlow = (time.GetTicks(), duration);
+            var followsAnother = _lastSlow is { } last && time.Since(last.EndedAt) - duration < Memory;
+            _lastSlow = (time.GetTicks(), new SlowFlush(duration, IsSingle: !followsAnother));
         }
 
         if (_warnedAt is not { } warnedAt || time.Since(warnedAt) >= Memory)
@@ -71,3 +72,8 @@ internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
         }
     }
 }
+
+/// <summary>A write that has taken long.</summary>
+/// <param name="Duration">How long it has taken.</param>
+/// <param name="IsSingle">Whether it has ended, and no other one was slow just before. A pause of the process looks the same.</param>
+internal readonly record struct SlowFlush(TimeSpan Duration, bool IsSingle);

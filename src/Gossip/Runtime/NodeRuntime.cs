@@ -67,6 +67,9 @@ internal sealed class NodeRuntime : IAsyncDisposable
     /// <summary>Called with the address and the names of a node of another cluster, after a refused join. Set before <see cref="StartAsync"/>.</summary>
     public Action<NodeEndpoint, ClusterNames>? OtherNamesSeen { get; set; }
 
+    /// <summary>Whether the data directory, if there is one, is still this process's. Set before <see cref="StartAsync"/>.</summary>
+    public Func<bool> ConfirmDirectory { get; set; } = static () => true;
+
     public Feed<ClusterView> Views { get; }
 
     /// <summary>The features. They get events in this order. Those that are disposable end in the opposite order, while the network is still open.</summary>
@@ -352,6 +355,11 @@ internal sealed class NodeRuntime : IAsyncDisposable
         if (known < Identity.Instance.Generation || _leaving)
         {
             return; // already raised, or the node is leaving or has left
+        }
+
+        if (!ConfirmDirectory())
+        {
+            return; // the later generation is that of the directory's new owner, which must stay the member
         }
 
         Identity.AdvanceGeneration(_time.GetUtcNow(), above: known, _setup.Random);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Gossip.Tests;
 using Xunit;
 
@@ -81,7 +82,7 @@ public sealed class OutagePageTests
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code)]
     [InlineData(ChosenIn.Configuration)]
-    [Follows("outage.md", "Two clusters", 3)]
+    [Follows("outage.md", "Two clusters", 4)]
     public async Task Second_cluster_is_exported_and_joins_the_first(ChosenIn chosen)
     {
         await using var site = await ShopSite.CreateAsync(chosen);
@@ -113,20 +114,67 @@ public sealed class OutagePageTests
         await silos[2].WaitForReadinessAsync();
 
         // Step 1. Only the second store has the counter.
+        Assert.Contains("visits", await second[0].RunToolAsync("store", "list", "--seed", second[0].Address), StringComparison.Ordinal);
+        Assert.DoesNotContain("visits", await second[0].RunToolAsync("store", "list", "--seed", silos[2].Address), StringComparison.Ordinal);
+
+        // Step 2
         var backup = Path.Combine(site.Folder, "second.backup");
         await second[0].RunToolAsync("store", "export", backup, "--seed", second[0].Address);
         Assert.Contains("visits", await File.ReadAllTextAsync(backup, TestContext.Current.CancellationToken), StringComparison.Ordinal);
 
-        // Step 2
+        // Step 3
         await second.StopAsync();
 
-        // Step 3
+        // Step 4
         Array.ForEach(second, static silo => silo.MoveDataAway());
         await second.LaunchAsync(release);
 
         await silos.WaitForHealthAsync();
         await silos.WaitForRemindersAsync();
         await second[0].ExpectAsync(Verb.CountReminders, ShopProtocol.Grains);
+    }
+
+    [Theory(Explicit = true)]
+    [InlineData(ChosenIn.Code, 1)]
+    [InlineData(ChosenIn.Configuration, 2)]
+    [Follows("outage.md", "A directory is outdated", 4)]
+    public async Task Marked_directories_vote_again(ChosenIn chosen, int markedCount)
+    {
+        await using var site = await ShopSite.CreateAsync(chosen);
+        var release = Release.WithoutDatabase(chosen);
+        var silos = await StartWithRemindersAsync(site, release);
+        var marked = silos[..markedCount];
+        var others = silos[markedCount..];
+        var copies = await site.AddServersAsync(markedCount);
+        foreach (var (old, copy) in marked.Zip(copies))
+        {
+            await old.CrashAsync();
+            await old.CopyDataToAsync(copy);
+            await copy.StartAsync(release);
+            await old.LaunchAsync(release);
+            await old.Process.WaitForExitAsync();
+            Assert.Contains("marked as outdated", old.Process.Output, StringComparison.Ordinal);
+        }
+
+        await others[0].ExpectAsync(Verb.Increment, 1);
+
+        // Step 1
+        await copies.LoseAsync();
+
+        // Step 2
+        await others.StopAsync();
+
+        // Step 3
+        Array.ForEach(marked, static silo => File.WriteAllText(Path.Combine(silo.DataDirectory, "use-anyway"), ""));
+
+        // Step 4
+        await silos.StartAsync(release);
+
+        await silos.ExpectAsync(Verb.CountReminders, ShopProtocol.Grains);
+        var visits = int.Parse(await marked[0].AskAsync(Verb.Increment), CultureInfo.InvariantCulture);
+        await others[0].ExpectAsync(Verb.Increment, visits + 1);
+        await silos.RollOutAsync(release);
+        await marked[0].ExpectAsync(Verb.Increment, visits + 2);
     }
 
     private static async Task<ShopServer[]> StartWithRemindersAsync(ShopSite site, Release release)

@@ -7,6 +7,34 @@ namespace Gossip.Twins.Tests.Procedures;
 public sealed class ProductionPageTests
 {
     [Theory(Explicit = true)]
+    [InlineData(ChosenIn.Code)]
+    [InlineData(ChosenIn.Configuration)]
+    [Follows("production.md", "From one silo to three", 3)]
+    public async Task Only_silo_grows_to_three_with_its_store(ChosenIn chosen)
+    {
+        await using var site = await ShopSite.CreateAsync(chosen);
+        await site.OpenPortAndDistributeKeyAsync();
+        var silos = await site.AddServersAsync(3);
+        var withAllSeeds = Release.WithoutDatabase(chosen);
+        var withOneSeed = withAllSeeds.Unset("Gossip:Seeds").Set("Gossip:Seeds:0", silos[0].Address);
+
+        // Step 1
+        await silos[..1].StartAsync(withOneSeed);
+        await silos[0].ExpectAsync(Verb.Increment, 1);
+
+        // Step 2
+        await silos[1..].LaunchAsync(withOneSeed);
+        await silos.WaitForHealthAsync();
+
+        // Step 3
+        await silos.RollOutAsync(withAllSeeds);
+
+        await silos[0].CrashAsync();
+        await silos[1..].WaitForMembershipAsync();
+        await silos[1].ExpectAsync(Verb.Increment, 2);
+    }
+
+    [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code, 2)]
     [InlineData(ChosenIn.Configuration, 3)]
     [Follows("production.md", "A new ClusterId", 3)]

@@ -15,6 +15,8 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
 
     public string HostName => $"host-{Address.Replace('.', '-')}";
 
+    public string DataDirectory => Path.Combine(folder, "data");
+
     /// <summary>Gets the latest process.</summary>
     public TestProcess Process { get; private set; } = null!;
 
@@ -59,7 +61,9 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
         await CrashAsync();
     }
 
-    public void MoveDataAway() => Directory.Move(Path.Combine(folder, "data"), Path.Combine(folder, $"data-{Process.Id}"));
+    public void MoveDataAway() => Directory.Move(DataDirectory, Path.Combine(folder, $"data-{Process.Id}"));
+
+    public Task CopyDataToAsync(ShopServer other) => machine.RunAsync("cp", "-a", DataDirectory, other.DataDirectory);
 
     /// <summary>Gets a server with this disk on another machine.</summary>
     public ShopServer MoveTo(Machine other) => new(other, folder, environment);

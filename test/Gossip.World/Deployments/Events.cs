@@ -35,6 +35,8 @@ internal sealed class Events(NodeWorld world, Deployment cluster)
         LoseRoutesAsync,
         () => Copies.CopyAmidEventsAsync(cluster, Any),
         () => MovedDirectories.TryAsync(cluster, Any),
+        () => MovedDirectories.TryBootTogetherAsync(cluster, Any),
+        () => SharedVolumes.TryReattachAsync(cluster, Any),
         () => Task.WhenAll(Firewalls.RejectAsync(cluster, Some), cluster.CrashAndStartAsync(cluster.Wanted.FindAll(_ => Maybe), isReplaced: Maybe)))();
 
     private async Task RestartAsync(Instance instance, bool isClean, bool isReplaced, double? seconds = null)

@@ -19,21 +19,7 @@ internal static class MovedDirectories
     /// </summary>
     public static async Task<bool> TryAsync(Deployment cluster, Instance instance)
     {
-        if (instance.Disk is null || cluster.IsSeed(instance) || !Copies.IsAliveForAll(cluster, instance))
-        {
-            return false;
-        }
-
-        await cluster.StopAsync(instance);
-        if (!instance.Process.Ended.IsCompleted)
-        {
-            return false;
-        }
-
-        var old = cluster.MoveDirectory(instance);
-        await cluster.StartAsync(instance);
-        await cluster.World.PassAsync(10);
-        if (!Copies.IsAliveForAll(cluster, instance) || await BootAsync(cluster, old, Refusing) is not TableStoreException)
+        if (await TryMoveAsync(cluster, instance) is not { } old || await BootAsync(cluster, old, Refusing) is not TableStoreException)
         {
             return false;
         }
@@ -45,6 +31,72 @@ internal static class MovedDirectories
 
         await ReturnFirstAsync(cluster, old, lagging: cluster.Wanted.Find(other => other != instance));
         return true;
+    }
+
+    /// <summary>Plays the event several times, because chance could pick the right copy once.</summary>
+    public static async Task PlayBootsTogetherAsync(Deployment cluster)
+    {
+        for (var left = 6; left > 0; left--)
+        {
+            if (!await TryBootTogetherAsync(cluster, cluster[2]))
+            {
+                throw new ViolationException("one-identity", "the old machine has not been marked");
+            }
+
+            await Recovery.DemandWorkingAsync(cluster);
+        }
+    }
+
+    /// <summary>After a power cut, the old and the new machine meet before they meet a member. Returns whether the old directory is marked then.</summary>
+    public static async Task<bool> TryBootTogetherAsync(Deployment cluster, Instance instance)
+    {
+        if (await TryMoveAsync(cluster, instance) is not { } old)
+        {
+            return false;
+        }
+
+        await Task.WhenAll(cluster.Wanted.Select(cluster.CrashAsync));
+        await cluster.StartAsync(instance);
+        await cluster.World.PassAsync(cluster.World.Between(0.001, 1));
+        var newer = instance.Process;
+        if (IsAlone() && old.Disk!.Identity?.Store == instance.Disk!.Identity?.Store)
+        {
+            cluster.FurtherSeeds.Add(newer.Machine);
+            var older = cluster.StartTwin(old);
+            cluster.FurtherSeeds.Remove(newer.Machine);
+            await cluster.World.UntilAsync(Refusing, () => older.Ended.IsCompleted || !IsAlone());
+            await cluster.CrashAsync(old);
+        }
+
+        if (instance.Disk!.Identity is { IsOutdated: true })
+        {
+            throw new ViolationException("one-identity", $"{instance} has the newer copy, and has yielded to {old}");
+        }
+
+        await Task.WhenAll(cluster.Wanted.Select(cluster.StartAsync));
+        return old.Disk!.Identity is { IsOutdated: true };
+
+        bool IsAlone() => newer is { IsEnding: false, Time.IsPaused: false } && cluster.Instances.TrueForAll(other => other == instance || other.Process.IsEnding);
+    }
+
+    /// <summary>Returns the old machine once the new one has run, or null if another event got in the way.</summary>
+    private static async Task<Instance?> TryMoveAsync(Deployment cluster, Instance instance)
+    {
+        if (instance.Disk is null || cluster.IsSeed(instance) || !Copies.IsAliveForAll(cluster, instance))
+        {
+            return null;
+        }
+
+        await cluster.StopAsync(instance);
+        if (!instance.Process.Ended.IsCompleted)
+        {
+            return null;
+        }
+
+        var old = cluster.MoveDirectory(instance);
+        await cluster.StartAsync(instance);
+        await cluster.World.PassAsync(10);
+        return Copies.IsAliveForAll(cluster, instance) ? old : null;
     }
 
     /// <summary>One voter misses some writes, and then the power fails. That voter and the old machine return first, and would be a majority.</summary>

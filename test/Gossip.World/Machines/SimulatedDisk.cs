@@ -23,6 +23,9 @@ internal sealed class SimulatedDisk(SeededRandom random)
 
     public bool IsWriting => _writing.Count > 0;
 
+    /// <summary>The identity file of the table's store, or null.</summary>
+    public StoreIdentity? Identity => StoreDirectory.PeekIdentity(Folder);
+
     public async Task WaitAsync(string store, bool isOpening, TimeProvider time, CancellationToken crashed)
     {
         if (isOpening)
@@ -73,9 +76,9 @@ internal sealed class SimulatedDisk(SeededRandom random)
     }
 
     /// <summary>Copies the files as they are now, as a snapshot of the machine does.</summary>
-    public void CopyTo(SimulatedDisk copy)
+    public void CopyTo(SimulatedDisk copy, string pattern = "*")
     {
-        foreach (var file in Directory.GetFiles(Folder, "*", SearchOption.AllDirectories))
+        foreach (var file in Directory.GetFiles(Folder, pattern, SearchOption.AllDirectories))
         {
             var target = Path.Combine(copy.Folder, Path.GetRelativePath(Folder, file));
             Directory.CreateDirectory(Path.GetDirectoryName(target)!);

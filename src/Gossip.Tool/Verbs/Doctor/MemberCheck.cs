@@ -31,7 +31,7 @@ internal static class MemberCheck
         var successors = Replacements.Find(members, [.. deaths.OfType<Explanation>()]);
         return members.SelectMany(member => Examine(member, successors.GetValueOrDefault(member.Id), options))
             .Concat(answers.Select(CompareClocks))
-            .Concat(answers.Select(FindSlowDisk).OfType<Finding>())
+            .Concat(answers.Select(static answer => FindSlowDisk(Subject(answer.Member), answer.Activity)).OfType<Finding>())
             .Concat(CompareProfiles(answers, options.Profile))
             .Concat(datagramFindings.OfType<Finding>());
     }
@@ -44,6 +44,19 @@ internal static class MemberCheck
             && !recent.Exists(static kind => kind is EvidenceKind.StreamProbeTimedOut or EvidenceKind.StreamProbeRefused)
             ? "It often answers other members over TCP only. Open its port for UDP too, in all firewalls between the nodes."
             : null;
+    }
+
+    public static Finding? FindSlowDisk(string subject, NodeActivity? activity)
+    {
+        if (activity?.SlowFlush is not { } flush)
+        {
+            return null;
+        }
+
+        var taken = string.Create(CultureInfo.InvariantCulture, $"flush to its data directory has taken {flush.TotalSeconds:0.0} s");
+        return activity.IsSlowFlushSingle
+            ? new(subject, Verdict.Note, $"One {taken}. A pause of its process looks the same. If it happens again, check the disk.")
+            : new(subject, Verdict.Problem, $"A {taken}. Give the directory a faster disk, or one with less other load.");
     }
 
     /// <summary>Asks a member for its activity. The library's request has a short timeout of its own, so it is repeated until the tool's is over.</summary>
@@ -97,18 +110,6 @@ internal static class MemberCheck
             : new(Subject(member), Verdict.Problem, string.Create(
                 CultureInfo.InvariantCulture,
                 $"Its clock is {difference.TotalSeconds:0.0} s {direction} that of this machine. Synchronise both with NTP, for example with chrony."));
-    }
-
-    private static Finding? FindSlowDisk(Answer answer)
-    {
-        if (answer.Activity?.SlowFlush is not { } flush)
-        {
-            return null;
-        }
-
-        return new(Subject(answer.Member), Verdict.Problem, string.Create(
-            CultureInfo.InvariantCulture,
-            $"A flush to its data directory has taken {flush.TotalSeconds:0.0} s. Give the directory a faster disk, or one with less other load."));
     }
 
     private static string Subject(ClusterMember member) => $"member {member.Id.DisplayName} at {MemberHelpers.Address(member)}";

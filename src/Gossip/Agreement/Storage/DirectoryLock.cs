@@ -5,6 +5,8 @@ internal static class DirectoryLock
 {
     public const string Name = "lock";
 
+    public const string SharedVolumeAdvice = "The replicas of a Compose or Swarm service share a volume, so give each node a service and a volume of its own.";
+
     /// <summary>The error codes for a file that another process has locked: ERROR_SHARING_VIOLATION on Windows, and EAGAIN on Linux and the BSDs.</summary>
     private static readonly int[] LockedErrors = [unchecked((int)0x80070020), 11, 35];
 
@@ -59,7 +61,8 @@ internal static class DirectoryLock
 
     public static TableStoreException InUse(string path, Exception? inner = null) => new(
         TableStoreFailure.InUse,
-        $"Another process uses the data directory '{path}'. Give each node a directory of its own, or stop the other process.",
+        $"Another process uses the data directory '{path}'. Give each node a directory of its own, or stop the other process. "
+        + SharedVolumeAdvice,
         inner);
 
     private static FileStream Open(string path, string name = Name) =>

@@ -86,6 +86,9 @@ internal sealed class DirectoryStore : IAcceptorStore
     /// <summary>The number of times that this store was opened, including this time.</summary>
     public long OpenCount { get; }
 
+    /// <summary>The <see cref="StoreIdentity.OpenToken"/> that this process has written.</summary>
+    public Guid OpenToken => _directory.Identity.OpenToken;
+
     /// <summary>Whether new files survive a power failure on this file system.</summary>
     public bool IsSafeFromPowerLoss => _directory.CanFlush;
 
@@ -170,6 +173,19 @@ internal sealed class DirectoryStore : IAcceptorStore
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw _directory.Unwritable(e);
+        }
+    }
+
+    /// <summary>Reads the token of the process that has opened the directory last. Empty if the file cannot be read. Thread-safe.</summary>
+    public Guid ReadOpenToken()
+    {
+        try
+        {
+            return StoreDirectory.PeekIdentity(Path)?.OpenToken ?? Guid.Empty;
+        }
+        catch (TableStoreException)
+        {
+            return Guid.Empty;
         }
     }
 

@@ -7,13 +7,25 @@ internal static class OutdatedMark
 {
     public const string OverrideFile = "use-anyway";
 
-    /// <summary>Deletes the operator's file, and returns whether there was one. The directory must be locked.</summary>
+    /// <summary>The folder of the lock store, inside the table's directory. It has a mark of its own.</summary>
+    public const string LockStoreFolder = "coordination";
+
+    /// <summary>Added to the openings of the copy that an operator has chosen, so that members and the other copy take it for the newer one.</summary>
+    public const long OverrideOpenings = 1_000_000;
+
+    /// <summary>Passes the operator's file on to the lock store, deletes it, and returns whether there was one. The directory must be locked.</summary>
     public static bool TakeOverride(string directory)
     {
         var file = Path.Combine(directory, OverrideFile);
         if (!File.Exists(file))
         {
             return false;
+        }
+
+        var lockStore = Path.Combine(directory, LockStoreFolder);
+        if (Directory.Exists(lockStore))
+        {
+            StoreDirectory.CreateMarkerFile(lockStore, OverrideFile);
         }
 
         File.Delete(file);
@@ -23,6 +35,7 @@ internal static class OutdatedMark
     public static string DescribeRemedy(string directory) =>
         "Move this directory away, and start the node with an empty one. It then gets the data from the other members. "
         + $"If the other copy still runs and {nameof(GossipOptions.NodeId)} is set, change it too. {DataLoss.OfDirectory}. "
-        + "To use this directory on purpose, stop the other copy for good, "
-        + $"create the empty file '{Path.Combine(directory, OverrideFile)}', and start the node. Writes that the other copy has confirmed can then be lost.";
+        + "To use this directory on purpose, stop the other copy for good. Stop all other nodes too, because they may remember that copy. "
+        + $"Then create the empty file '{Path.Combine(directory, OverrideFile)}', and start all nodes. "
+        + "Writes that the other copy has confirmed can then be lost.";
 }

@@ -322,7 +322,12 @@ internal sealed class StoreDirectory : IDisposable
                 + OutdatedMark.DescribeRemedy(path));
         }
 
-        return identity with { IsOutdated = false };
+        if (isOverridden && identity.OpenCount > 0) // a count of zero says that the store is still to be created
+        {
+            return identity with { IsOutdated = false, OpenCount = identity.OpenCount + OutdatedMark.OverrideOpenings };
+        }
+
+        return identity;
     }
 
     /// <summary>Reads a file, or returns null when there is none. Other errors are thrown, because they may be temporary.</summary>

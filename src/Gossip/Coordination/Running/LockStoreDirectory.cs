@@ -8,7 +8,7 @@ namespace Gossip.Coordination;
 /// <summary>The place where this node keeps its votes on the lock store: a folder inside the table's data directory, or memory.</summary>
 internal sealed class LockStoreDirectory(INodeContext node, RegisterSettings settings, Guid tableStoreId, CoordinationFormat format, SeededRandom random)
 {
-    private const string Name = "coordination";
+    private const string Name = OutdatedMark.LockStoreFolder;
 
     /// <summary>The name of a marker file next to the folder. If the folder is deleted, the marker still shows that it once existed.</summary>
     private const string MarkerFileName = "coordination.created";

@@ -14,17 +14,26 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
     /// <param name="hasFixedSeeds">Whether the seeds are machines. A container often has a new name, and must not wait.</param>
     public ClaimGrounds ReadGrounds(NodePlace place, bool hasFixedSeeds)
     {
-        var store = directory is null ? Guid.Empty : table.Setup.Acceptor.Store;
-        var isNew = directory?.HasTable != true;
-        if (directory?.Note is not { Machine.Length: > 0 } lastUse) // the directory is new, or of an earlier release
+        if (directory is null || table.DurableStore is not { } store)
         {
-            return new ClaimGrounds(store, Rank: 0, MayBeCopy: false, isNew);
+            return new ClaimGrounds(Guid.Empty, Rank: 0, IsNew: true);
+        }
+
+        var grounds = new ClaimGrounds(store.Id, Rank: 0, IsNew: !directory.HasTable)
+        {
+            Openings = (ulong)store.OpenCount,
+            Token = store.OpenToken,
+            ReadToken = store.ReadOpenToken,
+        };
+        if (directory.Note is not { Machine.Length: > 0 } lastUse) // the directory is new, or of an earlier release
+        {
+            return grounds;
         }
 
         var isOnSameMachine = lastUse.Machine == place.Machine;
         var isAtSameAddress = lastUse.Advertised == place.Advertised;
         var rank = (isOnSameMachine ? 1 : 0) + (isAtSameAddress ? 1 : 0);
-        return new ClaimGrounds(store, (byte)rank, MayBeCopy: hasFixedSeeds && !isOnSameMachine, isNew);
+        return grounds with { Rank = (byte)rank, MayBeCopy = hasFixedSeeds && !isOnSameMachine };
     }
 
     /// <summary>Gets the error of a node that must not run. A directory whose copy runs is marked, because it lacks that copy's votes.</summary>
@@ -37,6 +46,14 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
                 JoinFailure.DuplicateId,
                 $"{other} has this node's identity, so this node does not run. Give each process its own {nameof(GossipOptions.NodeId)}, or leave it out. "
                 + "Two processes that advertise the same address also have the same identity.");
+        }
+
+        if (claim.IsLostOnSameDirectory)
+        {
+            return new TableStoreException(
+                TableStoreFailure.InUse,
+                $"{other} uses this node's data directory '{directory.Path}', whose file locks do not reach other machines. It can no longer vote. "
+                + "Stop that process, and then start this one again.");
         }
 
         if (!claim.IsLostToCopy)

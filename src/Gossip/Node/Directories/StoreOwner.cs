@@ -100,5 +100,6 @@ internal static class StoreOwner
         + (directory.Identity!.Label is { Name: { Length: > 0 } name } ? $"'{UntrustedText.Clean(name, UntrustedText.MaxQuoted)}'" : directory.Identity.Node)
         + $", but {nameof(GossipOptions.NodeId)} is '{options.NodeId}'. If it is this node's own directory, leave {nameof(GossipOptions.NodeId)} out: "
         + "the directory stores the identity. If this node is a further replica, start the directory's owner first. "
-        + $"If the directory was copied, give this node an empty one, because otherwise two nodes would vote as one. {DataLoss.OfDirectory}.");
+        + $"If the directory was copied, give this node an empty one, because otherwise two nodes would vote as one. {DataLoss.OfDirectory}. "
+        + DirectoryLock.SharedVolumeAdvice);
 }

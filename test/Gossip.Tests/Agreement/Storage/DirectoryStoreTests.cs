@@ -199,6 +199,19 @@ public sealed partial class DirectoryStoreTests : IDisposable
     }
 
     [Fact]
+    public async Task File_of_the_operator_reaches_the_lock_store_and_raises_the_count()
+    {
+        await WriteAsync(1);
+        var lockStore = Directory.CreateDirectory(Path.Combine(_path, "coordination")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(_path, "use-anyway"), "", TestContext.Current.CancellationToken);
+
+        await using var store = Open();
+
+        Assert.True(File.Exists(Path.Combine(lockStore, "use-anyway")));
+        Assert.False(new StoreObservation(store.Id, OpenCount: 500, Generation: 1).ProvesOutdated(store.Id, store.OpenCount, generation: 2));
+    }
+
+    [Fact]
     public async Task Operator_lifts_the_mark_once_and_finds_the_data()
     {
         var written = await WriteAsync(1);

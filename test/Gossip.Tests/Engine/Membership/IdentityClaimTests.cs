@@ -90,6 +90,37 @@ public sealed class IdentityClaimTests
         Assert.Equal(passes, newcomer.IsOpen);
     }
 
+    [Theory]
+    [InlineData(1, 5, true, true)]
+    [InlineData(0, 5, true, false)]
+    [InlineData(1, 4, true, false)]
+    [InlineData(1, 5, false, false)]
+    public void Openings_of_one_store_decide_after_the_rank_and_before_chance(byte rank, ulong openings, bool isCopy, bool wins)
+    {
+        var unlucky = new IdentityClaim();
+        unlucky.Open(new ClaimGrounds(Store, rank) { Openings = openings }, random: 0);
+        var lucky = new IdentityClaim();
+        lucky.Open(new ClaimGrounds(isCopy ? Store : OtherStore, Rank: 1) { Openings = 4 }, ulong.MaxValue);
+
+        unlucky.OnDuplicate(Describe(lucky.Statement));
+        lucky.OnDuplicate(Describe(unlucky.Statement));
+
+        Assert.Equal((wins, !wins), (unlucky.IsOpen, lucky.IsOpen));
+    }
+
+    [Fact]
+    public void Copy_that_sends_no_openings_is_judged_by_its_precedence()
+    {
+        var claim = new IdentityClaim();
+        claim.Open(new ClaimGrounds(Store, Rank: 1) { Openings = 5 }, random: 0);
+
+        claim.OnDuplicate(RunningCopy with { Precedence = claim.Statement.Precedence + 1 });
+
+        Assert.True(claim.IsLost);
+    }
+
+    private static DuplicateNode Describe(ClaimStatement said) => new(TestNodes.Endpoint('a'), said.Store, said.Precedence, said.Openings, said.Token);
+
     private static IdentityClaim Open(bool mayBeCopy = false, bool isNew = false)
     {
         var claim = new IdentityClaim();

@@ -5,7 +5,7 @@ namespace Gossip.Engine;
 /// <summary>
 /// Decides whether a node may use its id, if another process has it too. Pure. It outlasts the node's generations. docs/internals/identity.md has its table.
 /// </summary>
-/// <remarks>Both processes compare the same two precedences, so they cannot both yield.</remarks>
+/// <remarks>Both processes compare the same two statements, so they cannot both yield.</remarks>
 internal sealed class IdentityClaim
 {
     /// <summary>Outlasts the stop of a predecessor, and the time that older members need to find a crash, because they do not probe on a refusal.</summary>
@@ -34,10 +34,13 @@ internal sealed class IdentityClaim
     public bool IsLost => State is ClaimState.Outranked or ClaimState.Yielded;
 
     /// <summary>Whether the winner runs on a copy of this node's data directory, or on its original.</summary>
-    public bool IsLostToCopy => Winner is { } winner && IsCopy(winner.Store);
+    public bool IsLostToCopy => Winner is { } winner && IsCopy(winner.Store) && !IsLostOnSameDirectory;
+
+    /// <summary>Whether the winner has found this start's token in its own directory. Both have then opened one directory, and there is no copy.</summary>
+    public bool IsLostOnSameDirectory => Winner?.Token == _grounds.Token && _grounds.Token != Guid.Empty;
 
     /// <summary>What this node says in its join requests.</summary>
-    public ClaimStatement Statement => new(_grounds.Store, State == ClaimState.Held ? Unbeatable : _openPrecedence);
+    public ClaimStatement Statement => new(_grounds.Store, State == ClaimState.Held ? Unbeatable : _openPrecedence, _grounds.Openings);
 
     /// <summary>Opens the claim of a starting node that may vote.</summary>
     /// <param name="grounds">What the node knows of its directory.</param>
@@ -52,15 +55,22 @@ internal sealed class IdentityClaim
     /// <summary>Gets the answer to a duplicate node. A leaving node lets its successor pass, but no copy of its directory, because it may still vote.</summary>
     public ClaimStatement AnswerTo(Guid otherStore, bool isLeaving)
     {
-        var letsPass = State == ClaimState.Held && isLeaving && !IsCopy(otherStore);
+        if (IsCopy(otherStore))
+        {
+            return Statement with { Token = _grounds.ReadToken?.Invoke() ?? Guid.Empty };
+        }
+
+        var letsPass = State == ClaimState.Held && isLeaving;
         return letsPass ? Statement with { Precedence = Lowest } : Statement;
     }
+
+    /// <summary>Whether a duplicate node's request must be followed by a request to that node. Only its answer tells a copy from the same directory.</summary>
+    public bool MustAskBack(Guid otherStore, ulong precedence) => IsOpen && precedence == Unbeatable && IsCopy(otherStore);
 
     /// <summary>Handles a meeting with a process that has this node's id.</summary>
     public void OnDuplicate(DuplicateNode duplicate)
     {
-        var isOutranked = duplicate.Precedence == Unbeatable || duplicate.Precedence > _openPrecedence;
-        if (IsOpen && isOutranked)
+        if (IsOpen && IsOutrankedBy(duplicate))
         {
             Winner = duplicate;
             State = State == ClaimState.Joining ? ClaimState.Outranked : ClaimState.Yielded;
@@ -105,6 +115,23 @@ internal sealed class IdentityClaim
 
     private bool IsCopy(Guid store) => store != Guid.Empty && store == _grounds.Store;
 
+    private bool IsOutrankedBy(DuplicateNode duplicate)
+    {
+        if (duplicate.Precedence == Unbeatable)
+        {
+            return true;
+        }
+
+        var areCountsComparable = IsCopy(duplicate.Store) && duplicate.Openings > 0;
+        var isRankEqual = duplicate.Precedence >> RandomBits == _grounds.Rank;
+        if (isRankEqual && areCountsComparable && duplicate.Openings != _grounds.Openings)
+        {
+            return duplicate.Openings > _grounds.Openings;
+        }
+
+        return duplicate.Precedence > _openPrecedence;
+    }
+
     /// <summary>A node that members have already accepted would stay in their views while it waits.</summary>
     private ClaimStep ChooseWhenOutranked(SeedRound round) => _grounds.IsNew && !round.IsAccepted ? ClaimStep.AwaitStop : ClaimStep.Yield;
 
@@ -124,19 +151,33 @@ internal sealed class IdentityClaim
 /// <param name="Endpoint">Its address.</param>
 /// <param name="Store">See <see cref="ClaimStatement.Store"/>.</param>
 /// <param name="Precedence">See <see cref="ClaimStatement.Precedence"/>.</param>
-internal readonly record struct DuplicateNode(NodeEndpoint Endpoint, Guid Store, ulong Precedence);
+/// <param name="Openings">See <see cref="ClaimStatement.Openings"/>.</param>
+/// <param name="Token">See <see cref="ClaimStatement.Token"/>.</param>
+internal readonly record struct DuplicateNode(NodeEndpoint Endpoint, Guid Store, ulong Precedence, ulong Openings = 0, Guid Token = default);
 
 /// <summary>What a join message says of its sender's claim.</summary>
 /// <param name="Store">The id of the table's store in the node's data directory, or empty.</param>
 /// <param name="Precedence">The higher number wins, and zero wins against all others.</param>
-internal readonly record struct ClaimStatement(Guid Store, ulong Precedence);
+/// <param name="Openings">How often that store has been opened. Versions before 0.9 send zero, and compare only the precedences.</param>
+/// <param name="Token">In an answer to a node with the same store: the token of the latest opening of the sender's directory. Otherwise empty.</param>
+internal readonly record struct ClaimStatement(Guid Store, ulong Precedence, ulong Openings = 0, Guid Token = default);
 
 /// <summary>What a starting node knows of its data directory.</summary>
 /// <param name="Store">See <see cref="ClaimStatement.Store"/>.</param>
 /// <param name="Rank">How much of the place where the directory was last used is this node's: none, the machine's name or the address, or both.</param>
 /// <param name="MayBeCopy">Whether the directory comes from another machine, which may be about to start at one of the seeds.</param>
 /// <param name="IsNew">Whether the node has no stored data. It may then be the successor of a process that is about to stop.</param>
-internal readonly record struct ClaimGrounds(Guid Store, byte Rank, bool MayBeCopy = false, bool IsNew = false);
+internal readonly record struct ClaimGrounds(Guid Store, byte Rank, bool MayBeCopy = false, bool IsNew = false)
+{
+    /// <inheritdoc cref="ClaimStatement.Openings"/>
+    public ulong Openings { get; init; }
+
+    /// <summary>The token that this start has written into the directory.</summary>
+    public Guid Token { get; init; }
+
+    /// <summary>Gets the token that the directory has now, or an empty one if it cannot be read. Null without a directory.</summary>
+    public Func<Guid>? ReadToken { get; init; }
+}
 
 /// <summary>The results of a starting node's joins so far.</summary>
 /// <param name="Waited">The time since the first attempt.</param>

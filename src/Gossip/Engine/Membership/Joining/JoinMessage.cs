@@ -16,7 +16,7 @@ internal readonly ref partial struct JoinMessage
     /// The maximum size of a packet with a join message, in bytes. It allows for the names, the longest application version and the longest web address.
     /// The configured datagram size is not used as the limit, because it may be too small for such a packet.
     /// </summary>
-    public const int MaxPacketSize = 1056;
+    public const int MaxPacketSize = 1072;
 
     [Field(1, IsSigned = true)]
     public long Token { get; private init; }
@@ -38,6 +38,14 @@ internal readonly ref partial struct JoinMessage
     /// <inheritdoc cref="ClaimStatement.Precedence"/>
     [Field(41)]
     public ulong Precedence { get; private init; }
+
+    /// <inheritdoc cref="ClaimStatement.Openings"/>
+    [Field(42)]
+    public ulong Openings { get; private init; }
+
+    /// <inheritdoc cref="ClaimStatement.Token"/>
+    [Field(43, IsOptional = true)]
+    public Guid OpenToken { get; private init; }
 
     /// <summary>
     /// The protocol versions that the sender and all its known members can read. The numbers need no validation: at worst they form an empty range, and the
@@ -84,6 +92,8 @@ internal readonly ref partial struct JoinMessage
             EncodedNames = names?.Encode(),
             Store = claim.Store,
             Precedence = claim.Precedence,
+            Openings = claim.Openings,
+            OpenToken = claim.Token,
         };
         Write(ref writer, (int)kind, message);
     }

@@ -254,7 +254,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             return;
         }
 
-        Claim.OnDuplicate(new DuplicateNode(endpoint, message.Store, message.Precedence));
+        Claim.OnDuplicate(new DuplicateNode(endpoint, message.Store, message.Precedence, message.Openings, message.OpenToken));
         if (Claim.State == ClaimState.Yielded)
         {
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityLost));
@@ -367,7 +367,11 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         if (duplicate.Subject.Id == context.Self.Id)
         {
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityConflict) { Subject = duplicate.Subject, Endpoint = duplicate.Endpoint });
-            if (!duplicate.IsClient) // a client holds no id, because members do not list it
+            if (Claim.MustAskBack(request.Store, request.Precedence))
+            {
+                Join(duplicate.Endpoint, HolderToken);
+            }
+            else if (!duplicate.IsClient) // a client holds no id, because members do not list it
             {
                 OnDuplicateMet(request, duplicate.Subject, duplicate.Endpoint);
             }

@@ -22,6 +22,7 @@ internal sealed partial record TableRivalry([Field(1)] TableSide Own, [Field(2)]
         var (own, other) = ($"this node's side ({Describe(Own)})", $"the other side ({Describe(Other)})");
         return $"Two groups of nodes have the same cluster name, and each has a {register} of its own. The two never merge. "
             + $"Stop {(MustStop ? own : other)}, and keep {(MustStop ? other : own)}. "
+            + "But the side to keep may be new and empty. So first compare both, with `gossip store list --seed ADDRESS`, and keep the one with your data. "
             + ((MustStop ? Own : Other).HasMajority
                 ? "What only the stopped side has is lost, so export its store first. "
                 : "The side to stop has no majority, but may have all the earlier data: run it apart from the other side, recover it, and export its store. ")

@@ -1,0 +1,77 @@
+namespace Gossip.World;
+
+/// <summary>Two machines open one volume, whose file locks do not reach from one to the other.</summary>
+/// <remarks>The world's locks do work. So the second machine gets a copy, and the first gets the identity files that the second has written.</remarks>
+internal static class SharedVolumes
+{
+    private const string IdentityFiles = "identity";
+
+    public static async Task ReattachEachAsync(Deployment cluster)
+    {
+        foreach (var instance in cluster.Wanted)
+        {
+            Demand(await TryReattachAsync(cluster, instance), $"{instance} has not replaced the hung process");
+            await Recovery.DemandWorkingAsync(cluster);
+        }
+    }
+
+    /// <summary>A machine hangs, and its volume goes to a new one. The first machine then runs on. Returns false if another event got in the way.</summary>
+    public static async Task<bool> TryReattachAsync(Deployment cluster, Instance instance)
+    {
+        if (instance.Disk is null || cluster.IsSeed(instance) || !instance.IsWanted || !Copies.IsAliveForAll(cluster, instance))
+        {
+            return false;
+        }
+
+        var hung = instance.Process;
+        var pause = cluster.Faults.PauseAsync(hung, 40);
+        var old = cluster.MoveDirectory(instance);
+        var volume = instance.Disk;
+        cluster.Registers.Deleted.Add(hung);
+        var successor = cluster.StartTwin(instance);
+        await cluster.World.PassAsync(39);
+        var isReplaced = successor.IsRunning && Copies.IsAliveForAll(cluster, instance);
+        if (isReplaced)
+        {
+            volume.CopyTo(old.Disk!, IdentityFiles);
+            await pause;
+            await cluster.World.PassAsync(20);
+        }
+
+        cluster.Faults.Crash(hung);
+        await hung.Ended;
+        Demand(volume.Identity is not { IsOutdated: true }, $"the only directory of {instance} is marked");
+        return isReplaced;
+    }
+
+    /// <summary>The only node's successor starts too early, twice. It must run once its predecessor has stopped.</summary>
+    public static async Task StartSuccessorFirstAsync(Deployment cluster)
+    {
+        var old = cluster[0];
+        cluster.IsIdle = true;
+        await cluster.World.PassAsync(10);
+        var successor = cluster.Copy(old);
+        for (var left = 2; left > 0; left--)
+        {
+            var cut = cluster.CutOffAsync([successor], 0.2);
+            var process = cluster.StartTwin(successor);
+            await cluster.World.PassAsync(0.1);
+            successor.Disk!.CopyTo(old.Disk!, IdentityFiles);
+            await cut;
+            await cluster.World.UntilAsync(10, () => process.Ended.IsCompleted);
+            Demand(process.Refusal is TableStoreException { Failure: TableStoreFailure.InUse }, $"{successor} says: {process.Refusal?.Message}");
+        }
+
+        await cluster.StopAsync(old);
+        cluster.Instances[0] = successor;
+        await cluster.StartAsync(successor);
+    }
+
+    private static void Demand(bool isRight, string fault)
+    {
+        if (!isRight)
+        {
+            throw new ViolationException("one-identity", fault);
+        }
+    }
+}
