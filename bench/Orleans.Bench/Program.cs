@@ -62,8 +62,8 @@ switch (args)
             sizes ROUNDS     large messages to three silos beside a grain service; needs root
             waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service
             overload         successes and heaps at one, two and ten times a handler's capacity, beside a grain service
-            rollout [ROUNDS [default] [migrating] [distributed]]
-                             a rolling update with DrainOnStop beside plain Orleans, by default, with ShouldMigrate, and with that and the distributed directory
+            rollout [ROUNDS [before] [default] [migrating] [distributed]]
+                             a rolling update beside plain Orleans: with a drain before each stop, with DrainOnStop, with ShouldMigrate too, and with the distributed directory too
             placement [ROUNDS]
                              calls to new and to active grains, with and without AddGossipPlacement
             deaths [KILLS]   the time until all other silos see a killed one as dead (target 16)

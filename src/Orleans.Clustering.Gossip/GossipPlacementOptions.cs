@@ -7,19 +7,24 @@ public sealed class GossipPlacementOptions
     public int MaxMovesPerSecond { get; set; } = 1000;
 
     /// <summary>
-    /// Whether the silo drains before it stops, if it has grains that ask for a migration (see <see cref="ShouldMigrate"/>). That takes at most the first half
-    /// of the host's <c>ShutdownTimeout</c>, before any hosted service stops. Without such grains, the stop is Orleans' own. Default: false.
+    /// Whether a stopping silo first migrates the grains that ask for it (see <see cref="ShouldMigrate"/>). All other grains are left to Orleans' stop.
+    /// The drain ends when half of the host's <c>ShutdownTimeout</c> has passed since <c>ApplicationStopping</c>. Default: false.
     /// </summary>
+    /// <remarks>
+    /// Requests, hosted services and the remaining grains share the other half, so double that timeout. The silo serves and stays ready while it drains.
+    /// The drain comes before each <c>StopAsync</c>, but after the <c>StoppingAsync</c> of services that were registered later.
+    /// </remarks>
     public bool DrainOnStop { get; set; }
 
     /// <summary>
     /// Chooses what a drain does with the grains of a class: true migrates them, and false deactivates them. With null, they migrate only if the class
-    /// implements <see cref="IGrainMigrationParticipant"/>. A state that would not arrive whole is never sent, and <c>[Immovable]</c> grains always stay.
-    /// The function is called once for each class. Default: none.
+    /// or a base class implements <see cref="IGrainMigrationParticipant"/>. A state that would not arrive whole is never sent, and <c>[Immovable]</c>
+    /// grains always stay. The function is called once for each class. Default: none.
     /// </summary>
     /// <remarks>
     /// A migration carries the persistent state with its unsaved changes, and does not read the storage again. Fields and timers start anew. The grain is
     /// activated without a call, so it has no <see cref="RequestContext"/>. Its old instance may be disposed only afterwards.
+    /// Orleans' own stop migrates the grains that have waiting calls, whatever this function returns.
     /// </remarks>
     public Func<Type, bool?>? ShouldMigrate { get; set; }
 

@@ -9,12 +9,15 @@ using StackExchange.Redis;
 
 namespace Orleans.Bench.Placement;
 
-/// <summary>Measures a rolling update under a client's calls, with <c>DrainOnStop</c> and with plain Orleans.</summary>
+/// <summary>Measures a rolling update under a client's calls, with drains and with plain Orleans.</summary>
 internal static class Rollout
 {
-    public static readonly string[] Rows = [Default, "migrating", Distributed];
+    public static readonly string[] Rows = [Before, Default, "migrating", Distributed];
 
-    /// <summary>No class asks for a migration. In the other rows, <c>ShouldMigrate</c> does.</summary>
+    /// <summary>No class asks for a migration, and each silo is drained before its stop.</summary>
+    private const string Before = "before";
+
+    /// <summary>Only <c>DrainOnStop</c>, and no class asks. In the later rows, <c>ShouldMigrate</c> does.</summary>
     private const string Default = "default";
 
     /// <summary>With the distributed grain directory.</summary>
@@ -58,7 +61,7 @@ internal static class Rollout
             UsesDistributedDirectory = row == Distributed,
             AddsGossip = drains,
             AddsPlacement = drains,
-            Migrates = row != Default,
+            Migrates = row is not (Before or Default),
         });
         await using var cluster = new RedisCluster(table);
         await cluster.StartAsync(settings[..Silos], cancellationToken);
@@ -72,7 +75,7 @@ internal static class Rollout
             throw new InvalidOperationException($"Redis has counted only {readsBefore} first reads. Check which command Orleans' grain storage uses.");
         }
 
-        var replacing = ReplaceAsync(cluster, settings[Silos..], cancellationToken);
+        var replacing = ReplaceAsync(cluster, settings[Silos..], drainsFirst: drains && row == Before, cancellationToken);
         var calls = await caller.CallDuringAsync(replacing);
         var time = await replacing;
         var reads = await storage.CountReadsAsync() - readsBefore;
@@ -82,13 +85,18 @@ internal static class Rollout
     }
 
     /// <summary>Returns the time of the starts and stops, without the pauses between them.</summary>
-    private static async Task<TimeSpan> ReplaceAsync(RedisCluster cluster, SiloSettings[] successors, CancellationToken cancellationToken)
+    private static async Task<TimeSpan> ReplaceAsync(RedisCluster cluster, SiloSettings[] successors, bool drainsFirst, CancellationToken cancellationToken)
     {
         var clock = new Stopwatch();
         foreach (var successor in successors)
         {
             clock.Start();
             await cluster.StartAsync([successor], cancellationToken);
+            if (drainsFirst)
+            {
+                await cluster.Silos[0].AskAsync<string>(Verb.Drain, cancellationToken);
+            }
+
             await cluster.StopOldestAsync();
             clock.Stop();
             await Task.Delay(SteadyCalls.Sweep, cancellationToken);

@@ -86,6 +86,9 @@ internal static class Verb
     /// <summary>Cordons the silo, and returns whether it is cordoned.</summary>
     public const string Cordon = "cordon";
 
+    /// <summary>Drains the silo, and returns the text of the report.</summary>
+    public const string Drain = "drain";
+
     /// <summary>Lifts the cordon, and returns whether the silo is cordoned.</summary>
     public const string Uncordon = "uncordon";
 

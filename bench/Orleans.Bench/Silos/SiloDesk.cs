@@ -36,6 +36,7 @@ internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo
         Verb.CallNew => await FirstCalls.CallAsync(grains, command.Word),
         Verb.DeactivateNew => await FirstCalls.DeactivateAsync(),
         Verb.Cordon => await SetCordonAsync(isCordoned: true),
+        Verb.Drain => (await services.GetRequiredService<GossipSilos>().DrainAsync(silo.SiloAddress)).ToString(),
         Verb.Uncordon => await SetCordonAsync(isCordoned: false),
         Verb.Send => await PriceSender.PlayAsync(grains, silo.Name, JsonSerializer.Deserialize<Round>(command.Word)!),
         Verb.SendAroundBlock => await grains.GetGrain<IPriceSender>(0, silo.Name, grainClassNamePrefix: null).SendAroundBlockAsync(Enum.Parse<Side>(command.Word)),

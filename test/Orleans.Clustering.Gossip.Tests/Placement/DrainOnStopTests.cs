@@ -1,6 +1,7 @@
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -52,25 +53,92 @@ public sealed class DrainOnStopTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Grains_that_do_not_ask_begin_to_save_at_once_beside_a_slow_drain()
+    public async Task Grains_that_do_not_ask_stay_active_beside_a_slow_drain()
     {
         await StartAsync(static options => options.MaxMovesPerSecond = 1);
         await _cluster.FillAsync<PlainTally>(1, 500);
-        await _cluster.FillAsync<SavingTally>(1, 400);
+        var others = await _cluster.FillAsync<SavingTally>(1, 400);
         await _cluster.FillAsync<FixedSavingTally>(1, 10);
-        _cluster.Life.SavesEnd = _savesEnd.Task;
         var silo = _cluster[1];
         var drain = silo.Get<SiloDrain>();
 
-        var stopping = _cluster.StopAsync(1);
-        await Awaiting.UntilAsync(() => _cluster.Life.Saves.Count == 400 && drain.Job is not null);
+        var stopping = silo.StopAsync(Token);
+        await Awaiting.UntilAsync(() => drain.Job is { Progress.Moved: >= 2 });
 
+        Assert.Empty(_cluster.Life.Saves);
+        Assert.Equal([1], await _cluster.FindAsync(others, expectedCount: 2));
         Assert.True(drain.Job!.IsRunning);
         Assert.Equal(SiloStatus.Active, silo.Get<ISiloStatusOracle>().CurrentStatus);
-        _savesEnd.SetResult();
         await drain.CancelAsync(Token);
         await stopping.WaitAsync(Token);
         Assert.Equal(410, _cluster.Life.Saves.Count);
+    }
+
+    [Fact]
+    public async Task Grain_that_arrives_after_the_drain_stays_until_the_stop_of_Orleans()
+    {
+        await StartAsync(static _ => { });
+        await _cluster.FillAsync<PlainTally>(1, 5);
+        var late = await _cluster.FillAsync<SavingTally>(1, 1);
+        await PrepareStopAsync(Token);
+        await _cluster.FindAsync(late); // the caller remembers this address
+        var first = _cluster[1].Get<LocalGrains>().All.Single(static grain => grain.Instance is SavingTally).Context;
+        first.Deactivate(new(DeactivationReasonCode.ActivationIdle, "idle"), Token);
+        await first.Deactivated;
+        Assert.Equal([1], await _cluster.FindAsync(late));
+
+        await Task.Delay(TimeSpan.FromSeconds(2.5), TimeProvider.System, Token); // two rounds of StrayGrains
+
+        Assert.Single(_cluster.Life.Saves);
+    }
+
+    [Fact]
+    public async Task Drain_counts_its_time_from_the_signal()
+    {
+        await StartAsync(static _ => { });
+        await _cluster.FillAsync<PlainTally>(1, 5);
+        _cluster[1].Get<IOptions<HostOptions>>().Value.ShutdownTimeout = TimeSpan.FromSeconds(2);
+        _cluster[1].Get<IHostApplicationLifetime>().StopApplication();
+        await Task.Delay(TimeSpan.FromSeconds(1.1), TimeProvider.System, Token); // as a service that waits for a load balancer
+
+        await PrepareStopAsync(Token);
+
+        Assert.Null(_cluster[1].Get<SiloDrain>().Job);
+        Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("run out of time after 0", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Drain_that_is_out_of_time_ends_before_the_stop_of_Orleans()
+    {
+        await StartAsync(static options => options.MaxMovesPerSecond = 1);
+        await _cluster.FillAsync<PlainTally>(1, 500);
+        var job = await _cluster[1].Get<SiloDrain>().StartAsync(Token);
+
+        await _cluster[1].Get<DrainOnStop>().RunAsync(TimeSpan.FromMilliseconds(100), Token);
+
+        await Awaiting.UntilAsync(() => !job.IsRunning);
+        Assert.Null(await job.Result);
+        _cluster[1].Get<IOptions<GossipPlacementOptions>>().Value.DrainOnStop = false;
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Timeout_after_a_drain_warns_unless_the_silo_has_stopped(bool hasStopped)
+    {
+        await StartAsync(static _ => { });
+        await _cluster.FillAsync<PlainTally>(1, 5);
+        using var limit = new CancellationTokenSource();
+        await PrepareStopAsync(limit.Token);
+        if (hasStopped)
+        {
+            await _cluster[1].StopAsync(Token);
+        }
+
+        await limit.CancelAsync();
+
+        var warnings = _cluster.Hosts.Warnings.Lines.Where(static line => line.Contains("may not have saved. Raise HostOptions.ShutdownTimeout", StringComparison.Ordinal));
+        Assert.Equal(hasStopped ? 0 : 1, warnings.Count());
     }
 
     [Fact]
@@ -176,6 +244,13 @@ public sealed class DrainOnStopTests : IAsyncDisposable
         await Task.WhenAll(drain, stopping).WaitAsync(Token);
 
         Assert.Equal(20, _cluster.Life.Saves.Count(static reason => reason != DeactivationReasonCode.Migrating));
+    }
+
+    /// <summary>Runs the part of the second silo's stop that comes before its hosted services. The rest gets ample time.</summary>
+    private async Task PrepareStopAsync(CancellationToken outOfTime)
+    {
+        await _cluster[1].Get<SiloStop>().StoppingAsync(outOfTime);
+        _cluster[1].Get<IOptions<HostOptions>>().Value.ShutdownTimeout = TimeSpan.FromMinutes(10);
     }
 
 #pragma warning disable ORLEANSEXP003 // Orleans' default directory deactivates the grains whose entries a stopping silo has

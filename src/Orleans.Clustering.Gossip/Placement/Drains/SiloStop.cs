@@ -6,7 +6,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>
 /// Prepares a silo's stop: other silos end their migrations to it, and then it drains if <see cref="GossipPlacementOptions.DrainOnStop"/> is set. That comes
-/// before any hosted service stops, because the silo serves meanwhile, and its grains may need those services.
+/// before each <c>StopAsync</c>, because the silo serves meanwhile. Only the <c>StoppingAsync</c> of services that were registered later comes earlier.
 /// </summary>
 internal sealed class SiloStop(IServiceProvider services) : IHostedLifecycleService, ILifecycleParticipant<ISiloLifecycle>
 {
@@ -15,10 +15,15 @@ internal sealed class SiloStop(IServiceProvider services) : IHostedLifecycleServ
 
     private readonly Lock _gate = new();
     private Task? _preparing;
+    private long? _stoppingSince;
     private volatile bool _hasStarted;
 
     /// <summary>A silo can also be stopped without its host.</summary>
-    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(SiloStop), ServiceLifecycleStage.Active + 1, OnSiloStarted, StoppingAsync);
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        lifecycle.Subscribe(nameof(SiloStop), ServiceLifecycleStage.Active + 1, OnSiloStarted, StoppingAsync);
+        lifecycle.Subscribe(nameof(SiloStop), ServiceLifecycleStage.RuntimeServices, static _ => Task.CompletedTask, OnGrainsDeactivated);
+    }
 
     public Task StoppingAsync(CancellationToken cancellationToken)
     {
@@ -41,7 +46,27 @@ internal sealed class SiloStop(IServiceProvider services) : IHostedLifecycleServ
     private Task OnSiloStarted(CancellationToken cancellationToken)
     {
         _hasStarted = true;
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(() => NoteStopping());
         return Task.CompletedTask;
+    }
+
+    private Task OnGrainsDeactivated(CancellationToken outOfTime)
+    {
+        if (!outOfTime.IsCancellationRequested)
+        {
+            services.GetRequiredService<DrainOnStop>().OnGrainsSaved();
+        }
+
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Returns the time of the first call. A direct <c>IHost.StopAsync</c> raises <c>ApplicationStopping</c> only after the drain.</summary>
+    private long NoteStopping()
+    {
+        lock (_gate)
+        {
+            return _stoppingSince ??= TimeProvider.System.GetTimestamp();
+        }
     }
 
     private async Task PrepareAsync(CancellationToken outOfTime)
@@ -51,11 +76,12 @@ internal sealed class SiloStop(IServiceProvider services) : IHostedLifecycleServ
             return;
         }
 
+        var stoppingSince = NoteStopping();
         var beganAt = TimeProvider.System.GetTimestamp();
         await services.GetRequiredService<StoppingSilos>().AnnounceAsync(outOfTime).ConfigureAwait(false);
         if (services.GetRequiredService<IOptions<GossipPlacementOptions>>().Value.DrainOnStop)
         {
-            await services.GetRequiredService<DrainOnStop>().RunAsync(GetDrainTime(beganAt), outOfTime).ConfigureAwait(false);
+            await services.GetRequiredService<DrainOnStop>().RunAsync(GetDrainTime(stoppingSince), outOfTime).ConfigureAwait(false);
         }
 
         if (outOfTime.IsCancellationRequested)

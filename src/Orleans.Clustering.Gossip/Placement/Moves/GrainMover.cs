@@ -34,7 +34,7 @@ internal sealed class GrainMover(
     }
 
     /// <summary>Waits for the end of a departure that has begun. Afterwards, the next call to a deactivated grain is placed anew.</summary>
-    public async Task<MoveOutcome> FinishAsync(LocalGrain grain, Departure departure)
+    private async Task<MoveOutcome> FinishAsync(LocalGrain grain, Departure departure)
     {
         await grain.Context.Deactivated.ConfigureAwait(false);
         departure.OnLeft();

@@ -16,12 +16,11 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<LocalGrain> due, par
     private static readonly MoveOutcome.Stayed Late = new(StayReason.Busy, "it has just been activated on this silo");
 
     private readonly ConcurrentDictionary<LocalGrain, MoveOutcome.Stayed> _stayed = new();
+    private readonly MoveTally _tally = new();
     private int _waiting;
 
-    public MoveTally Tally { get; init; } = new();
-
     /// <summary>Any thread may read it.</summary>
-    public MigrationReport Progress => Tally.ToReport(Volatile.Read(ref _waiting), []);
+    public MigrationReport Progress => _tally.ToReport(Volatile.Read(ref _waiting), []);
 
     public async Task<MigrationReport> RunAsync(CancellationToken cancellationToken)
     {
@@ -37,7 +36,7 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<LocalGrain> due, par
             left = [.. due];
         }
 
-        return Tally.ToReport(waiting: 0, ListStayed(left));
+        return _tally.ToReport(waiting: 0, ListStayed(left));
     }
 
     private bool IsOpen(LocalGrain grain) => !_stayed.TryGetValue(grain, out var stayed) || passingReasons.Contains(stayed.Reason);
@@ -56,7 +55,7 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<LocalGrain> due, par
     private async ValueTask TryAsync(LocalGrain grain, CancellationToken cancellationToken)
     {
         var outcome = await mover.TryMoveAsync(grain, mayDeactivate: true, cancellationToken).ConfigureAwait(false);
-        Tally.Count(grain, outcome);
+        _tally.Count(grain, outcome);
         if (outcome is MoveOutcome.Stayed stayed)
         {
             _stayed[grain] = stayed;

@@ -21,6 +21,7 @@ internal sealed partial class StrayGrains(
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentQueue<LocalGrain> _strays = new();
+    private volatile bool _hasEnded;
 
     private bool IsCordoned => SiloMetadata.IsCordoned(node.View.Local);
 
@@ -32,6 +33,9 @@ internal sealed partial class StrayGrains(
         grains.Activated += (_, grain) => Consider(grain);
         base.Participate(lifecycle);
     }
+
+    /// <summary>Moves no further grain. The cordon of a <see cref="DrainOnStop"/> must not touch the grains that do not ask.</summary>
+    public void End() => _hasEnded = true;
 
     protected override async Task RunAsync()
     {
@@ -90,7 +94,7 @@ internal sealed partial class StrayGrains(
 
     private async ValueTask TryMoveAsync(LocalGrain grain, CancellationToken cancellationToken)
     {
-        if (!IsStray(grain))
+        if (_hasEnded || !IsStray(grain))
         {
             return;
         }
