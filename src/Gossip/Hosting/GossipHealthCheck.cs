@@ -48,6 +48,11 @@ internal sealed class GossipHealthCheck(
             return context.Failed($"The gossip node cannot recover by itself. Restart the process. {fault.Message}", fault);
         }
 
+        if (node.HasLostDirectory)
+        {
+            return context.Failed("Another process has taken over this node's data directory, and its place in the cluster. Stop this process for good.");
+        }
+
         var table = node.TableOrNull is null ? null : await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false);
         var result = await CheckAsync(context, runtime, table, cancellationToken).ConfigureAwait(false);
         var status = result.Status == HealthStatus.Healthy ? HealthStatus.Degraded : result.Status;

@@ -104,6 +104,9 @@ public sealed partial class GossipNode
     /// <summary>The error that keeps the node from writing to its data directory at present, or null.</summary>
     internal Exception? StoreError => TableOrNull?.Agreement.StoreError ?? CoordinationOrNull?.Host?.Agreement.StoreError;
 
+    /// <summary>Whether another process has taken over the data directory, and with it this node's place in the cluster.</summary>
+    internal bool HasLostDirectory { get; private set; }
+
     /// <inheritdoc cref="SlowFlushes.Latest"/>
     internal SlowFlush? SlowFlush => CoordinationOrNull?.Host?.Agreement.SlowFlush ?? TableOrNull?.Agreement.SlowFlush;
 
@@ -122,6 +125,7 @@ public sealed partial class GossipNode
         var token = store.ReadOpenToken();
         if (token != store.OpenToken && token != Guid.Empty)
         {
+            HasLostDirectory = true;
             table.OnDirectoryLost();
             CoordinationOrNull?.Host?.Agreement.OnDirectoryLost();
         }

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
 namespace Gossip.World;
 
 /// <summary>Two machines open one volume, whose file locks do not reach from one to the other.</summary>
@@ -10,17 +12,19 @@ internal static class SharedVolumes
     {
         foreach (var instance in cluster.Wanted)
         {
-            Demand(await TryReattachAsync(cluster, instance), $"{instance} has not replaced the hung process");
+            var health = await TryReattachAsync(cluster, instance);
+            Demand(health?.Status == HealthStatus.Unhealthy, $"the process that {instance} should replace says: {health?.Description}");
             await Recovery.DemandWorkingAsync(cluster);
         }
     }
 
-    /// <summary>A machine hangs, and its volume goes to a new one. The first machine then runs on. Returns false if another event got in the way.</summary>
-    public static async Task<bool> TryReattachAsync(Deployment cluster, Instance instance)
+    /// <summary>A machine hangs, and its volume goes to a new one. The first machine then runs on.</summary>
+    /// <returns>The last health of the first process, or null if another event got in the way.</returns>
+    public static async Task<HealthReportEntry?> TryReattachAsync(Deployment cluster, Instance instance)
     {
         if (instance.Disk is null || cluster.IsSeed(instance) || !instance.IsWanted || !Copies.IsAliveForAll(cluster, instance))
         {
-            return false;
+            return null;
         }
 
         var hung = instance.Process;
@@ -30,18 +34,19 @@ internal static class SharedVolumes
         cluster.Registers.Deleted.Add(hung);
         var successor = cluster.StartTwin(instance);
         await cluster.World.PassAsync(39);
-        var isReplaced = successor.IsRunning && Copies.IsAliveForAll(cluster, instance);
-        if (isReplaced)
+        HealthReportEntry? health = null;
+        if (successor.IsRunning && Copies.IsAliveForAll(cluster, instance))
         {
             volume.CopyTo(old.Disk!, IdentityFiles);
             await pause;
             await cluster.World.PassAsync(20);
+            health = hung is { IsRunning: true, Time.IsPaused: false } ? await hung.CheckHealthAsync() : null;
         }
 
         cluster.Faults.Crash(hung);
         await hung.Ended;
         Demand(volume.Identity is not { IsOutdated: true }, $"the only directory of {instance} is marked");
-        return isReplaced;
+        return health;
     }
 
     /// <summary>The only node's successor starts too early, twice. It must run once its predecessor has stopped.</summary>
