@@ -62,7 +62,7 @@ internal static class SiloSettings
         Add(nameof(GossipOptions.ServiceId), application["Orleans:ServiceId"] ?? DefaultServiceId);
         if (clustering is not null)
         {
-            RemoveReplacedLists(settings, clustering, application);
+            MergeLists(settings, clustering, application);
             Add(nameof(GossipOptions.Seeds), clustering["ConnectionString"]);
             Add(nameof(GossipOptions.Seeds), application.GetConnectionString(clustering["ConnectionName"] ?? clustering["ServiceKey"] ?? ""));
         }
@@ -79,25 +79,25 @@ internal static class SiloSettings
         }
     }
 
-    /// <summary>The moved settings form one source, in which both forms of a list would contradict each other.</summary>
-    private static void RemoveReplacedLists(Dictionary<string, string?> settings, IConfigurationSection clustering, IConfiguration application)
+    /// <summary>The moved settings form one late source. A value there would contradict its own entries, and replace those of the other section.</summary>
+    private static void MergeLists(Dictionary<string, string?> settings, IConfigurationSection clustering, IConfiguration application)
     {
         foreach (var option in new[] { nameof(GossipOptions.Seeds), nameof(GossipOptions.Tags), nameof(GossipOptions.DnsServers) })
         {
             var list = clustering.GetSection(option);
-            switch (ConfiguredList.FindReplaced(list, application))
+            if (!ConfiguredList.ReplacesEntries(list, application))
             {
-                case ListForm.Value:
-                    settings.Remove(option);
-                    break;
-                case ListForm.Entries:
-                    foreach (var entry in list.GetChildren())
-                    {
-                        settings.Remove(ConfigurationPath.Combine(option, entry.Key));
-                    }
-
-                    break;
+                continue;
             }
+
+            foreach (var entry in list.GetChildren())
+            {
+                settings.Remove(ConfigurationPath.Combine(option, entry.Key));
+            }
+
+            IConfigurationSection[] both = [list, application.GetSection(GossipOptions.SectionName).GetSection(option)];
+            var entries = both.SelectMany(each => ConfiguredList.Read(each, application, commasOnly: true));
+            settings[option] = string.Join(',', entries.Distinct(StringComparer.Ordinal));
         }
     }
 

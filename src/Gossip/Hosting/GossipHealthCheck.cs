@@ -50,7 +50,9 @@ internal sealed class GossipHealthCheck(
 
         if (node.HasLostDirectory)
         {
-            return context.Failed("Another process has taken over this node's data directory, and its place in the cluster. Stop this process for good.");
+            return context.Failed(
+                "Another process has taken over this node's data directory, and its place in the cluster. "
+                + "Stop this process. Start it again only if the other one has ended.");
         }
 
         var table = node.TableOrNull is null ? null : await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false);

@@ -300,7 +300,7 @@ public sealed partial class GossipNode
             var place = new NodePlace(_options.Machine?.Name ?? Environment.MachineName, plan.Advertised.ToString());
             if (directory is not null)
             {
-                runtime.Add(directory.FinishOpening(_context, TableOrNull, place));
+                runtime.Add(directory.FinishOpening(_context, TableOrNull, place, takesPart: () => runtime.Claim is { IsHeld: true }));
             }
 
             if (settings.OffersVote || directory is not null)

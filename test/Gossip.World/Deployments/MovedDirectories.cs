@@ -33,12 +33,12 @@ internal static class MovedDirectories
         return true;
     }
 
-    /// <summary>Plays the event several times, because chance could pick the right copy once.</summary>
+    /// <summary>Plays the event several times, because chance could pick the right copy once. The old machine may first boot alone.</summary>
     public static async Task PlayBootsTogetherAsync(Deployment cluster)
     {
         for (var left = 6; left > 0; left--)
         {
-            if (!await TryBootTogetherAsync(cluster, cluster[2]))
+            if (!await TryBootTogetherAsync(cluster, cluster[2], loneBoots: left % 3))
             {
                 throw new ViolationException("one-identity", "the old machine has not been marked");
             }
@@ -48,7 +48,7 @@ internal static class MovedDirectories
     }
 
     /// <summary>After a power cut, the old and the new machine meet before they meet a member. Returns whether the old directory is marked then.</summary>
-    public static async Task<bool> TryBootTogetherAsync(Deployment cluster, Instance instance)
+    public static async Task<bool> TryBootTogetherAsync(Deployment cluster, Instance instance, int loneBoots = 0)
     {
         if (await TryMoveAsync(cluster, instance) is not { } old)
         {
@@ -56,6 +56,11 @@ internal static class MovedDirectories
         }
 
         await Task.WhenAll(cluster.Wanted.Select(cluster.CrashAsync));
+        for (var left = loneBoots; left > 0; left--)
+        {
+            await BootAsync(cluster, old, seconds: 8);
+        }
+
         await cluster.StartAsync(instance);
         await cluster.World.PassAsync(cluster.World.Between(0.001, 1));
         var newer = instance.Process;

@@ -19,9 +19,8 @@ public sealed class SharedSettingsTests
 
     [Theory]
     [InlineData("Gossip:Seeds:0=old Gossip:Seeds:1=older", "Gossip:Seeds=ana,ben")]
-    [InlineData("Gossip:Seeds=old", "Gossip:Seeds:0=ana Gossip:Seeds:1=ben")]
     [InlineData("Orleans:Clustering:Seeds:0=old", "Orleans:Clustering:Seeds=ana,ben")]
-    public async Task Later_source_replaces_a_list_of_the_other_form(string earlier, string later)
+    public async Task Value_of_a_later_source_replaces_an_array(string earlier, string later)
     {
         var options = Read(earlier, later);
 
@@ -35,9 +34,11 @@ public sealed class SharedSettingsTests
 
     [Theory]
     [InlineData("Gossip:Seeds:0=old", "Gossip:Seeds=ana Gossip:Seeds:0=ben")]
+    [InlineData("Gossip:Seeds=ana,ben", "Gossip:Seeds:2=cy")]
+    [InlineData("Gossip:Seeds:0=ana", "Gossip:Seeds=\"\"")]
     [InlineData("Gossip:EncryptionKeys:0=one", "Gossip:EncryptionKeys=other")]
     [InlineData("Gossip:AllowedNetworks:0=10.0.0.0/8", "Gossip:AllowedNetworks=0.0.0.0/0")]
-    public void Both_forms_are_refused_in_one_source_and_for_security(string earlier, string later)
+    public void Both_forms_are_refused_otherwise(string earlier, string later)
     {
         var error = Assert.Throws<OptionsValidationException>(() => Read(earlier, later));
 

@@ -48,9 +48,14 @@ internal sealed class DirectoryStore : IAcceptorStore
         (Recovered, _files, _checkpointBytes, var log, var sequence) = contents;
         _durable = Recovered?.CreateCheckpoint() ?? CheckpointRecord.Empty;
         OpenCount = directory.Identity.OpenCount + 1;
+        if (directory.IsOverridden && OpenCount > 1)
+        {
+            OpenCount += OutdatedMark.OverrideOpenings;
+        }
+
         if (!defersCount || OpenCount == 1) // the first count also says that the store was created
         {
-            directory.IncrementOpenCount();
+            directory.SetOpenCount(OpenCount);
         }
 
         _log = new LogFile(directory, directory.OpenLog(log.Number), log, sequence);
@@ -166,7 +171,7 @@ internal sealed class DirectoryStore : IAcceptorStore
                 if (_directory.Identity.OpenCount < OpenCount)
                 {
                     _directory.CheckOwner();
-                    _directory.IncrementOpenCount();
+                    _directory.SetOpenCount(OpenCount);
                 }
             }
         }

@@ -10,7 +10,7 @@ internal static class OutdatedMark
     /// <summary>The folder of the lock store, inside the table's directory. It has a mark of its own.</summary>
     public const string LockStoreFolder = "coordination";
 
-    /// <summary>Added to the openings of the copy that an operator has chosen, so that members and the other copy take it for the newer one.</summary>
+    /// <summary>Added to the openings of the copy that an operator has chosen, so that members take it for the newer one.</summary>
     public const long OverrideOpenings = 1_000_000;
 
     /// <summary>Passes the operator's file on to the lock store, deletes it, and returns whether there was one. The directory must be locked.</summary>

@@ -15,6 +15,7 @@ namespace Gossip.Agreement;
 /// <param name="VoterNames">The names of the table's voters, as a <see cref="Primitives.NameList"/>.</param>
 /// <param name="Machine">The name of the machine that used the directory last, or empty.</param>
 /// <param name="Advertised">The address that its node advertised, or empty.</param>
+/// <param name="ActiveOpening">The count of openings at the last start that has met a member or a majority, or 0 if that is not known.</param>
 [WireMessage]
 internal sealed partial record ReplicaNote(
     [Field(1, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string Address,
@@ -25,7 +26,8 @@ internal sealed partial record ReplicaNote(
     [Field(6, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string FormerClusterName,
     [Field(7, MaxBytes = Configuration.MaxAcceptors * StoreLabel.MaxTextBytes, IsOptional = true)] string VoterNames = "",
     [Field(8, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string Machine = "",
-    [Field(9, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string Advertised = "")
+    [Field(9, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string Advertised = "",
+    [Field(10)] long ActiveOpening = 0)
 {
     private const string FileName = "replica";
 

@@ -27,6 +27,9 @@ internal sealed class StoreDirectory : IDisposable
     /// <summary>Why the identity file could not be read, if a new identity stands in for it.</summary>
     public TableStoreException? IdentityError { get; private init; }
 
+    /// <summary>Whether an operator has chosen this copy. See <see cref="OutdatedMark"/>.</summary>
+    public bool IsOverridden { get; private init; }
+
     /// <summary>Whether the file system can flush both files and directories.</summary>
     public bool CanFlush { get; private set; } = true;
 
@@ -55,7 +58,8 @@ internal sealed class StoreDirectory : IDisposable
             StoreDirectory opened;
             try
             {
-                opened = new StoreDirectory(path, lockFile, ReadOrCreateIdentity(path, node, newId));
+                var stored = ReadOrCreateIdentity(path, node, newId, out var isOverridden);
+                opened = new StoreDirectory(path, lockFile, stored) { IsOverridden = isOverridden };
             }
             catch (TableStoreException e) when (e.Damage is not null && policy == DamagePolicy.Replace)
             {
@@ -151,8 +155,8 @@ internal sealed class StoreDirectory : IDisposable
     /// <summary>Lets the store that was set aside count as lost. See <see cref="AgreementSetup.ReplacesDamagedStore"/>.</summary>
     public void GiveUpDamaged() => WriteIdentity(Identity with { ReplacesDamaged = false });
 
-    /// <summary>Increments the number of times that the store has been opened. Call it after the contents have been recovered or created.</summary>
-    public void IncrementOpenCount() => WriteIdentity(Identity with { OpenCount = Identity.OpenCount + 1 });
+    /// <summary>Stores the number of times that the store has been opened. Call it after the contents have been recovered or created.</summary>
+    public void SetOpenCount(long count) => WriteIdentity(Identity with { OpenCount = count });
 
     /// <summary>
     /// Checks that no other process has opened the directory since this one did. File locks are not enough, because they may not work across all machines
@@ -303,7 +307,7 @@ internal sealed class StoreDirectory : IDisposable
             + $"{DataLoss.OfDirectory}.");
     }
 
-    private static StoreIdentity ReadOrCreateIdentity(string path, NodeId node, Guid newId)
+    private static StoreIdentity ReadOrCreateIdentity(string path, NodeId node, Guid newId, out bool isOverridden)
     {
         var identity = ReadIdentity(path) ?? new StoreIdentity(StoreIdentity.SmallVersion, newId, node, OpenCount: 0);
         if (identity.Node != node)
@@ -313,7 +317,7 @@ internal sealed class StoreDirectory : IDisposable
                 $"The data directory '{path}' belongs to node {identity.Node}, but this is node {node}. Give each node its own directory.");
         }
 
-        var isOverridden = OutdatedMark.TakeOverride(path);
+        isOverridden = OutdatedMark.TakeOverride(path);
         if (identity.IsOutdated && !isOverridden)
         {
             throw new TableStoreException(
@@ -322,12 +326,7 @@ internal sealed class StoreDirectory : IDisposable
                 + OutdatedMark.DescribeRemedy(path));
         }
 
-        if (isOverridden && identity.OpenCount > 0) // a count of zero says that the store is still to be created
-        {
-            return identity with { IsOutdated = false, OpenCount = identity.OpenCount + OutdatedMark.OverrideOpenings };
-        }
-
-        return identity;
+        return identity with { IsOutdated = false };
     }
 
     /// <summary>Reads a file, or returns null when there is none. Other errors are thrown, because they may be temporary.</summary>

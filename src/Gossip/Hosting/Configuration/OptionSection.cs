@@ -87,10 +87,8 @@ internal sealed class OptionSection
         }
 
         var sources = isSecurityOption ? null : _configuration; // no source may drop another one's keys in silence
-        var parts = ConfiguredList.GetParts(option, sources);
-        var entries = parts.FindAll(part => part != option);
-        var hasValue = parts.Contains(option) && !string.IsNullOrWhiteSpace(option.Value);
-        if (entries.Count > 0 && hasValue)
+        var entries = ConfiguredList.ReplacesEntries(option, sources) ? [] : option.GetChildren().ToList();
+        if (entries.Count > 0 && !string.IsNullOrWhiteSpace(option.Value))
         {
             Failures.Add(
                 $"{Path(key)} has a value and numbered entries such as {entries[0].Path}, which contradict each other: remove the value or the entries.");
@@ -102,7 +100,7 @@ internal sealed class OptionSection
             Failures.Add($"{entry.Path} is empty. If it comes from a variable, set the variable. Otherwise, remove the key.");
         }
 
-        foreach (var item in parts.Where(item => TextValue.HasEmptyEntry(item.Value, mayEndWithComma: !isSecurityOption)))
+        foreach (var item in entries.Prepend(option).Where(item => TextValue.HasEmptyEntry(item.Value, mayEndWithComma: !isSecurityOption)))
         {
             Failures.Add($"{item.Path} has an empty entry next to a comma. Remove the comma, or set the variable that should supply the entry.");
         }

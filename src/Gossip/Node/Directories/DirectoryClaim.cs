@@ -21,7 +21,7 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
 
         var grounds = new ClaimGrounds(store.Id, Rank: 0, IsNew: !directory.HasTable)
         {
-            Openings = (ulong)store.OpenCount,
+            Openings = (ulong)directory.ActiveOpening,
             Token = store.OpenToken,
             ReadToken = store.ReadOpenToken,
         };

@@ -74,7 +74,7 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
 
     /// <summary>Writes the note for this run, and lets other nodes choose. Call it when the table's store is open.</summary>
     /// <exception cref="TableStoreException">The directory cannot be written.</exception>
-    public ReplicaKeeper FinishOpening(INodeContext node, NodeTable table, NodePlace place)
+    public ReplicaKeeper FinishOpening(INodeContext node, NodeTable table, NodePlace place, Func<bool> takesPart)
     {
         var note = own.Note ?? ReplicaNote.Assumed with { HasTable = table.IsRestored, IsVoter = table.IsRestored };
         note = note with
@@ -82,6 +82,7 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
             Address = StoreOwner.GetFixedAddress(options),
             Machine = place.Machine,
             Advertised = place.Advertised,
+            ActiveOpening = own.ActiveOpening,
 
             // A node that creates a table alone waits for no other node. So it counts as having one before the next replica looks.
             HasTable = (note.HasTable && table.IsRestored) || CreatesTableAlone(table.Agreement.Setup),
@@ -103,7 +104,7 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
             VolatileMounts.Warn(node.Logger, own.Path);
         }
 
-        return new ReplicaKeeper(node, this, table.Agreement, note);
+        return new ReplicaKeeper(node, this, table.Agreement, note, takesPart);
     }
 
     public void Dispose() => turn.Dispose();

@@ -24,6 +24,9 @@ internal sealed record ReplicaDirectory(
 
     public bool HasStore => Identity is not null || Error is not null;
 
+    /// <summary>See <see cref="ReplicaNote.ActiveOpening"/>. Earlier releases did not note it, so each of their starts counts.</summary>
+    public long ActiveOpening => Note is { ActiveOpening: > 0 } note ? note.ActiveOpening : Identity?.OpenCount ?? 0;
+
     public bool HasTable => HasStore && (Note ?? ReplicaNote.Assumed).HasTable;
 
     /// <summary>

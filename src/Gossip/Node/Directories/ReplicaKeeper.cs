@@ -5,7 +5,8 @@ using Gossip.Runtime;
 namespace Gossip.Node;
 
 /// <summary>Keeps the <see cref="ReplicaNote"/> of a running node's directory current, and warns of other replicas' directories that no node uses.</summary>
-internal sealed class ReplicaKeeper(INodeContext node, NodeDirectory directory, AgreementHost table, ReplicaNote first) : INodeService, IAsyncDisposable
+internal sealed class ReplicaKeeper(INodeContext node, NodeDirectory directory, AgreementHost table, ReplicaNote first, Func<bool> takesPart)
+    : INodeService, IAsyncDisposable
 {
     /// <summary>The time that replicas which start together have to take their directories.</summary>
     public static readonly TimeSpan UnusedDelay = TimeSpan.FromSeconds(10);
@@ -26,6 +27,7 @@ internal sealed class ReplicaKeeper(INodeContext node, NodeDirectory directory, 
             Epoch = voters.Epoch,
             IsVoter = voters.Contains(table.Setup.Acceptor),
             VoterNames = _names.All,
+            ActiveOpening = takesPart() ? table.Setup.OpenCount : _first.ActiveOpening,
         }
         : _first;
 

@@ -14,6 +14,9 @@ namespace Gossip.Runtime;
 internal sealed class ClaimDriver(
     IdentityClaim claim, Func<IdentityClaim, Exception> yield, Pump pump, ProtocolTiming timing, TimeProvider time, ILogger logger)
 {
+    /// <summary>Whether the node has met a member, or is a majority. That is final, so any thread may ask.</summary>
+    public bool IsHeld => claim.State == ClaimState.Held;
+
     /// <summary>Tries the seeds until the node may run.</summary>
     public async Task<IReadOnlyList<JoinResult>> JoinAsync(Joiner joiner, IReadOnlyList<string> seeds, CancellationToken cancellationToken)
     {

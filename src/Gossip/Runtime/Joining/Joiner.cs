@@ -132,7 +132,8 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
                 "another running process has this node's identity. Give each process its own NodeId and its own Table.DataDirectory, not a copy. "
                 + "If the other process is an earlier run of this node that has just ended, it will be declared dead within seconds, and this node retries."),
             JoinStatus.StaleGeneration => (JoinFailure.StaleGeneration,
-                "the cluster knows a later generation of this node, because this node's clock went back. The node raises its generation and retries."),
+                "the cluster knows a later generation of this node, because this node's clock went back, or another process has had its identity. "
+                + "The node raises its generation and retries, unless that process has taken its data directory."),
             JoinStatus.Full => (JoinFailure.Full, "the member table of the node there is full. Raise MaxMembers on every node."),
             JoinStatus.NotReady when reason is not null => (JoinFailure.NotReady, $"{reason}. This node retries."),
             JoinStatus.NotReady => (JoinFailure.NotReady,

@@ -191,19 +191,14 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
                 + "Set AdvertisedIPAddress there too, or set the listening endpoints with Configure.");
         }
 
-        var isAddressReadEarly = setup.Source != AddressSource.Application && !silo.Endpoint.Address.Equals(setup.Silo);
-        if (isAddressReadEarly && setup.Source == AddressSource.Network)
+        if (setup.Source == AddressSource.Network && !silo.Endpoint.Address.Equals(setup.Silo))
         {
             throw new GossipClusteringException(
                 $"AdvertiseNetwork puts this silo at {setup.Silo}, but the code that sets the gossip options has already read its SiloAddress, {silo}. "
                 + "Name the silo's address in Orleans:Endpoints:AdvertisedIPAddress.");
         }
 
-        if (isAddressReadEarly)
-        {
-            LogAddressReadEarly(silo, setup.Silo);
-        }
-
+        WarnOfAddressReadEarly(setup);
         _options.Metadata[SiloMetadata.AddressKey] = SiloRow.KeyOf(silo);
         _options.Metadata[SiloMetadata.PausedKey] = SiloMetadata.Starting; // until HandlerLifecycle deletes it
         if (setup.Node is { } address)
@@ -222,13 +217,25 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
         return setup;
     }
 
+    /// <summary>Orleans fixes both of its addresses at their first use, which can come before this package has chosen them.</summary>
+    private void WarnOfAddressReadEarly(SiloSetup setup)
+    {
+        var details = _services.GetRequiredService<ILocalSiloDetails>();
+        SiloAddress?[] advertised = [details.SiloAddress, details.GatewayAddress];
+        var stale = Array.Find(advertised, address => address?.Endpoint.Address.Equals(setup.Silo) == false);
+        if (stale is not null && setup.Source != AddressSource.Application)
+        {
+            LogAddressReadEarly(stale, setup.Silo);
+        }
+    }
+
     [LoggerMessage(EventId = 71, Level = LogLevel.Warning,
         Message = "The store or a lock is used before Orleans has listed this silo, and the voters find each other by that list. A call that holds up the "
             + "silo's start can fail. Make it in AddStartupTask at the default stage, or in a hosted service after UseOrleans. Or set Gossip:Seeds.")]
     private partial void LogUsedEarly();
 
     [LoggerMessage(EventId = 103, Level = LogLevel.Warning,
-        Message = "This silo advertises {Silo}, because the code that sets the gossip options has read its SiloAddress. Its endpoints are at {Address}, "
+        Message = "This silo advertises {Silo}, because the code that sets the gossip options has read that address. Its endpoints are at {Address}, "
             + "so other silos and clients may not reach it. Name the silo's address in Orleans:Endpoints:AdvertisedIPAddress.")]
     private partial void LogAddressReadEarly(SiloAddress silo, IPAddress address);
 

@@ -122,7 +122,7 @@ internal sealed class IdentityClaim
             return true;
         }
 
-        var areCountsComparable = IsCopy(duplicate.Store) && duplicate.Openings > 0;
+        var areCountsComparable = IsCopy(duplicate.Store) && duplicate.Openings > 0 && _grounds.Openings > 0;
         var isRankEqual = duplicate.Precedence >> RandomBits == _grounds.Rank;
         if (isRankEqual && areCountsComparable && duplicate.Openings != _grounds.Openings)
         {
@@ -158,7 +158,7 @@ internal readonly record struct DuplicateNode(NodeEndpoint Endpoint, Guid Store,
 /// <summary>What a join message says of its sender's claim.</summary>
 /// <param name="Store">The id of the table's store in the node's data directory, or empty.</param>
 /// <param name="Precedence">The higher number wins, and zero wins against all others.</param>
-/// <param name="Openings">How often that store has been opened. Versions before 0.9 send zero, and compare only the precedences.</param>
+/// <param name="Openings">That store's count of openings when it last took part. Zero for a new store, and from versions before 0.9.</param>
 /// <param name="Token">In an answer to a node with the same store: the token of the latest opening of the sender's directory. Otherwise empty.</param>
 internal readonly record struct ClaimStatement(Guid Store, ulong Precedence, ulong Openings = 0, Guid Token = default);
 
