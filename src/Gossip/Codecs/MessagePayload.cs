@@ -352,7 +352,8 @@ public readonly struct MessagePayload
     {
         if (Kind != kind)
         {
-            throw new PayloadException($"The payload is {Kind} and cannot be read as {kind}.");
+            var remedy = Kind == PayloadKind.Orleans ? " Read it as its own type. If the sent type has [OrleansFormOnly], you can also remove that." : "";
+            throw new PayloadException($"The payload is {Kind} and cannot be read as {kind}.{remedy}");
         }
     }
 }

@@ -62,6 +62,13 @@ internal static partial class MessagingLog
     public static partial void HandlerBehind(this ILogger logger, string handler);
 
     [LoggerMessage(
+        416,
+        LogLevel.Warning,
+        "The handler of {Handler} runs more than {Calls} calls at once, because a handler that sends gets further calls for each hop. "
+        + "If it uses a database or much memory, set its MaxConcurrency. This is logged once for each handler.")]
+    public static partial void ManyCalls(this ILogger logger, string handler, int calls);
+
+    [LoggerMessage(
         415,
         LogLevel.Warning,
         "A request of {Sender} was handled, but its reply was dropped, because too many replies are under way. The request times out. Ask for less at once, "

@@ -62,7 +62,10 @@ internal sealed class MessagingService : INodeService
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
         var describeNode = () => silos.Audience.Describe(host.Self);
         _invocation = new HandlerInvocation(
-            host, Pipeline, Hosted, encoder, compression, requests.Parts, maxMessageSize, stopped, new LateRefusals(host, describeNode), Counters, Instruments);
+            host, Pipeline, Hosted, encoder, compression, requests.Parts, maxMessageSize, stopped, new LateRefusals(host, describeNode), Counters, Instruments)
+        {
+            CallsUntilWarning = Limits.RunningUntilWarning,
+        };
         _dispatcher = new HandlerDispatcher(Limits, host.ThreadTime, _invocation.RunAsync);
         _libraryDispatcher = new HandlerDispatcher(FlowDefaults.ForLibrary(Limits, LibraryRequestConcurrency), host.ThreadTime, _invocation.RunAsync);
         var sweeper = new QueueSweeper(Limits.SweepPeriod, _dispatcher, _invocation, host.TimeProvider);

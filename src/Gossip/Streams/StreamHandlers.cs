@@ -68,13 +68,14 @@ internal sealed class StreamHandlers(INodeContext host, MessagingService message
 
     private sealed class Registration(StreamHandlers owner, HandlerQueue queue, KeyValuePair<int, StreamHandler> entry) : IDisposable, IAsyncDisposable
     {
+        private readonly HandlerDisposal _disposal = new();
+
         private string Name => $"stream type {entry.Key}";
 
-        public void Dispose() => queue.Wait(Close(), Name);
+        public void Dispose() => _disposal.Run(() => queue.Wait(Close(), Name));
 
-        public async ValueTask DisposeAsync() => await queue.WaitAsync(Close(), Name).ConfigureAwait(false);
+        public ValueTask DisposeAsync() => _disposal.RunAsync(() => queue.WaitAsync(Close(), Name), owner._currentStream.Value is not null);
 
-        // Removes the pair instead of the key, so that a second Dispose does not remove a later registration.
         private Task Close() => owner._handlers.TryRemove(entry) ? entry.Value.Close(owner._currentStream.Value?.Slot) : Task.CompletedTask;
     }
 }

@@ -46,7 +46,7 @@ public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposa
     public async ValueTask DisposeAsync()
     {
         _buffer.EndWaiting(); // the subscription ends only after its running calls
-        if (Interlocked.Exchange(ref _subscription, null) is { } subscription)
+        if (_subscription is { } subscription)
         {
             await subscription.DisposeAsync().ConfigureAwait(false);
         }

@@ -7,13 +7,13 @@ namespace Gossip.Topics;
 /// <summary>A subscription of this node. Disposal ends it.</summary>
 internal sealed class TopicSubscription(Interest interest, TopicConsumer consumer, Func<TopicSubscription, ValueTask> withdraw) : IAsyncDisposable
 {
-    private int _disposed;
+    private readonly HandlerDisposal _disposal = new();
 
     public Interest Interest { get; } = interest;
 
     public TopicConsumer Consumer { get; } = consumer;
 
-    public ValueTask DisposeAsync() => Interlocked.Exchange(ref _disposed, 1) == 0 ? withdraw(this) : default;
+    public ValueTask DisposeAsync() => _disposal.RunAsync(() => withdraw(this).AsTask());
 }
 
 /// <summary>The handler of a subscription's publications. It has its own ordering, limit and share of the queue, as any handler.</summary>

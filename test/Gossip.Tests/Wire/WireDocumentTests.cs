@@ -107,7 +107,7 @@ public class WireDocumentTests
             (Root, WireEncoding.Encode(new ProbeMessage { Features = NodeFeatures.Lanes }, static (ref writer, ping) => ping.Write(ref writer, MessageKind.Ping))),
             (Root, WireEncoding.Encode(new LaneHeader { Lane = 1, ReadsBundles = true, LetsMessagesWait = true }, static (ref writer, header) => header.Write(ref writer))),
             ("Envelope", Envelope.ImpatientMark.ToArray()),
-            ("Envelope", Envelope.EncodeBody(MessageMode.Reliable, 200, MessagePayload.Empty, default, headers: null, TimeSpan.FromSeconds(1), hops: 1).ToArray()),
+            ("Envelope", Envelope.EncodeBody(MessageMode.Reliable, 200, MessagePayload.Empty, default, headers: null, TimeSpan.FromSeconds(1), hops: 1, origin: Engine.TestNodes.Instance('a')).ToArray()),
             ("Bundle", BundleFormat.Encode(new(new(PayloadKind.MessagePack, new byte[1]), new byte[1], new byte[4]) { FirstObject = 0, MayNeedOrleans = true, BypassesConverter = true }).ToArray()),
             ("Bundle", SharedTexts.Write([1], [])),
             ("SiloNotice", WireEncoding.Encode(new SiloNotice(GoldenPackets.A, IsStopping: true, 1), SiloNotice.Write)),
@@ -121,9 +121,9 @@ public class WireDocumentTests
 
     private static byte[] JoinBody(MessageKind kind)
     {
-        var claim = new Gossip.Engine.ClaimStatement(Guid.AllBitsSet, Precedence: 1);
+        var claim = new Gossip.Engine.ClaimStatement(Guid.AllBitsSet, Precedence: 1, Openings: 2);
         var reader = new WireReader(WireEncoding.Encode(kind, (ref WireWriter writer, MessageKind kind) =>
-            Gossip.Engine.JoinMessage.Write(ref writer, kind, 1, default, 0, ProtocolVersions.First, "", null, new ClusterNames("a", "b"), claim)));
+            Gossip.Engine.JoinMessage.Write(ref writer, kind, 1, default, 0, ProtocolVersions.First, "", null, new ClusterNames("a", "b"), kind == MessageKind.JoinReply ? claim with { Token = Guid.AllBitsSet } : claim)));
         reader.Next();
         return reader.Bytes.ToArray();
     }

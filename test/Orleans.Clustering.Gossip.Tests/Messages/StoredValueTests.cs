@@ -27,6 +27,19 @@ public sealed class StoredValueTests
     public StoredValueTests() => _silo.AddCodec(new OrleansCodec(Services));
 
     [Fact]
+    public void Type_with_one_form_still_warns_and_its_error_names_the_attribute()
+    {
+        var log = new global::Gossip.Tests.Security.LogLines();
+        _silo.Warnings.Logger = log.CreateLogger("Gossip");
+
+        var sent = _silo.Encode(new MarkedPayment(new Secret("4111")) { Total = 5 }).Payload;
+
+        Assert.Equal(1, log.Count("loses Total"));
+        Assert.Equal(1, log.Count("does not use the JSON converter"));
+        Assert.Contains("[OrleansFormOnly]", Assert.Throws<PayloadException>(() => sent.ReadValue()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Text_that_a_converter_hides_is_not_stored_in_plain()
     {
         var secret = new Secret("open-sesame");
@@ -263,6 +276,13 @@ public sealed class StoredValueTests
     private T Pass<T>(T value) => Read<T>(Store(value));
 
     internal interface INoted;
+
+    [GenerateSerializer]
+    [OrleansFormOnly]
+    internal sealed record MarkedPayment(Secret Card)
+    {
+        public int Total { get; init; }
+    }
 
     [GenerateSerializer]
     internal sealed record Noted<T>(T Value) : INoted;

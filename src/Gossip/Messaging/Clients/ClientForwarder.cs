@@ -47,6 +47,7 @@ internal sealed class ClientForwarder(INodeContext host, MessageSender sender)
             Timeout = message.Timeout,
             WhenFull = message.WhenFull,
             MayCompress = message.MayCompress,
+            Origin = context.Sender,
         };
         var payload = BundleFormat.Open((PayloadKind)message.Codec, message.Payload);
         var results = await SendAsync(message.Clients, message.Type, payload, options, cancellationToken).ConfigureAwait(false);

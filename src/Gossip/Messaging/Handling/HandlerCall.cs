@@ -3,7 +3,8 @@ namespace Gossip.Messaging;
 /// <summary>The handler call that the running code belongs to. Work that a handler leaves behind keeps it, while the slot goes on to other messages.</summary>
 /// <param name="Slot">The slot in which the call began.</param>
 /// <param name="Hops">The <see cref="Arrival.Hops"/> of what it sends.</param>
-internal sealed record HandlerCall(HandlerSlot Slot, int Hops)
+/// <param name="Load">The load of its handler. Unlike the handler itself, it keeps none of the application's objects alive.</param>
+internal sealed record HandlerCall(HandlerSlot Slot, int Hops, Load Load)
 {
     private static readonly AsyncLocal<HandlerCall?> Ambient = new();
 
@@ -16,6 +17,15 @@ internal sealed record HandlerCall(HandlerSlot Slot, int Hops)
     /// <summary>Gets the <see cref="Hops"/> of the call for a message.</summary>
     public static int HopsAfter(in InboundMessage message) =>
         message.Handler.OnlyForwards || message.Arrival.Hops == int.MaxValue ? message.Arrival.Hops : message.Arrival.Hops + 1;
+
+    /// <summary>Notes that the calling handler sends. Does nothing outside of handlers.</summary>
+    public static void NoteSend()
+    {
+        if (Current is { Load.HasSent: false } call)
+        {
+            call.Slot.Dispatcher.OnFirstSend(call.Load);
+        }
+    }
 
     /// <summary>Makes this the current call, and returns the context in which it is.</summary>
     public ExecutionContext Enter()

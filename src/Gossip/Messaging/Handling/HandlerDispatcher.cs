@@ -235,6 +235,15 @@ internal sealed class HandlerDispatcher
         }
     }
 
+    public void OnFirstSend(Load handler)
+    {
+        lock (_gate)
+        {
+            handler.HasSent = true;
+            StartSlots();
+        }
+    }
+
     /// <summary>Gives a slot its next messages. Returns false when there are none for it. The slot is then idle, and another thread may use it.</summary>
     public bool TryAssignNext(HandlerSlot slot)
     {

@@ -14,6 +14,7 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     private (object? Key, HandlerGate? Gate) _latest; // the messages of a packet share their key
     private HandlerGate? _spare; // otherwise each burst would grow a new queue
     private int _inlineCalls;
+    private bool _hasWarned;
 
     public MessageHandler Run { get; protected init; } = run;
 
@@ -70,6 +71,9 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
 
     /// <summary>The number of all waiting and running messages. Unlike <see cref="Load"/>, it can be read without the dispatcher's lock.</summary>
     public int Unfinished { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Returns true once, unless the user has chosen the handler's limit, or could not. Thread-safe.</summary>
+    public bool TakeConcurrencyWarning() => _concurrencyGate is null && !OnlyForwards && !Interlocked.Exchange(ref _hasWarned, true);
 
     public virtual void LogFailure(ILogger logger, MessageContext context, Exception error) =>
         logger.HandlerFailed(MessageTypeNames.Describe(context.Type), context.Verb, context.Id, context.Sender, error);

@@ -27,6 +27,9 @@ internal sealed class HandlerInvocation(
     /// <summary>Fires when the node has stopped.</summary>
     public CancellationToken Stopped => stopped.Token;
 
+    /// <inheritdoc cref="FlowLimits.RunningUntilWarning"/>
+    public required int CallsUntilWarning { get; init; }
+
     public OpenRequests Requests { get; } = new(host.TimeProvider);
 
     /// <summary>
@@ -60,13 +63,18 @@ internal sealed class HandlerInvocation(
                 return default;
             }
 
+            if (message.Handler.Load.Running > CallsUntilWarning && message.Handler.TakeConcurrencyWarning())
+            {
+                host.Logger.ManyCalls(context.DescribeSubject(), CallsUntilWarning);
+            }
+
             var token = arrival.Cancellation?.Token ?? stopped.Token;
             var measurement = series?.Begin(context.Size, now) ?? default;
             var margin = message.Handler.Margin is { } used && TimeMargin.HasWaited(arrival, now) ? used : null;
             var marginAtStart = margin?.For(arrival) ?? 0;
             var running = (IsObserved || MayContinueTrace(context)) && context.Type >= MessageTypeNumber.FirstLibrary
                 ? new ValueTask(RunObservedAsync(message, measurement, token))
-                : FinishOrAwait(message, Invoke(message.Handler.Run, context, token), measurement, token);
+                : FinishOrAwait(message, Invoke(message.Handler, context, token), measurement, token);
             return margin is null ? running : ReportEndAsync(running, margin, arrival, now, marginAtStart);
         }
         catch (Exception e)
@@ -206,13 +214,17 @@ internal sealed class HandlerInvocation(
     }
 
     /// <summary>Calls a handler, and reports its exception through the task.</summary>
-    private ValueTask<MessagePayload> Invoke(MessageHandler handler, MessageContext context, CancellationToken token)
+    private ValueTask<MessagePayload> Invoke(HandlerEntry handler, MessageContext context, CancellationToken token)
     {
         try
         {
             // The library's own messages bypass the middleware.
-            var hasMiddleware = !pipeline.IsEmpty && context.Type >= MessageTypeNumber.FirstLibrary;
-            return hasMiddleware ? hosted.RunPipelineAsync(pipeline, handler, context, token) : handler(context, token);
+            if (pipeline.IsEmpty || context.Type < MessageTypeNumber.FirstLibrary)
+            {
+                return handler.Run(context, token);
+            }
+
+            return hosted.RunPipelineAsync(pipeline, handler.Run, handler.OnlyForwards ? context.ForPassingThrough() : context, token);
         }
         catch (Exception e)
         {
@@ -226,7 +238,7 @@ internal sealed class HandlerInvocation(
         try
         {
             using var activity = GossipTracing.StartHandle(message.Context, hosted.FindTraceSource(message.Context.Type), host.Logger);
-            var running = host.Hooks.RunAsync(host.TimeProvider, message.Context, () => Invoke(message.Handler.Run, message.Context, token));
+            var running = host.Hooks.RunAsync(host.TimeProvider, message.Context, () => Invoke(message.Handler, message.Context, token));
             await FinishAsync(message, running, measurement, activity, token).ConfigureAwait(false);
         }
         catch (Exception e)

@@ -12,8 +12,8 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     private static AnswerPath? _unflushed; // kept from one slot to the next, so that their answers share a packet
 
     private InboundMessage[] _messages = new InboundMessage[1]; // grows in TryAssignBatch, which only ordered handlers need
-    private ExecutionContext? _context; // that of a call for a message without hops; captured once, which saves an allocation per message
-    private (int Hops, ExecutionContext? Context) _other; // the same for the latest other call
+    private ExecutionContext? _plainContext; // without the values that a handler has set
+    private (HandlerCall Call, ExecutionContext Context)? _latest; // kept for the next such call, which saves allocations
     private TaskCompletionSource? _ended;
     private int _next; // the index of the next message
 
@@ -95,7 +95,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     /// <summary>Runs messages until the slot is idle or a handler awaits something.</summary>
     int IChainedWork.Run()
     {
-        _context ??= new HandlerCall(this, Hops: 1).Enter();
+        _plainContext ??= ExecutionContext.Capture();
         var calls = 0;
         do
         {
@@ -171,7 +171,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     {
         try
         {
-            var context = ContextFor(HandlerCall.HopsAfter(_messages[index]));
+            var context = ContextFor(_messages[index]);
             ExecutionContext.Restore(context); // so that async-local values that a handler sets do not reach the next one
             return run(_messages[index]);
         }
@@ -181,20 +181,19 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
         }
     }
 
-    private ExecutionContext ContextFor(int hops)
+    private ExecutionContext ContextFor(in InboundMessage message)
     {
-        if (hops == 1)
+        var hops = HandlerCall.HopsAfter(message);
+        if (_latest is { } latest && latest.Call.Hops == hops && latest.Call.Load == message.Handler.Load)
         {
-            return _context!;
+            return latest.Context;
         }
 
-        if (_other.Context is null || _other.Hops != hops)
-        {
-            ExecutionContext.Restore(_context!);
-            _other = (hops, new HandlerCall(this, hops).Enter());
-        }
-
-        return _other.Context!;
+        ExecutionContext.Restore(_plainContext!);
+        var call = new HandlerCall(this, hops, message.Handler.Load);
+        var context = call.Enter();
+        _latest = (call, context);
+        return context;
     }
 
     private ConfiguredTaskAwaitable Suspend(ValueTask running)

@@ -78,8 +78,10 @@ internal sealed class HandlerTable(HandlerQueue queue, MessageTypeRegistry types
 
     private sealed class Registration(HandlerQueue queue, string name, Func<Task> close) : IDisposable, IAsyncDisposable
     {
-        public void Dispose() => queue.Wait(close(), name);
+        private readonly HandlerDisposal _disposal = new();
 
-        public async ValueTask DisposeAsync() => await queue.WaitAsync(close(), name).ConfigureAwait(false);
+        public void Dispose() => _disposal.Run(() => queue.Wait(close(), name));
+
+        public ValueTask DisposeAsync() => _disposal.RunAsync(() => queue.WaitAsync(close(), name));
     }
 }

@@ -60,7 +60,7 @@ internal sealed class HandlerTurns(FlowLimits limits, Load node)
         for (var left = _ready.Count; left > 0 && group is null; left--)
         {
             var handler = _ready.Peek();
-            if (FlowRule.HasCapacity(limits, node, handler.Load))
+            if (FlowRule.HasCapacity(limits, node, handler.Load) && !IsOnlySetFull(handler))
             {
                 _ = handler.Ready.TryBegin(limits.RunningPerHandler, out message, out group); // a closed handler has no messages left
             }
@@ -112,6 +112,9 @@ internal sealed class HandlerTurns(FlowLimits limits, Load node)
         _ready.Clear();
         return messages;
     }
+
+    /// <summary>A handler that has never sent has one set of slots. Its messages still wait by their hops, because its first send may come any time.</summary>
+    private bool IsOnlySetFull(HandlerEntry handler) => handler.Load.Running >= limits.RunningPerHandler && !handler.Load.HasSent && !handler.OnlyForwards;
 
     private void MarkReady(in InboundMessage message)
     {

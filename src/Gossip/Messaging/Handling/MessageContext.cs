@@ -1,8 +1,10 @@
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Gossip.Messaging;
+using Gossip.Primitives;
 
 namespace Gossip;
 
@@ -15,6 +17,7 @@ public sealed class MessageContext
     private readonly int _payloadBytes;
     private readonly int _contextBytes;
     private readonly int _headerBytes;
+    private StrongBox<NodeInstance>? _origin; // boxed, because few messages have one
 
     /// <summary>
     /// Creates a context for tests that call a handler directly. The context describes a reliable message with no content and no headers. Set the properties
@@ -90,6 +93,12 @@ public sealed class MessageContext
     /// <inheritdoc cref="Topics.Publication.ValueType"/>
     internal int ValueType { get; init; }
 
+    /// <summary>The node that guards judge. It differs from <see cref="Sender"/> if a member has forwarded the message to this client.</summary>
+    internal NodeInstance Origin { get => _origin?.Value ?? Sender; set => _origin = new(value); }
+
+    /// <summary>Whether this node only passes the message on to a client, so that its guards do not apply.</summary>
+    internal bool IsPassingThrough { get; private set; }
+
     /// <summary>Set by a guard that could not tell from the message whether its value has the guarded type.</summary>
     internal TypeGuards? Guards { get; set; }
 
@@ -130,6 +139,9 @@ public sealed class MessageContext
         return value;
     }
 
+    /// <summary>Names the topic, or else the type, for the log.</summary>
+    internal string DescribeSubject() => Topic is null ? MessageTypeNames.Describe(Type) : $"topic '{UntrustedText.Clean(Topic)}'";
+
     internal MessageContext WithoutGuards()
     {
         var copy = (MessageContext)MemberwiseClone();
@@ -137,10 +149,19 @@ public sealed class MessageContext
         return copy;
     }
 
+    /// <summary>Gets a copy, because this node's own subscriptions share the original.</summary>
+    internal MessageContext ForPassingThrough()
+    {
+        var copy = WithoutGuards();
+        copy.IsPassingThrough = true;
+        return copy;
+    }
+
     /// <summary>Gets the message for the handler of a related type. Middleware that guards a type must see the type whose handler runs.</summary>
     internal MessageContext As(int type) => type == Type ? this : new(_types)
     {
         Sender = Sender,
+        _origin = _origin,
         Type = type,
         Verb = Verb,
         Id = Id,

@@ -11,7 +11,7 @@ public static class MiddlewareExtensions
     /// <summary>
     /// Refuses messages, requests and publications of one type, or of a type derived from it, unless a rule allows them. The sender gets
     /// <see cref="SendOutcome.Failed"/> or a <see cref="RemoteHandlerException"/> that reports an <see cref="UnauthorizedAccessException"/>. Streams are not
-    /// checked, because their type numbers are independent of message types.
+    /// checked, because their type numbers are independent of message types. Nor is what this node only forwards to its clients.
     /// </summary>
     /// <remarks>
     /// A rule cannot rely on encryption to prove the sender's identity. Encryption proves only that the sender has one of the cluster's keys, and a node with a
@@ -21,6 +21,7 @@ public static class MiddlewareExtensions
     /// <param name="type">The number from <see cref="GossipMessaging.NumberOf{T}"/>.</param>
     /// <param name="isAllowed">
     /// The rule. It receives the message and the sending member. The member is null if the sender is a client, or is not in this node's view.
+    /// For <see cref="Target.Clients"/>, judge that member, because <see cref="MessageContext.Sender"/> has only forwarded the message.
     /// </param>
     /// <returns>A registration that removes the rule when it is disposed.</returns>
     /// <exception cref="MessageTypeException">The number is out of range.</exception>
@@ -30,7 +31,7 @@ public static class MiddlewareExtensions
         ArgumentNullException.ThrowIfNull(isAllowed);
         MessageTypeNumber.CheckedOrNamed(type);
         var service = messages.Service;
-        return service.Guards.Add(new TypeGuard(type, context => isAllowed(context, service.FindMember(context.Sender)), service.Types));
+        return service.Guards.Add(new TypeGuard(type, context => isAllowed(context, service.FindMember(context.Origin)), service.Types));
     }
 
     /// <summary>

@@ -39,7 +39,7 @@ internal sealed class TypeGuard(int number, Func<MessageContext, bool> isAllowed
     {
         if (!isAllowed(context))
         {
-            throw new UnauthorizedAccessException($"Messages of type {MessageTypeNames.Describe(number)} are not allowed from {context.Sender}.");
+            throw new UnauthorizedAccessException($"Messages of type {MessageTypeNames.Describe(number)} are not allowed from {context.Origin}.");
         }
     }
 

@@ -36,9 +36,9 @@ internal sealed class TypeGuards(InboundPipeline pipeline)
 
     private void CheckMessage(TypeGuard guard, MessageContext context)
     {
-        if (context.Verb == MessageVerb.Stream)
+        if (context.Verb == MessageVerb.Stream || context.IsPassingThrough)
         {
-            return; // streams have their own type numbers
+            return; // streams have their own type numbers, and a client has its own guards
         }
 
         if (guard.IsNamedBy(context))

@@ -42,7 +42,7 @@ internal sealed record FlowLimits
     /// <summary>Whether each handler has a <see cref="TimeMargin"/>. Where a number keeps the queues short, it needs none.</summary>
     public required bool UsesMargins { get; init; }
 
-    /// <summary>The number of calls that one handler runs at once, for each number of <see cref="Arrival.Hops"/>.</summary>
+    /// <summary>The number of calls that one handler runs at once. Once it has sent, that holds for each number of <see cref="Arrival.Hops"/>.</summary>
     public required int RunningPerHandler { get; init; }
 
     /// <summary>The number of calls that all handlers run at once.</summary>
@@ -65,6 +65,9 @@ internal sealed record FlowLimits
 
     /// <summary>Whether a handler can use all its slots and still leave some to the others.</summary>
     public bool HasSlotsPerHandler => RunningInAll > RunningPerHandler;
+
+    /// <summary>The number of calls of one handler beyond which hops have probably multiplied its slots by accident.</summary>
+    public int RunningUntilWarning => HasSlotsPerHandler ? 2 * RunningPerHandler : int.MaxValue;
 
     // What the node sends.
 

@@ -32,6 +32,9 @@ internal sealed class Load
 
     /// <summary>The number of those that occupy a thread, as opposed to being suspended in an await.</summary>
     public int Threads { get; set; }
+
+    /// <summary>Whether a call of the handler has ever sent. Until then, none can be waiting for a message with more hops.</summary>
+    public bool HasSent { get; set; }
 }
 
 /// <summary>Decides whether a message starts, waits or is refused. Pure.</summary>

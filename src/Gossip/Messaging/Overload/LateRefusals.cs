@@ -20,8 +20,7 @@ internal sealed class LateRefusals(INodeContext host, Func<string> describeNode)
 
         if (_warnings.TryAcquire())
         {
-            var context = message.Context;
-            host.Logger.HandlerBehind(context.Topic is { } topic ? $"topic '{UntrustedText.Clean(topic)}'" : MessageTypeNames.Describe(context.Type));
+            host.Logger.HandlerBehind(message.Context.DescribeSubject());
         }
 
         return Answer.Refused(Refusal.HandlerBehind(describeNode()));

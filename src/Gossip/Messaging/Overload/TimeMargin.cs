@@ -15,7 +15,10 @@ internal sealed class TimeMargin
     /// <summary>Messages that have only just arrived must still be begun.</summary>
     private const double LargestShare = 0.9;
 
+    private readonly Lock _gate = new();
     private volatile Size? _size;
+    private long _neededAt; // when a call last took half of the margin, or changed it
+    private long _longestSince;
 
     /// <summary>Only such a message can make the margin grow. A best-effort message has no timeout.</summary>
     public static bool HasWaited(in Arrival arrival, long now) => arrival.Answers is not null && now - arrival.Arrived > StepOf(arrival);
@@ -29,7 +32,7 @@ internal sealed class TimeMargin
         return margin > 0 && arrival.Answers is not null && arrival.Deadline - now < margin + StepOf(arrival);
     }
 
-    /// <summary>Doubles the margin if the call of a message that has waited has ended too late.</summary>
+    /// <summary>Doubles the margin if the call of a message that has waited has ended too late. Shrinks it while calls leave most of it unused.</summary>
     /// <param name="arrival">The message.</param>
     /// <param name="began">The start of its call.</param>
     /// <param name="marginAtStart">The margin that has let it begin. All calls that have failed under one margin double it only once.</param>
@@ -39,18 +42,53 @@ internal sealed class TimeMargin
         var timeForAnswer = marginAtStart == 0 ? 0 : StepOf(arrival);
         var isTooLate = now + timeForAnswer >= arrival.Deadline;
         var isDueToWaiting = now - began < arrival.Timeout.Ticks;
-        if (isTooLate && isDueToWaiting)
+        lock (_gate)
         {
-            var ticks = (2 * marginAtStart) + StepOf(arrival);
-            var share = Math.Min((double)ticks / arrival.Timeout.Ticks, LargestShare);
-            var before = _size; // if another thread's growth is lost, the next late call repeats it
-            _size = new Size(Math.Max(ticks, before?.Ticks ?? 0), Math.Max(share, before?.Share ?? 0));
+            if (isTooLate && isDueToWaiting)
+            {
+                Grow(arrival, marginAtStart);
+                NoteNeed(now);
+            }
+            else if (_size is { } size)
+            {
+                ShrinkIfUnused(size, arrival, now - began, now);
+            }
         }
     }
 
     public void OnNothingWaits() => _size = null;
 
     private static long StepOf(in Arrival arrival) => (long)(arrival.Timeout.Ticks * Step);
+
+    private void Grow(in Arrival arrival, long marginAtStart)
+    {
+        var ticks = (2 * marginAtStart) + StepOf(arrival);
+        var share = Math.Min((double)ticks / arrival.Timeout.Ticks, LargestShare);
+        var before = _size;
+        _size = new Size(Math.Max(ticks, before?.Ticks ?? 0), Math.Max(share, before?.Share ?? 0));
+    }
+
+    /// <summary>It takes a whole timeout of quick calls, because a few of them say nothing about the slow ones in between.</summary>
+    private void ShrinkIfUnused(Size size, in Arrival arrival, long duration, long now)
+    {
+        _longestSince = Math.Max(_longestSince, duration);
+        var needed = Math.Max(2 * _longestSince, StepOf(arrival));
+        if (needed >= For(arrival))
+        {
+            NoteNeed(now);
+        }
+        else if (now - _neededAt >= arrival.Timeout.Ticks)
+        {
+            _size = size with { Ticks = needed };
+            NoteNeed(now);
+        }
+    }
+
+    private void NoteNeed(long now)
+    {
+        _neededAt = now;
+        _longestSince = 0;
+    }
 
     /// <summary>The margin as a time, and as a share of the timeout. The smaller one holds.</summary>
     private sealed record Size(long Ticks, double Share);

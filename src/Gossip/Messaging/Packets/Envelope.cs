@@ -27,6 +27,7 @@ internal ref partial struct Envelope
     private const int HopsField = 22;
 
     private const int MaxFixedSize = 80; // all fields except headers and payload bytes, with their keys and lengths
+    private const int MaxOriginSize = 32;
 
     [Inline]
     public DeliveryAddress Address { get; private set; }
@@ -55,6 +56,10 @@ internal ref partial struct Envelope
     /// <inheritdoc cref="Arrival.Hops"/>
     [Field(HopsField)]
     public int Hops { get; private init; }
+
+    /// <inheritdoc cref="SendOptions.Origin"/>
+    [Field(23, IsOptional = true)]
+    public NodeInstance Origin { get; private init; }
 
     [Field(TypeField)]
     private int Number { get; set; }
@@ -97,11 +102,12 @@ internal ref partial struct Envelope
         IReadOnlyDictionary<string, string>? headers,
         TimeSpan timeout,
         PartList parts = default,
-        int hops = 0)
+        int hops = 0,
+        NodeInstance origin = default)
     {
-        var body = new byte[BodySizeBound(payload, headers)];
+        var body = new byte[BodySizeBound(payload, headers, origin)];
         var writer = new WireWriter(body);
-        WriteBody(ref writer, mode, type, payload, created, headers, timeout, parts, hops);
+        WriteBody(ref writer, mode, type, payload, created, headers, timeout, parts, hops, origin);
         return body.AsMemory(0, writer.Position);
     }
 
@@ -120,6 +126,9 @@ internal ref partial struct Envelope
     public static int BodySizeBound(in MessagePayload payload, IReadOnlyDictionary<string, string>? headers) =>
         MaxFixedSize + payload.Size + MessageHeaders.SizeBound(headers);
 
+    public static int BodySizeBound(in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, NodeInstance origin) =>
+        BodySizeBound(payload, headers) + (origin == default ? 0 : MaxOriginSize);
+
     /// <summary>Writes the fields that are the same for all targets.</summary>
     public static void WriteBody(
         ref WireWriter writer,
@@ -130,7 +139,8 @@ internal ref partial struct Envelope
         IReadOnlyDictionary<string, string>? headers,
         TimeSpan timeout,
         PartList parts = default,
-        int hops = 0)
+        int hops = 0,
+        NodeInstance origin = default)
     {
         var envelope = new Envelope
         {
@@ -144,6 +154,7 @@ internal ref partial struct Envelope
             PartsId = parts.Id,
             PartsCount = parts.Count,
             Hops = hops,
+            Origin = origin,
         };
         (envelope.Number, envelope.Name) = MessageTypeNames.Split(type);
         Write(ref writer, envelope);

@@ -79,7 +79,13 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         var plan = CurrentPlan;
         if (OrleansBeside(plan) is { } orleans)
         {
-            var written = (use == ValueUse.Sent && HasOneForm(value) ? TryWriteOrleansForm(value, orleans) : null) ?? WriteBoth(value, plan, orleans);
+            if (use == ValueUse.Sent && HasOneForm(value) && TryWriteOrleansForm(value, orleans) is { } only)
+            {
+                WarnOfOneForm(plan);
+                return only;
+            }
+
+            var written = WriteBoth(value, plan, orleans);
             if (written.Bundle is { Orleans.IsEmpty: false } both)
             {
                 WarnOfDifferences(both, plan, use);
@@ -224,7 +230,29 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
             types.Warnings.Warn(typeof(T), RuleDifference.BypassedConverter);
         }
 
-        if (bundle.MayNeedOrleans || _isInspected[(int)use])
+        if (!bundle.MayNeedOrleans)
+        {
+            InspectOnce(plan, use);
+        }
+    }
+
+    /// <summary>No converter has run, so none has shown that it hides nothing.</summary>
+    private void WarnOfOneForm(Plan plan)
+    {
+        if (plan.Converters.Length > 0)
+        {
+            types.Warnings.Warn(typeof(T), RuleDifference.BypassedConverter);
+        }
+
+        if (!plan.OrleansCarriesMore)
+        {
+            InspectOnce(plan, ValueUse.Sent);
+        }
+    }
+
+    private void InspectOnce(Plan plan, ValueUse use)
+    {
+        if (_isInspected[(int)use])
         {
             return;
         }
@@ -280,6 +308,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
             {
                 Obstacle = check.Loss,
                 Types = [.. check.Types],
+                Converters = [.. check.Converters],
             };
         }
         catch (PayloadException e)
@@ -305,6 +334,9 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
     {
         /// <inheritdoc cref="ContractCheck.Types"/>
         public Type[] Types { get; init; } = [];
+
+        /// <inheritdoc cref="ContractCheck.Converters"/>
+        public Type[] Converters { get; init; } = [];
 
         public PayloadException? Refusal { get; init; }
 

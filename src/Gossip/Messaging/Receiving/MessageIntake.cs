@@ -191,6 +191,11 @@ internal sealed class MessageIntake(
             Headers = envelope.Headers.Read(),
             Payload = payload,
         };
+        if (envelope.Origin != default && !host.SpreadsFacts) // only clients get forwarded messages
+        {
+            context.Origin = envelope.Origin;
+        }
+
         if (batch is not null && found.Length == 1 && !isLibrary)
         {
             batch.Add(handler, context, arrival);

@@ -33,9 +33,10 @@ internal sealed class BestEffortSender(
             return new(LargeContexts.Refusal.ToResult(recipient.Instance));
         }
 
-        using var buffer = new RentedBuffer(Envelope.BodySizeBound(content, options.Headers));
+        using var buffer = new RentedBuffer(Envelope.BodySizeBound(content, options.Headers, options.Origin));
         var writer = new WireWriter(buffer.Bytes);
-        Envelope.WriteBody(ref writer, MessageMode.BestEffort, type, content, host.TimeProvider.GetUtcNow(), options.Headers, options.Timeout);
+        var created = host.TimeProvider.GetUtcNow();
+        Envelope.WriteBody(ref writer, MessageMode.BestEffort, type, content, created, options.Headers, options.Timeout, origin: options.Origin);
         return SendAsync(recipient, type, buffer.Bytes.AsMemory(0, writer.Position), options, cancellationToken);
     }
 

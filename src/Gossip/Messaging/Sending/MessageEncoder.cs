@@ -22,6 +22,19 @@ internal sealed class MessageEncoder(INodeContext host, LaneTable lanes, Payload
             ? new LaneMessage(mode, type, payload, timeout, hops)
             : new(Envelope.EncodeBody(mode, type, PartSender.GetTail(payload, list), host.TimeProvider.GetUtcNow(), headers, timeout, list, hops));
 
+    public LaneMessage EncodeReliable(int type, in MessagePayload payload, SendOptions options, PartList list)
+    {
+        var hops = options.HopsOfSend();
+        if (options.Origin == default)
+        {
+            return Encode(MessageMode.Reliable, type, payload, options.Headers, options.Timeout, hops, list);
+        }
+
+        var tail = PartSender.GetTail(payload, list);
+        var created = host.TimeProvider.GetUtcNow();
+        return new(Envelope.EncodeBody(MessageMode.Reliable, type, tail, created, options.Headers, options.Timeout, list, hops, options.Origin));
+    }
+
     /// <summary>Gets the uncompressed payload in the form that a node reads.</summary>
     public MessagePayload FormFor(NodeId node, in MessagePayload payload) =>
         payload.Bundle is null ? payload : FormFor(Target.Recipient.InView(lanes.Audience.View, node).ResolveClient(host.Clients), payload);

@@ -172,9 +172,7 @@ internal sealed class MessageSender(
             {
                 content = encoder.ContentFor(formsDiffer ? to.Slice(i, 1) : to[i..], payload, options.MayCompress);
                 parts = PartSender.IsLarge(content) ? requests.Parts.CreatePartList(content) : default;
-                message = isReliable
-                    ? encoder.Encode(MessageMode.Reliable, type, content, options.Headers, options.Timeout, options.HopsOfSend(), parts)
-                    : default;
+                message = isReliable ? encoder.EncodeReliable(type, content, options, parts) : default;
                 isPrepared = true;
                 if (compression.ShouldCompress(payload))
                 {

@@ -18,10 +18,16 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     private readonly HostedMessages _hosted = messaging.Hosted;
     private readonly MessageSender _sender = messaging.Sender;
     private readonly MessageEncoder _encoder = messaging.Sender.Encoder;
+    private readonly bool _hasSlotsForHops = messaging.Limits.HasSlotsPerHandler;
 
     /// <summary>Starts a call. All errors are reported through the returned task.</summary>
     public ValueTask<TResult> RunAsync(in OutboundCall<TOptions> call, CancellationToken cancellationToken)
     {
+        if (_hasSlotsForHops && (call.Topic is not null || MessageTypeNumber.IsApplication(call.Type)))
+        {
+            HandlerCall.NoteSend();
+        }
+
         var measurement = _instruments.Find(operation, call.Type, call.Topic)?.Begin(call.Payload.Size, roughStart: 0) ?? default;
         var running = BeginAsync(call, ref measurement, cancellationToken);
         if (measurement.Series is null)

@@ -44,10 +44,11 @@ public sealed class HopTests
     [InlineData("MaxConcurrency", Slots)]
     [InlineData("no Orleans", Slots)]
     [InlineData("TryPost", Slots)]
+    [InlineData("never sends", Slots)]
     public async Task Messages_from_handlers_have_slots_of_their_own_only_at_the_default_of_a_silo(string setting, int expected)
     {
         _cluster.HasOrleans = setting != "no Orleans";
-        var (sender, middle, _) = AddNodes(setting == "HandlerConcurrency" ? new() { HandlerConcurrency = Slots } : null);
+        var (sender, middle, last) = AddNodes(setting == "HandlerConcurrency" ? new() { HandlerConcurrency = Slots } : null);
         var relay = setting == "own node" ? middle : sender;
         var target = Target.Tag("middle").IncludingSelf();
         var options = new SendOptions { Headers = setting == "headers" ? new Dictionary<string, string> { ["user"] = "ana" } : null };
@@ -70,8 +71,13 @@ public sealed class HopTests
         });
         middle.Messages.Handle(
             Outer,
-            (context, _) =>
+            (context, token) =>
             {
+                if (setting != "never sends")
+                {
+                    _ = SendAsync(middle, last, Inner);
+                }
+
                 _begun += context.Headers.Keys.All(static key => key == "user") ? 1 : 0;
                 return new(_outerEnds.Task);
             },
@@ -85,10 +91,43 @@ public sealed class HopTests
     }
 
     [Fact]
+    public async Task Calls_whose_sends_have_ended_can_await_an_answer_to_their_own_handler()
+    {
+        var (sender, middle, last) = AddNodes();
+        const int Question = Inner + 1;
+        last.Messages.Handle(Question, (context, token) =>
+        {
+            _ = AnswerLaterAsync();
+            return default;
+        });
+        middle.Messages.Handle(Outer, async (context, _) =>
+        {
+            if (context.Sender == last.Self)
+            {
+                _outerEnds.TrySetResult();
+                return;
+            }
+
+            await SendAsync(middle, last, Question);
+            await _outerEnds.Task;
+        });
+
+        Assert.DoesNotContain(false, await _cluster.Run(SendManyAsync(sender, middle, Slots + 50)));
+
+        async Task AnswerLaterAsync()
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), _cluster.Clock, Token);
+            await SendAsync(last, middle, Outer);
+        }
+    }
+
+    [Fact]
     public async Task Limit_by_memory_holds_for_all_hops_together()
     {
         const int Memory = 256 << 20;
         var node = _cluster.Add([], new() { ProcessMemory = Memory });
+        var log = new Security.LogLines();
+        node.Logger = log.CreateLogger("Gossip");
         node.Messages.Handle(Outer, async (_, token) =>
         {
             _begun++;
@@ -99,6 +138,7 @@ public sealed class HopTests
         await PassAsync();
 
         Assert.Equal(Memory / (32 << 10), _begun);
+        Assert.Equal(1, log.Count("runs more than 512 calls"));
     }
 
     [Fact]

@@ -69,6 +69,26 @@ public sealed class TimeMarginTests
         Assert.Equal(Ticks(6), _margin.For(Message with { Timeout = TimeSpan.FromSeconds(1000) }));
     }
 
+    [Theory]
+    [InlineData(2, 4)]
+    [InlineData(8, 14)]
+    public void Margin_shrinks_after_a_timeout_in_which_no_call_took_half_of_it(double longest, double expected)
+    {
+        End(began: 90, ended: 101);
+        End(began: 90, ended: 101);
+        End(began: 90, ended: 101);
+
+        EndInTime(longest, ended: 150);
+        EndInTime(1, ended: 200);
+        Assert.Equal(Ticks(14), _margin.For(Message));
+
+        EndInTime(1, ended: 201);
+        Assert.Equal(Ticks(expected), _margin.For(Message));
+
+        void EndInTime(double duration, double ended) =>
+            _margin.OnEnded(Message with { Arrived = Ticks(ended - 50) }, Ticks(ended - duration), _margin.For(Message), Ticks(ended));
+    }
+
     [Fact]
     public void Margin_ends_when_nothing_waits()
     {

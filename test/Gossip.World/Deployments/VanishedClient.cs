@@ -1,0 +1,33 @@
+namespace Gossip.World;
+
+/// <summary>A client freezes. It may hold up a silo's notice, but not each later one, and the members list it again when it runs on.</summary>
+internal static class VanishedClient
+{
+    public static async Task PlayAsync(Deployment cluster)
+    {
+        var world = cluster.World;
+        cluster.IsIdle = true;
+        var client = cluster.StartClient();
+        await world.PassAsync(6);
+        var pause = cluster.Faults.PauseAsync(client, 50);
+        await world.PassAsync(25);
+        await GiveNoticeAsync();
+        await world.PassAsync(16);
+
+        var began = world.Time.Now;
+        await GiveNoticeAsync();
+        if (world.Time.Now - began > TimeSpan.FromSeconds(0.1))
+        {
+            throw new ViolationException("prompt", $"a frozen client holds up a second notice for {world.Time.Now - began}");
+        }
+
+        await pause;
+        await world.PassAsync(2);
+        if (cluster.Wanted.Find(static member => !member.Node.Clients.Any()) is { } unaware)
+        {
+            throw new ViolationException("succeeded", $"{unaware} would give the client no notice");
+        }
+
+        Task GiveNoticeAsync() => cluster[0].Node.Messages.HostLink.EndServingAsync(CancellationToken.None);
+    }
+}
