@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Tables;
 

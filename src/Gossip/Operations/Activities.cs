@@ -1,5 +1,5 @@
 using Gossip.Messaging;
-using Gossip.Registers;
+using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Operations;

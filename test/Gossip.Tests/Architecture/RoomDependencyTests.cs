@@ -21,7 +21,6 @@ public sealed partial class RoomDependencyTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    [Long(IsPatient = true)]
     public void Room_uses_only_the_rooms_that_the_table_allows()
     {
         var allowed = ReadTable();
