@@ -36,6 +36,8 @@ switch (args)
         return await GrainCalls.MeasureAsync(count, ended.Token);
     case ["waiting", var runs] when IsCount(runs, out var count):
         return await WaitingCalls.MeasureAsync(count, ended.Token);
+    case ["clients", var runs] when IsCount(runs, out var count):
+        return await Crowds.MeasureAsync(count, ended.Token);
     case ["overload"]:
         return await OverloadRows.MeasureAsync(ended.Token);
     case ["rollout"]:
@@ -60,6 +62,7 @@ switch (args)
                              failures and starts beside Redis clustering; needs root. With beside- before a failure, our silos call AddGossip
             messages ROUNDS  a message to five silos beside a grain service, in several shapes; needs root
             sizes ROUNDS     large messages to three silos beside a grain service; needs root
+            clients RUNS     the start and the stop of a silo with 10 and 100 clients, and their idle traffic, beside Redis clustering
             waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service
             overload         successes and heaps at one, two and ten times a handler's capacity, beside a grain service
             rollout [ROUNDS [before] [default] [migrating] [distributed]]
