@@ -28,7 +28,12 @@ internal sealed class Council(PartitionTable table, Seat own, Func<NodeInstance,
     }
 
     /// <summary>Whether so many seats have ended unseen that no quorum can come about.</summary>
-    public bool IsHopeless => Ended != 0 && Judge(Remaining) is QuorumFinding.Minority or QuorumFinding.RestIsRunning or QuorumFinding.RestMayHaveGoneOn;
+    public bool IsHopeless => Ended != 0
+        && !AwaitsNewsAfterPause
+        && Judge(Remaining) is QuorumFinding.Minority or QuorumFinding.RestIsRunning or QuorumFinding.RestMayHaveGoneOn;
+
+    /// <summary>Whether a remaining seat has not answered since this node's pause. It may have a later table, without the seats that have ended.</summary>
+    private bool AwaitsNewsAfterPause => Overlap(Remaining, Others(static peer => peer.MayHaveGoneOn && !peer.IsSilent));
 
     private ulong Remaining => table.All & ~Ended;
 

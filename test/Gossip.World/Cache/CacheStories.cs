@@ -25,6 +25,7 @@ internal static class CacheStories
         ["all-at-once"] = On(3, Quick, ReplaceAllAsync),
         ["slow-heir"] = On(3, patience: null, HandOverToSlowAsync),
         ["five-to-two"] = On(5, Quick, static farm => farm.StopAsync(farm[0], farm[1], farm[2])),
+        ["four-to-two-in-a-pause"] = On(4, patience: null, PauseWhileOthersLeaveAsync),
         ["two-of-three-crash"] = On(3, Slow, static farm => Task.WhenAll(new[] { farm[0], farm[1] }.Select(sick => farm.CrashAsync(sick, 5)))),
         ["older-of-two-crashes"] = On(2, Slow, static farm => farm.CrashAsync(farm[0], 5)),
         ["older-of-two-pauses"] = On(2, 5.5, static farm => farm.PauseAsync(farm[0], 10)),
@@ -122,6 +123,19 @@ internal static class CacheStories
         var (heir, keeper) = (farm.Running[^1], farm.Running[^1].Get<CacheNode>().Keeper);
         await Task.WhenAll(farm.ThrottleAsync(heir, 6), farm.StopAsync(old));
         Demand(keeper.Ask(static roster => roster.LastSeatEnd) is null, "stopping nodes have unseated their heir");
+    }
+
+    /// <summary>The oldest node misses the table that releases two stopping nodes. It then learns from gossip first that half of its table has ended.</summary>
+    private static async Task PauseWhileOthersLeaveAsync(Farm farm)
+    {
+        var (oldest, other) = (farm[0], farm[3]);
+        var keeper = oldest.Get<CacheNode>().Keeper;
+        var staying = keeper.Link!.Table.Seats[0].Bit | keeper.Link.Table.Seats[3].Bit;
+        var stopping = farm.StopAsync(farm[1], farm[2]);
+        await farm.World.UntilAsync(5, () => keeper.Link.Table.Partitions.All(partition => partition.Readers == staying));
+        await farm.World.PassAsync(1.5); // the release waits for their leases
+        Demand(keeper.Link.Table.Seats.Length == 4, "the pause comes too late");
+        await DemandSameSeatsAsync([other], Task.WhenAll(stopping, farm.PauseAsync(oldest, 3), farm.World.PassAsync(6)));
     }
 
     private static async Task HalveAsync(Farm farm, List<NodeProcess> half)
