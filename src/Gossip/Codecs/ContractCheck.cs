@@ -29,8 +29,8 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<T
     /// <summary>Whether a member or an element is declared as <see cref="object"/>.</summary>
     public bool HoldsObjects => _seen.Count > 1 && _seen.Contains(typeof(object));
 
-    /// <summary>The application's JSON converters within the checked type.</summary>
-    public List<Type> Converters { get; } = [];
+    /// <summary>Those of <see cref="Types"/> that have a JSON converter of the application.</summary>
+    public List<Type> ConvertedTypes { get; } = [];
 
     /// <summary>Describes a member with <c>[Id]</c> that would be lost. That forbids only writing, because earlier versions have stored such types.</summary>
     public string? Loss { get; private set; }
@@ -88,7 +88,7 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<T
             case var _ when IsProcessLocal(type):
                 throw CreateUnsupportedException(type, member, "it is meaningful only in this process. Send its name or its value instead");
             case JsonTypeInfoKind.None when !UserCode.IsLibrary(info.Converter.GetType()):
-                Converters.Add(info.Converter.GetType());
+                ConvertedTypes.Add(type);
                 break;
         }
     }

@@ -40,6 +40,21 @@ public sealed class StoredValueTests
     }
 
     [Fact]
+    public void Local_time_stays_beside_a_converter_that_is_declared_harmless()
+    {
+        var log = new global::Gossip.Tests.Security.LogLines();
+        _silo.Warnings.Logger = log.CreateLogger("Gossip");
+        var value = new Timed<Secret>(new Secret("open"), Local);
+        _silo.Encode(value);
+        Assert.Equal(1, log.Count(nameof(MessageTypeRegistry.DeclareConverterHarmless)));
+        Assert.Equal(DateTimeKind.Utc, Pass(value).At.Kind);
+
+        _silo.DeclareConverterHarmless<Secret>();
+
+        Assert.Equal((value, DateTimeKind.Local), (Pass(value), Pass(value).At.Kind));
+    }
+
+    [Fact]
     public void Text_that_a_converter_hides_is_not_stored_in_plain()
     {
         var secret = new Secret("open-sesame");

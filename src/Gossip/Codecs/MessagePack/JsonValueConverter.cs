@@ -24,7 +24,8 @@ internal sealed class JsonValueConverter(JsonTypeInfo info) : MessagePackConvert
         var json = JsonSerializer.SerializeToElement(value, info);
 
         // The check may call the converter again, so only a writer that needs the answer asks.
-        var isShown = _check is null || (writer.BesideOrleans is not null && _check.ShowsAll(json, value));
+        var isHarmless = writer.WithHarmlessConverters?.Contains(info.Type) == true;
+        var isShown = _check is null || isHarmless || (writer.BesideOrleans is not null && _check.ShowsAll(json, value));
         if (!isShown)
         {
             Hidden++;

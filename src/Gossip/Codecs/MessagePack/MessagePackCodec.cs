@@ -183,12 +183,12 @@ public sealed class MessagePackCodec : IMessageCodec, IContractCodec
     }
 
     /// <summary>Writes the common form of a <see cref="PayloadBundle"/>, which leaves out what is <c>[NonSerialized]</c>.</summary>
-    internal MessagePayload EncodeBesideOrleans<T>(T value, JsonTypeInfo<T>? contract, out int? firstObject)
+    internal MessagePayload EncodeBesideOrleans<T>(T value, JsonTypeInfo<T>? contract, IReadOnlySet<Type> withHarmlessConverters, out int? firstObject)
     {
         try
         {
             var buffer = MessagePayload.Rent();
-            var writer = new MessagePackWriter(buffer, _maxDepth) { BesideOrleans = buffer };
+            var writer = new MessagePackWriter(buffer, _maxDepth) { BesideOrleans = buffer, WithHarmlessConverters = withHarmlessConverters };
             GetRootSlot(contract).Write(ref writer, value);
             writer.Flush();
             firstObject = writer.FirstObject;

@@ -48,6 +48,9 @@ public ref struct MessagePackWriter
     /// <summary>The output, if it becomes the common form of a <see cref="Codecs.PayloadBundle"/>. Otherwise null.</summary>
     internal ArrayBufferWriter<byte>? BesideOrleans { get; init; }
 
+    /// <summary>The types whose JSON converters hide nothing, by the application's word.</summary>
+    internal IReadOnlySet<Type>? WithHarmlessConverters { get; init; }
+
     /// <inheritdoc cref="Codecs.PayloadBundle.FirstObject"/>
     internal int? FirstObject { get; private set; }
 

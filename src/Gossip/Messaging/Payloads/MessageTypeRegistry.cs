@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -29,6 +30,7 @@ public sealed class MessageTypeRegistry
     private readonly Dictionary<int, Type> _byNumber = [];
     private readonly ConcurrentDictionary<Type, TypeFormat> _byType = [];
     private readonly ConcurrentDictionary<int, TypeFormat> _byName = [];
+    private ImmutableHashSet<Type> _withHarmlessConverters = [];
 
     internal MessageTypeRegistry()
     {
@@ -141,6 +143,16 @@ public sealed class MessageTypeRegistry
         ArgumentNullException.ThrowIfNull(codec);
         Add<T>(number, contract: null, codec);
     }
+
+    /// <summary>
+    /// Declares that the JSON converter of a type hides no secret. A silo then stores values that contain the type in Orleans' form too, which keeps local
+    /// times and comparers. Call it on each silo and Orleans client that writes such values.
+    /// </summary>
+    /// <remarks>Orleans' form has the type's fields in plain text, and is written and read without the converter.</remarks>
+    /// <typeparam name="T">The type that has the <c>[JsonConverter]</c> attribute.</typeparam>
+    public void DeclareConverterHarmless<T>() => ImmutableInterlocked.Update(ref _withHarmlessConverters, static types => types.Add(typeof(T)));
+
+    internal ImmutableHashSet<Type> WithHarmlessConverters => _withHarmlessConverters;
 
     /// <summary>Gets the type that is registered with a number, or null.</summary>
     internal Type? Find(int number)

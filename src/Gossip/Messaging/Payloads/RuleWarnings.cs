@@ -26,6 +26,7 @@ internal enum RuleDifference
 internal sealed partial class RuleWarnings
 {
     private const string OrOldRules = $", or set {CompatibilityRules.Setting} on all nodes.";
+    private const string OrHarmless = " If it hides nothing, call MessageTypes.DeclareConverterHarmless<T>() with the type that it converts.";
 
     private readonly ConcurrentDictionary<(Type, RuleDifference), bool> _given = new();
 
@@ -75,9 +76,10 @@ internal sealed partial class RuleWarnings
         RuleDifference.ParameterOrder => "was written by a program that has its parameters in another order, so their values arrive in the wrong places. "
             + $"Use one order in all programs{OrOldRules}",
         RuleDifference.BypassedConverter => "is written by Orleans' serializer, as in a grain call, which does not use the JSON converter within it. "
-            + "If that converter hides a secret, register the type with a codec.",
+            + "If that converter hides a secret, register the type with a codec." + OrHarmless,
         RuleDifference.StoredByConverter => "is stored as MessagePack alone, because a JSON converter within it may hide a secret. "
-            + "Its members are read by name, its times in UTC, and its collections without comparers. To confirm that, register the type with a codec.",
+            + "Its members are read by name, its times in UTC, and its collections without comparers. To confirm that, register the type with a codec."
+            + OrHarmless,
         RuleDifference.StoredWithoutRoom => RollbackNotes.WithoutRoom,
         RuleDifference.StoredCompact => RollbackNotes.Compact,
         RuleDifference.StoredCommonFirst => RollbackNotes.CommonFirst,

@@ -187,7 +187,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         try
         {
             common = obstacle is not null ? null
-                : writesBoth ? MessagePackCodec.Default.EncodeBesideOrleans(value, plan.Contract, out firstObject)
+                : writesBoth ? MessagePackCodec.Default.EncodeBesideOrleans(value, plan.Contract, types.WithHarmlessConverters, out firstObject)
                 : MessagePayload.From(value, plan.Codec, plan.Contract);
         }
         catch (PayloadException e)
@@ -239,7 +239,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
     /// <summary>No converter has run, so none has shown that it hides nothing.</summary>
     private void WarnOfOneForm(Plan plan)
     {
-        if (plan.Converters.Length > 0)
+        if (plan.ConvertedTypes.Length > 0 && !types.WithHarmlessConverters.IsSupersetOf(plan.ConvertedTypes))
         {
             types.Warnings.Warn(typeof(T), RuleDifference.BypassedConverter);
         }
@@ -308,7 +308,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
             {
                 Obstacle = check.Loss,
                 Types = [.. check.Types],
-                Converters = [.. check.Converters],
+                ConvertedTypes = [.. check.ConvertedTypes],
             };
         }
         catch (PayloadException e)
@@ -335,8 +335,8 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         /// <inheritdoc cref="ContractCheck.Types"/>
         public Type[] Types { get; init; } = [];
 
-        /// <inheritdoc cref="ContractCheck.Converters"/>
-        public Type[] Converters { get; init; } = [];
+        /// <inheritdoc cref="ContractCheck.ConvertedTypes"/>
+        public Type[] ConvertedTypes { get; init; } = [];
 
         public PayloadException? Refusal { get; init; }
 
