@@ -69,7 +69,9 @@ internal sealed class Diagnosis(AgreementContext context, Creation creation)
         var need = string.Create(
             CultureInfo.InvariantCulture,
             $"{configuration.Majority} of {configuration.Acceptors.Length} voters must answer ({string.Join(", ", configuration.Acceptors.Select(Describe))})");
-        var cause = troubles.Count == 0 ? "none of them is known to be down, so they are slow or disconnected from this node" : string.Join("; ", troubles);
+        var cause = troubles.Count == 0
+            ? "none of them is known to be down, so their disks or processes are slow, or this node cannot reach them. `gossip doctor` names slow disks"
+            : string.Join("; ", troubles);
         return $"{need}; {cause}.{DescribeRemedy(configuration, voters, now)}";
     }
 

@@ -51,7 +51,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         _publisher = new NoticePublisher(role.Facts, node, error => AgreementLog.NoticeRefused(node.Logger, role.Name, error), _stop.Token);
         Pump = new AgreementPump(_engine, outbox, ProcessOutbox, node.TimeProvider) { Name = role.Name, Failed = OnPumpFailed };
         Router = new AgreementRouter(setup.Self, Pump, _links, _writer, extension);
-        Calls = new RegisterCalls(role, _engine, setup, Pump, node);
+        Calls = new RegisterCalls(role, _engine, setup, Pump, node) { Flushes = _writer.Flushes };
         Succession = new SuccessionWaiters(Pump, ReadView);
         store.BackgroundFailed = () => Pump.Post((_, _) => _writer.Repair());
         metrics.Add(this);

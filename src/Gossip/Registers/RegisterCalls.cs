@@ -12,6 +12,9 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
     private readonly ResumingCallers _callers = new(node.ThreadTime, pump.RunHere);
     private long _lastTicket;
 
+    /// <summary>Those of this node's own disk.</summary>
+    public SlowFlushes? Flushes { get; init; }
+
     /// <summary>Makes a call that <paramref name="begin"/> passes to the engine with the time and a ticket. Throws unless the call is done.</summary>
     public async ValueTask<ClientResult> CallAsync(
         bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken cancellationToken)
@@ -104,5 +107,7 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
     private string Diagnose(ClientResult result) => result.WasBusy
         ? "The voters are overloaded. More changes are waiting than they can commit in time, on this node or on all nodes together, "
             + "or too many results are stored for clients that may retry. The results of inactive clients are removed after a few minutes. Try again later."
-        : TableStatusReport.DescribeUnavailability(engine, setup, node.LastFailedJoin, pump.Now);
+        : TableStatusReport.DescribeUnavailability(engine, setup, node.LastFailedJoin, pump.Now) + DescribeOwnDisk();
+
+    private string DescribeOwnDisk() => Flushes?.Latest is { } flush ? $" {SlowFlushes.Describe(flush.Duration)}" : "";
 }

@@ -45,6 +45,11 @@ internal sealed class NodeRuntime : IAsyncDisposable
         };
         _transport.Targets = new DatagramTargets(time, Pump.OnDatagramsUsed);
         Add(new PastClients(Pump.Links, views, time, Forget));
+        if (setup.Engine.IsClient)
+        {
+            Add(new ConnectionChecks(_transport, views, time));
+        }
+
         Joiner = new Joiner(Pump, _joins, setup.Resolver, () => Identity.Endpoint, time)
         {
             ExplainKeyMismatch = (endpoint, token) => inquiry.ExplainAsync(endpoint, setup.Engine.Timing.JoinTimeout, time, token),

@@ -226,8 +226,8 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 /// <summary>Forwards publications to a client, in the order of each publisher. It does not wait for one to be handled before it sends the next.</summary>
 internal sealed class ForwardingConsumer : TopicConsumer
 {
-    /// <summary>The rest of a publisher's timeout is for the answer that names a slow client.</summary>
-    private const double ShareOfTimeout = 0.9;
+    /// <summary>The rest of a publisher's timeout is for the answer that names a slow client. More would fail calls that end in time.</summary>
+    private const double ShareOfTimeout = 0.98;
 
     public ForwardingConsumer(MessageSender sender, NodeInstance client, string? group)
         : base($"client {client.ToKey()}", static (_, _) => default, InOrder)

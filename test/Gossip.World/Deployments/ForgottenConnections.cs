@@ -33,9 +33,9 @@ internal sealed class ForgottenConnections
         story.AddHandlers(client);
         await cluster.World.PassAsync(3);
         await story.CallAsync(client, cluster[0].Node);
-        if (cluster.Instances is [var contact])
+        foreach (var member in cluster.Instances)
         {
-            await story.DemandAsync("a message to a client", () => story.SendAsync(contact.Node, client));
+            await story.DemandAsync("a message to a client", () => story.SendAsync(member.Node, client));
         }
     }
 

@@ -33,6 +33,7 @@ internal static class Scripts
             static services => services.Configure<GossipOptions>(static options => options.SilenceTimeout = TimeSpan.FromSeconds(30))),
         ["silo-without-connections"] = On(new(2, Seeds: 1) { HasSiloPorts = true }, static cluster => new DeliveryAlarms(cluster).PlayAsync()),
         ["client-vanished"] = On(new(3, Seeds: 3), VanishedClient.PlayAsync),
+        ["client-backlog"] = OverloadStory.PlayClientBacklogAsync,
         ["past-clients"] = On(new(1, Seeds: 1), Visits.PlayAsync),
         ["same-voters-after-cut-link"] = On(new(5, Seeds: 1), ReplaceVoterBehindCutsAsync),
         ["client-through-rolling-update"] = On(new(3, Seeds: 3), RollBesideClientAsync),

@@ -21,6 +21,11 @@ internal static class SlowDisks
             Demand(!activity!.IsSlowFlushSingle, $"{voter} reports a single slow flush");
         }
 
+        cluster.Wanted.ForEach(static voter => voter.Disk!.FlushTime = TimeSpan.FromSeconds(6));
+        Task write = cluster[0].Node.Store.SetAsync("slow", MessagePayload.FromText("a"));
+        await write.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Demand(write.Exception?.Message.Contains("faster disk", StringComparison.Ordinal) == true, $"a failed write says: {write.Exception?.Message}");
+
         cluster.Wanted.ForEach(static voter => voter.Disk!.FlushTime = TimeSpan.Zero);
         await cluster.World.PassAsync(30);
         var later = await cluster[0].Process.CheckHealthAsync();

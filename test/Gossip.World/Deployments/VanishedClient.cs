@@ -1,6 +1,6 @@
 namespace Gossip.World;
 
-/// <summary>A client freezes. It may hold up a silo's notice, but not each later one, and the members list it again when it runs on.</summary>
+/// <summary>A client freezes. After 20 s it holds up no silo's notice, and the members list it again when it runs on.</summary>
 internal static class VanishedClient
 {
     public static async Task PlayAsync(Deployment cluster)
@@ -10,15 +10,13 @@ internal static class VanishedClient
         var client = cluster.StartClient();
         await world.PassAsync(6);
         var pause = cluster.Faults.PauseAsync(client, 50);
-        await world.PassAsync(25);
-        await GiveNoticeAsync();
-        await world.PassAsync(16);
+        await world.PassAsync(21);
 
         var began = world.Time.Now;
-        await GiveNoticeAsync();
+        await cluster[0].Node.Messages.HostLink.EndServingAsync(CancellationToken.None);
         if (world.Time.Now - began > TimeSpan.FromSeconds(0.1))
         {
-            throw new ViolationException("prompt", $"a frozen client holds up a second notice for {world.Time.Now - began}");
+            throw new ViolationException("prompt", $"a frozen client holds up a notice for {world.Time.Now - began}");
         }
 
         await pause;
@@ -27,7 +25,5 @@ internal static class VanishedClient
         {
             throw new ViolationException("succeeded", $"{unaware} would give the client no notice");
         }
-
-        Task GiveNoticeAsync() => cluster[0].Node.Messages.HostLink.EndServingAsync(CancellationToken.None);
     }
 }

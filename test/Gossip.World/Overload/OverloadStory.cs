@@ -1,3 +1,5 @@
+using static Gossip.World.OverloadUsers;
+
 namespace Gossip.World;
 
 /// <summary>Three silos and a client under more calls than they can handle. Checks each sentence of the manual's rule for overload.</summary>
@@ -31,6 +33,16 @@ internal static class OverloadStory
         ["shared-slots"] = static options => options.HandlerConcurrency = 256,
         ["no-bound"] = static options => options.MaxPendingBytes = options.HandlerBytes = 1L << 30,
     };
+
+    /// <summary>The member that forwards to a client must leave it nearly all of the publisher's timeout.</summary>
+    public static async Task PlayClientBacklogAsync(NodeWorld world)
+    {
+        var scene = new OverloadScene(world);
+        await scene.StartAsync(plant: null);
+        var client = scene.All.Single(static node => node.IsClient);
+        var pattern = new Call(scene.All.First(static node => !node.IsClient), client, Way.Publish, Work.Plain) { Runs = 5 };
+        await new SteadyLoads(scene, pattern).PlayCrowdedBatchAsync();
+    }
 
     public static async Task PlayAsync(NodeWorld world, IEnumerable<string> chapters, Action<MessagingOptions>? plant = null)
     {

@@ -38,6 +38,14 @@ internal sealed class SteadyLoads
         _world.Note($"{_pattern} from {_senders.Count} senders");
     }
 
+    public SteadyLoads(OverloadScene scene, Call pattern)
+    {
+        _world = scene.World;
+        _users = scene.Users;
+        _pattern = pattern;
+        _senders = [pattern.From];
+    }
+
     /// <summary>In calls a second.</summary>
     private double Capacity => ConcurrencyOf(_pattern.Work) / _pattern.Runs;
 

@@ -27,7 +27,7 @@ internal sealed class NoticeRequests(INodeContext node, MessagingService messagi
         {
             if (isSilent)
             {
-                node.ClientDirectory.Check(to.Id); // otherwise a vanished client would hold up each later notice too
+                node.ClientDirectory.Check(to.Id);
             }
         }
     }

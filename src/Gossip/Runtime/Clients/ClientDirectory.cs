@@ -9,7 +9,7 @@ namespace Gossip.Runtime;
 /// <summary>Lists the clients that are connected to this node. Each entry needs an open connection, so the limit of connections bounds the list.</summary>
 /// <remarks>
 /// A client shows itself when it joins, when it polls its contact, and when it answers <see cref="CreateQuery"/>. Clients of all versions do these three
-/// things. A silent client is queried only if it should have sent something, because regular queries would keep idle connections open.
+/// things. Each member queries its silent clients, so that a vanished one does not hold up a silo's notices.
 /// </remarks>
 internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncDisposable
 {
@@ -109,7 +109,8 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
             entry.Abilities = entry.Abilities.With(features);
             if (polls || entry.SilentPeriods >= PeriodsUntilQuery)
             {
-                (entry.Polls, entry.SilentPeriods) = (polls, polls ? 0 : null);
+                entry.Polls = polls;
+                entry.SilentPeriods = 0;
             }
         }
     }
@@ -119,7 +120,10 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
     {
         lock (_gate)
         {
-            _entries.GetValueOrDefault(client)?.SilentPeriods ??= PeriodsUntilQuery - 1;
+            if (_entries.TryGetValue(client, out var entry) && !entry.Polls)
+            {
+                entry.SilentPeriods = Math.Max(entry.SilentPeriods, PeriodsUntilQuery - 1);
+            }
         }
     }
 
@@ -203,7 +207,7 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
 
         public bool Polls { get; set; }
 
-        /// <summary>The periods for which a poll or an answer has been expected, or null if nothing is expected.</summary>
-        public int? SilentPeriods { get; set; }
+        /// <summary>The periods since its last poll or answer.</summary>
+        public int SilentPeriods { get; set; }
     }
 }

@@ -1,0 +1,26 @@
+using Gossip.Primitives;
+using Gossip.Transport;
+
+namespace Gossip.Runtime;
+
+/// <summary>Makes a client check each of its connections to members. A member cannot dial a client, so only the client can replace a forgotten one.</summary>
+internal sealed class ConnectionChecks(ITransport transport, Feed<ClusterView> views, TimeProvider time) : INodeService, IAsyncDisposable
+{
+    /// <summary>With the replacement, it fits into the 5 s that a message has without Orleans.</summary>
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
+
+    private ITimer? _timer;
+
+    public void Start() => _timer = time.CreateTimer(_ => CheckAll(), state: null, Period, Period);
+
+    public ValueTask DisposeAsync() => _timer?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    /// <summary>It opens no connection.</summary>
+    private void CheckAll()
+    {
+        foreach (var member in views.Current.Present.Where(static member => !member.IsLocal))
+        {
+            _ = transport.CheckConnectionAsync(member.Endpoint);
+        }
+    }
+}
