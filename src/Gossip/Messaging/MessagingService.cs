@@ -40,7 +40,7 @@ internal sealed class MessagingService : INodeService
         Silos = silos;
         Types = types;
         Limits = FlowDefaults.Resolve(options, hasOrleans: types.Orleans is not null);
-        Guards = new TypeGuards(Pipeline);
+        Guards = new TypeGuards(Pipeline, _host);
         Hosted = new HostedMessages(host);
         Instruments = new MessagingInstruments(host, types);
         var transmitter = new EnvelopeTransmitter(host);

@@ -107,7 +107,7 @@ public class WireDocumentTests
             (Root, WireEncoding.Encode(new ProbeMessage { Features = NodeFeatures.Lanes }, static (ref writer, ping) => ping.Write(ref writer, MessageKind.Ping))),
             (Root, WireEncoding.Encode(new LaneHeader { Lane = 1, ReadsBundles = true, LetsMessagesWait = true }, static (ref writer, header) => header.Write(ref writer))),
             ("Envelope", Envelope.ImpatientMark.ToArray()),
-            ("Envelope", Envelope.EncodeBody(MessageMode.Reliable, 200, MessagePayload.Empty, default, headers: null, TimeSpan.FromSeconds(1), hops: 1, origin: Engine.TestNodes.Instance('a')).ToArray()),
+            ("Envelope", Envelope.EncodeBody(MessageMode.Reliable, 200, MessagePayload.Empty, default, headers: null, TimeSpan.FromSeconds(1), hops: 1, origin: new(GoldenPackets.A, IsMember: true)).ToArray()),
             ("Bundle", BundleFormat.Encode(new(new(PayloadKind.MessagePack, new byte[1]), new byte[1], new byte[4]) { FirstObject = 0, MayNeedOrleans = true, BypassesConverter = true }).ToArray()),
             ("Bundle", SharedTexts.Write([1], [])),
             ("SiloNotice", WireEncoding.Encode(new SiloNotice(GoldenPackets.A, IsStopping: true, 1), SiloNotice.Write)),

@@ -60,3 +60,9 @@ internal sealed partial record ClientOutcome(
 
     private bool IsWellFormed() => Enum.IsDefined(Outcome);
 }
+
+/// <summary>The node whose message a member forwards to its clients.</summary>
+/// <param name="Node">That node.</param>
+/// <param name="IsMember">Whether it is a member, so that a client which does not know it yet soon will.</param>
+[WireMessage]
+internal sealed partial record ForwardedOrigin([Field(1)] NodeInstance Node, [Field(2)] bool IsMember);

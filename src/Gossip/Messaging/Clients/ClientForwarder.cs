@@ -47,7 +47,7 @@ internal sealed class ClientForwarder(INodeContext host, MessageSender sender)
             Timeout = message.Timeout,
             WhenFull = message.WhenFull,
             MayCompress = message.MayCompress,
-            Origin = context.Sender,
+            Origin = new ForwardedOrigin(context.Sender, IsMember: host.View.Find(context.Sender.Id) is not null),
         };
         var payload = BundleFormat.Open((PayloadKind)message.Codec, message.Payload);
         var results = await SendAsync(message.Clients, message.Type, payload, options, cancellationToken).ConfigureAwait(false);

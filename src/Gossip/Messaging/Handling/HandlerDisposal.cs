@@ -23,13 +23,14 @@ internal sealed class HandlerDisposal
         }
     }
 
-    /// <summary>A handler does not wait for an earlier disposal, because that disposal may be waiting for the handler.</summary>
+    /// <summary>A handler, or a grain that it may await, does not wait for an earlier disposal. That disposal may be waiting for the handler.</summary>
     public async ValueTask RunAsync(Func<Task> dispose, bool isInStreamHandler = false)
     {
         if (Interlocked.Exchange(ref _hasBegun, true))
         {
             var isInHandler = isInStreamHandler || HandlerCall.Current is not null || HandlerInvocation.IsInInlineHandler;
-            if (!isInHandler)
+            var isInGrain = TaskScheduler.Current != TaskScheduler.Default;
+            if (!isInHandler && !isInGrain)
             {
                 await _ended.Task.ConfigureAwait(false);
             }

@@ -60,9 +60,10 @@ internal sealed class HandlerTurns(FlowLimits limits, Load node)
         for (var left = _ready.Count; left > 0 && group is null; left--)
         {
             var handler = _ready.Peek();
-            if (FlowRule.HasCapacity(limits, node, handler.Load) && !IsOnlySetFull(handler))
+            if (FlowRule.HasCapacity(limits, node, handler.Load))
             {
-                _ = handler.Ready.TryBegin(limits.RunningPerHandler, out message, out group); // a closed handler has no messages left
+                var separatesHops = handler.Load.HasSent || handler.OnlyForwards;
+                _ = handler.Ready.TryBegin(limits.RunningPerHandler, separatesHops, out message, out group); // a closed handler has no messages left
             }
 
             if (handler.Ready.Count == 0)
@@ -112,9 +113,6 @@ internal sealed class HandlerTurns(FlowLimits limits, Load node)
         _ready.Clear();
         return messages;
     }
-
-    /// <summary>A handler that has never sent has one set of slots. Its messages still wait by their hops, because its first send may come any time.</summary>
-    private bool IsOnlySetFull(HandlerEntry handler) => handler.Load.Running >= limits.RunningPerHandler && !handler.Load.HasSent && !handler.OnlyForwards;
 
     private void MarkReady(in InboundMessage message)
     {

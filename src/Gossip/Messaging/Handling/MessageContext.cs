@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Gossip.Messaging;
@@ -17,7 +16,6 @@ public sealed class MessageContext
     private readonly int _payloadBytes;
     private readonly int _contextBytes;
     private readonly int _headerBytes;
-    private StrongBox<NodeInstance>? _origin; // boxed, because few messages have one
 
     /// <summary>
     /// Creates a context for tests that call a handler directly. The context describes a reliable message with no content and no headers. Set the properties
@@ -93,8 +91,11 @@ public sealed class MessageContext
     /// <inheritdoc cref="Topics.Publication.ValueType"/>
     internal int ValueType { get; init; }
 
-    /// <summary>The node that guards judge. It differs from <see cref="Sender"/> if a member has forwarded the message to this client.</summary>
-    internal NodeInstance Origin { get => _origin?.Value ?? Sender; set => _origin = new(value); }
+    /// <summary>Set if <see cref="Sender"/> has only forwarded the message to this client.</summary>
+    internal ForwardedOrigin? Forwarded { get; init; }
+
+    /// <summary>The node that guards judge.</summary>
+    internal NodeInstance Origin => Forwarded?.Node ?? Sender;
 
     /// <summary>Whether this node only passes the message on to a client, so that its guards do not apply.</summary>
     internal bool IsPassingThrough { get; private set; }
@@ -161,7 +162,7 @@ public sealed class MessageContext
     internal MessageContext As(int type) => type == Type ? this : new(_types)
     {
         Sender = Sender,
-        _origin = _origin,
+        Forwarded = Forwarded,
         Type = type,
         Verb = Verb,
         Id = Id,

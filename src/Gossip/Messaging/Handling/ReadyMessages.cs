@@ -15,6 +15,7 @@ internal sealed class ReadyMessages
     private readonly Dictionary<int, SlotGroup> _withHops = []; // only those in use
     private readonly Queue<SlotGroup> _listed = new(); // they take turns
     private SlotGroup? _spare; // otherwise each message from a handler would allocate a group
+    private int _running;
 
     public int Count { get; private set; }
 
@@ -30,16 +31,22 @@ internal sealed class ReadyMessages
     }
 
     /// <summary>Takes a message whose group has a free slot. That slot is taken until <see cref="End"/>.</summary>
-    public bool TryBegin(int limit, out InboundMessage message, [NotNullWhen(true)] out SlotGroup? group)
+    /// <remarks>
+    /// Unless it separates the hops, all messages with hops share one limit. The others keep their own, because a call may await one through a grain.
+    /// </remarks>
+    public bool TryBegin(int limit, bool separatesHops, out InboundMessage message, [NotNullWhen(true)] out SlotGroup? group)
     {
+        if (!separatesHops && _running - _withoutHops.Running >= limit)
+        {
+            group = TryBegin(_withoutHops, limit, out message) ? _withoutHops : null;
+            return group is not null;
+        }
+
         while (_listed.TryDequeue(out group))
         {
             group.IsListed = false;
-            if (group.Waiting.TryTake(out message))
+            if (TryBegin(group, limit, out message))
             {
-                Count--;
-                group.Running++;
-                ListIfItMayBegin(group, limit);
                 return true;
             }
         }
@@ -50,6 +57,7 @@ internal sealed class ReadyMessages
 
     public void End(SlotGroup group, int limit)
     {
+        _running--;
         group.Running--;
         ListIfItMayBegin(group, limit);
         RemoveIfUnused(group);
@@ -74,6 +82,21 @@ internal sealed class ReadyMessages
     {
         Count = 0;
         return [.. AllGroups().SelectMany(static group => group.Waiting.TakeAll())];
+    }
+
+    private bool TryBegin(SlotGroup group, int limit, out InboundMessage message)
+    {
+        if (!group.MayBegin(limit) || !group.Waiting.TryTake(out message))
+        {
+            message = default;
+            return false;
+        }
+
+        Count--;
+        _running++;
+        group.Running++;
+        ListIfItMayBegin(group, limit);
+        return true;
     }
 
     private SlotGroup[] AllGroups() => [_withoutHops, .. _withHops.Values];

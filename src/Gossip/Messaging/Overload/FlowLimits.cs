@@ -42,7 +42,7 @@ internal sealed record FlowLimits
     /// <summary>Whether each handler has a <see cref="TimeMargin"/>. Where a number keeps the queues short, it needs none.</summary>
     public required bool UsesMargins { get; init; }
 
-    /// <summary>The number of calls that one handler runs at once. Once it has sent, that holds for each number of <see cref="Arrival.Hops"/>.</summary>
+    /// <summary>The number of calls that one handler runs at once, for each number of <see cref="Arrival.Hops"/>. See <see cref="ReadyMessages"/>.</summary>
     public required int RunningPerHandler { get; init; }
 
     /// <summary>The number of calls that all handlers run at once.</summary>

@@ -15,6 +15,9 @@ internal sealed class TimeMargin
     /// <summary>Messages that have only just arrived must still be begun.</summary>
     private const double LargestShare = 0.9;
 
+    /// <summary>By how much longer a margin stays after it has shrunk too soon. Otherwise each wave of slow calls would cost timeouts.</summary>
+    private const int Backoff = 4;
+
     private readonly Lock _gate = new();
     private volatile Size? _size;
     private long _neededAt; // when a call last took half of the margin, or changed it
@@ -64,8 +67,13 @@ internal sealed class TimeMargin
     {
         var ticks = (2 * marginAtStart) + StepOf(arrival);
         var share = Math.Min((double)ticks / arrival.Timeout.Ticks, LargestShare);
-        var before = _size;
-        _size = new Size(Math.Max(ticks, before?.Ticks ?? 0), Math.Max(share, before?.Share ?? 0));
+        var before = _size ?? new Size(Ticks: 0, Share: 0, TimeoutsUntilShrink: 1);
+        if (before.Unshrunk is { } former)
+        {
+            before = former with { TimeoutsUntilShrink = former.TimeoutsUntilShrink * Backoff };
+        }
+
+        _size = before with { Ticks = Math.Max(ticks, before.Ticks), Share = Math.Max(share, before.Share) };
     }
 
     /// <summary>It takes a whole timeout of quick calls, because a few of them say nothing about the slow ones in between.</summary>
@@ -77,9 +85,9 @@ internal sealed class TimeMargin
         {
             NoteNeed(now);
         }
-        else if (now - _neededAt >= arrival.Timeout.Ticks)
+        else if (now - _neededAt >= size.TimeoutsUntilShrink * arrival.Timeout.Ticks)
         {
-            _size = size with { Ticks = needed };
+            _size = size with { Ticks = needed, Unshrunk = size.Unshrunk ?? size };
             NoteNeed(now);
         }
     }
@@ -91,5 +99,5 @@ internal sealed class TimeMargin
     }
 
     /// <summary>The margin as a time, and as a share of the timeout. The smaller one holds.</summary>
-    private sealed record Size(long Ticks, double Share);
+    private sealed record Size(long Ticks, double Share, double TimeoutsUntilShrink, Size? Unshrunk = null);
 }

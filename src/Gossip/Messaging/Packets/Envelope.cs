@@ -27,7 +27,7 @@ internal ref partial struct Envelope
     private const int HopsField = 22;
 
     private const int MaxFixedSize = 80; // all fields except headers and payload bytes, with their keys and lengths
-    private const int MaxOriginSize = 32;
+    private const int MaxOriginSize = 40;
 
     [Inline]
     public DeliveryAddress Address { get; private set; }
@@ -58,8 +58,8 @@ internal ref partial struct Envelope
     public int Hops { get; private init; }
 
     /// <inheritdoc cref="SendOptions.Origin"/>
-    [Field(23, IsOptional = true)]
-    public NodeInstance Origin { get; private init; }
+    [Field(23)]
+    public ForwardedOrigin? Origin { get; private init; }
 
     [Field(TypeField)]
     private int Number { get; set; }
@@ -103,7 +103,7 @@ internal ref partial struct Envelope
         TimeSpan timeout,
         PartList parts = default,
         int hops = 0,
-        NodeInstance origin = default)
+        ForwardedOrigin? origin = null)
     {
         var body = new byte[BodySizeBound(payload, headers, origin)];
         var writer = new WireWriter(body);
@@ -126,8 +126,8 @@ internal ref partial struct Envelope
     public static int BodySizeBound(in MessagePayload payload, IReadOnlyDictionary<string, string>? headers) =>
         MaxFixedSize + payload.Size + MessageHeaders.SizeBound(headers);
 
-    public static int BodySizeBound(in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, NodeInstance origin) =>
-        BodySizeBound(payload, headers) + (origin == default ? 0 : MaxOriginSize);
+    public static int BodySizeBound(in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, ForwardedOrigin? origin) =>
+        BodySizeBound(payload, headers) + (origin is null ? 0 : MaxOriginSize);
 
     /// <summary>Writes the fields that are the same for all targets.</summary>
     public static void WriteBody(
@@ -140,7 +140,7 @@ internal ref partial struct Envelope
         TimeSpan timeout,
         PartList parts = default,
         int hops = 0,
-        NodeInstance origin = default)
+        ForwardedOrigin? origin = null)
     {
         var envelope = new Envelope
         {

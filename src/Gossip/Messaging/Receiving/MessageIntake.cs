@@ -190,12 +190,8 @@ internal sealed class MessageIntake(
             Delivery = needsAnswer ? Delivery.Reliable : Delivery.BestEffort,
             Headers = envelope.Headers.Read(),
             Payload = payload,
+            Forwarded = envelope.Origin is { } forwarded && !host.SpreadsFacts ? forwarded : null, // only clients get such messages
         };
-        if (envelope.Origin != default && !host.SpreadsFacts) // only clients get forwarded messages
-        {
-            context.Origin = envelope.Origin;
-        }
-
         if (batch is not null && found.Length == 1 && !isLibrary)
         {
             batch.Add(handler, context, arrival);

@@ -25,7 +25,7 @@ internal sealed class MessageEncoder(INodeContext host, LaneTable lanes, Payload
     public LaneMessage EncodeReliable(int type, in MessagePayload payload, SendOptions options, PartList list)
     {
         var hops = options.HopsOfSend();
-        if (options.Origin == default)
+        if (options.Origin is null)
         {
             return Encode(MessageMode.Reliable, type, payload, options.Headers, options.Timeout, hops, list);
         }

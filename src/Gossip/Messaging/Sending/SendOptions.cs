@@ -44,8 +44,8 @@ public sealed record SendOptions
     /// <summary>The topic of a call, for its <see cref="Messaging.CallKind"/>, or null.</summary>
     internal string? Topic { get; init; }
 
-    /// <summary>The node whose message a member forwards to its clients. Otherwise the default.</summary>
-    internal NodeInstance Origin { get; init; }
+    /// <summary>The node whose message a member forwards to its clients. Otherwise null.</summary>
+    internal Messaging.ForwardedOrigin? Origin { get; init; }
 
     internal TimeSpan? ChosenTimeout { get; private init; }
 }

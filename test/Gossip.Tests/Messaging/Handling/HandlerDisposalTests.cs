@@ -12,7 +12,7 @@ public sealed class HandlerDisposalTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Second_disposal_waits_for_the_first_unless_a_handler_calls_it(bool isSubscription)
+    public async Task Second_disposal_waits_for_the_first_unless_a_handler_or_a_grain_calls_it(bool isSubscription)
     {
         var (sender, receiver) = (_cluster.Add([]), _cluster.Add([]));
         var mayEnd = new TaskCompletionSource();
@@ -30,6 +30,8 @@ public sealed class HandlerDisposalTests
 
         await PassAsync();
         Task[] disposals = [registration.DisposeAsync().AsTask(), registration.DisposeAsync().AsTask()];
+        var likeGrain = new TaskFactory(new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler);
+        await _cluster.Run(likeGrain.StartNew(() => registration.DisposeAsync().AsTask(), Token, TaskCreationOptions.None, likeGrain.Scheduler!).Unwrap());
         await PassAsync();
         Assert.DoesNotContain(disposals, static disposal => disposal.IsCompleted);
 

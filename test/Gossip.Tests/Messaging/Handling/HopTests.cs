@@ -44,11 +44,10 @@ public sealed class HopTests
     [InlineData("MaxConcurrency", Slots)]
     [InlineData("no Orleans", Slots)]
     [InlineData("TryPost", Slots)]
-    [InlineData("never sends", Slots)]
     public async Task Messages_from_handlers_have_slots_of_their_own_only_at_the_default_of_a_silo(string setting, int expected)
     {
         _cluster.HasOrleans = setting != "no Orleans";
-        var (sender, middle, last) = AddNodes(setting == "HandlerConcurrency" ? new() { HandlerConcurrency = Slots } : null);
+        var (sender, middle, _) = AddNodes(setting == "HandlerConcurrency" ? new() { HandlerConcurrency = Slots } : null);
         var relay = setting == "own node" ? middle : sender;
         var target = Target.Tag("middle").IncludingSelf();
         var options = new SendOptions { Headers = setting == "headers" ? new Dictionary<string, string> { ["user"] = "ana" } : null };
@@ -71,13 +70,8 @@ public sealed class HopTests
         });
         middle.Messages.Handle(
             Outer,
-            (context, token) =>
+            (context, _) =>
             {
-                if (setting != "never sends")
-                {
-                    _ = SendAsync(middle, last, Inner);
-                }
-
                 _begun += context.Headers.Keys.All(static key => key == "user") ? 1 : 0;
                 return new(_outerEnds.Task);
             },
@@ -86,6 +80,34 @@ public sealed class HopTests
         _ = SendManyAsync(sender, middle, Slots + 50);
         await _cluster.Run(SendAsync(relay == middle ? sender : middle, relay, Inner));
         await PassAsync();
+
+        Assert.Equal(expected, _begun);
+    }
+
+    [Theory]
+    [InlineData(false, Slots)]
+    [InlineData(true, 3 * Slots)]
+    public async Task Rounds_of_a_poller_share_the_slots_of_a_handler_until_that_sends(bool sends, int expected)
+    {
+        var (sender, middle, last) = AddNodes();
+        var rounds = 0;
+        sender.Messages.Handle(Inner, async (context, token) =>
+        {
+            _ = SendManyAsync(sender, middle, Slots + 50);
+            if (++rounds < 3)
+            {
+                await sender.Messages.SendAsync(Target.All.IncludingSelf(), Inner, MessagePayload.Empty, cancellationToken: token);
+            }
+        });
+        middle.Messages.Handle(Outer, async (_, token) =>
+        {
+            _begun++;
+            await Task.Delay(TimeSpan.FromSeconds(0.5), _cluster.Clock, token);
+            await (sends ? SendAsync(middle, last, Inner) : _outerEnds.Task);
+        });
+
+        _ = SendAsync(middle, sender, Inner);
+        await PassAsync(seconds: 0.8);
 
         Assert.Equal(expected, _begun);
     }

@@ -84,9 +84,21 @@ public sealed class TimeMarginTests
 
         EndInTime(1, ended: 201);
         Assert.Equal(Ticks(expected), _margin.For(Message));
+    }
 
-        void EndInTime(double duration, double ended) =>
-            _margin.OnEnded(Message with { Arrived = Ticks(ended - 50) }, Ticks(ended - duration), _margin.For(Message), Ticks(ended));
+    [Fact]
+    public void Margin_that_has_shrunk_too_soon_returns_and_stays_longer()
+    {
+        End(began: 90, ended: 101);
+        End(began: 90, ended: 101);
+        End(began: 90, ended: 101);
+        EndInTime(1, ended: 201);
+
+        Assert.Equal(Ticks(14), End(began: 200, ended: 210));
+        EndInTime(1, ended: 609);
+        Assert.Equal(Ticks(14), _margin.For(Message));
+        EndInTime(1, ended: 610);
+        Assert.Equal(Ticks(2), _margin.For(Message));
     }
 
     [Fact]
@@ -110,6 +122,9 @@ public sealed class TimeMarginTests
     private static long Ticks(double seconds) => TimeSpan.FromSeconds(seconds).Ticks;
 
     private bool Refuses(double at) => _margin.Refuses(Message, Ticks(at));
+
+    private void EndInTime(double duration, double ended) =>
+        _margin.OnEnded(Message with { Arrived = Ticks(ended - 50) }, Ticks(ended - duration), _margin.For(Message), Ticks(ended));
 
     private long End(double began, double ended)
     {

@@ -42,6 +42,20 @@ public sealed class ClientGuardTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Client_lets_the_first_message_of_a_new_member_pass()
+    {
+        var (_, _, client) = await StartAsync();
+        client.Messages.Handle<Wipe>(static (_, _, _) => default);
+        client.Messages.RequireSenderTag(client.Messages.NumberOf<Wipe>(), "admin");
+        var added = await _cluster.AddAsync(static options => options.Tags.Add("admin"));
+        Assert.Null(client.View.Find(added.Id));
+
+        var result = await added.Messages.SendAsync(Target.Clients, new Wipe([]), cancellationToken: Token);
+
+        Assert.Equal(SendOutcome.Handled, Assert.Single(result.Targets).Outcome);
+    }
+
+    [Fact]
     public async Task Guard_of_a_member_covers_its_own_subscription_but_not_its_client()
     {
         var (admin, other, client) = await StartAsync();
