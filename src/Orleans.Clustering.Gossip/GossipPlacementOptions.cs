@@ -11,7 +11,8 @@ public sealed class GossipPlacementOptions
     /// The drain ends when half of the host's <c>ShutdownTimeout</c> has passed since <c>ApplicationStopping</c>. Default: false.
     /// </summary>
     /// <remarks>
-    /// Requests, hosted services and the remaining grains share the other half, so double that timeout. The silo serves and stays ready while it drains.
+    /// Requests, hosted services and the remaining grains share the other half, so double that timeout. The platform's grace period, and a token of
+    /// <c>StopAsync</c>, must be longer than it. The silo serves and stays ready while it drains.
     /// The drain comes before each <c>StopAsync</c>, but after the <c>StoppingAsync</c> of services that were registered later.
     /// </remarks>
     public bool DrainOnStop { get; set; }

@@ -68,7 +68,8 @@ internal sealed partial class DrainOnStop(
     }
 
     [LoggerMessage(104, LogLevel.Warning, "The stop of this silo has run out of time, so grains may not have saved. Raise HostOptions.ShutdownTimeout. "
-        + "DrainOnStop takes up to half of it, and requests, hosted services and the remaining grains share the rest.")]
+        + "DrainOnStop takes up to half of it, and requests, hosted services and the remaining grains share the rest. "
+        + "A token that you pass to StopAsync must allow that whole time too.")]
     private partial void LogStopIsLate();
 
     [LoggerMessage(87, LogLevel.Warning, "The drain before the stop has run out of time after {Moved} grains, so Orleans deactivates the others. "
