@@ -58,29 +58,9 @@ internal sealed class GossipHealthCheck(
         var table = node.TableOrNull is null ? null : await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false);
         var result = await CheckAsync(context, runtime, table, cancellationToken).ConfigureAwait(false);
         var status = result.Status == HealthStatus.Healthy ? HealthStatus.Degraded : result.Status;
-        if (ConfiguredKeys.FindProblem(node.Keys.Ring, ReadConfiguredKeys()) is { } problem)
+        foreach (var problem in FindLocalProblems(runtime))
         {
             result = new HealthCheckResult(status, $"{result.Description} {problem}", result.Exception, result.Data);
-        }
-
-        if (node.SlowFlush is { } flush)
-        {
-            result = new HealthCheckResult(status, $"{result.Description} {SlowFlushes.Describe(flush.Duration)}", result.Exception, result.Data);
-        }
-
-        if (node.Messages.HostLink.Unreached is [_, ..] silos)
-        {
-            result = new HealthCheckResult(status, $"{result.Description} {DescribeUnreached(silos, runtime)}", result.Exception, result.Data);
-        }
-
-        if (node.Messages.Service.DeliveryProblems is [_, ..] failing)
-        {
-            result = new HealthCheckResult(status, $"{result.Description} {string.Join(' ', failing)}", result.Exception, result.Data);
-        }
-
-        if ((host?.FindProblem(node) ?? split?.FindProblem(node.View)) is { } apart)
-        {
-            result = new HealthCheckResult(status, $"{result.Description} {apart}", result.Exception, result.Data);
         }
 
         var (rivalry, role) = FindRivalry(node.View);
@@ -141,6 +121,35 @@ internal sealed class GossipHealthCheck(
 
         var hasOthers = await runtime.Seeds.HasUnknownNodesAsync(includeUnresolved: true, cancellationToken).ConfigureAwait(false);
         return !hasOthers && runtime.Seeds.Endpoints.Count > 0;
+    }
+
+    /// <summary>Finds the problems that make a healthy node degraded, whatever the state of its table.</summary>
+    private IEnumerable<string> FindLocalProblems(NodeRuntime runtime)
+    {
+        if (ConfiguredKeys.FindProblem(node.Keys.Ring, ReadConfiguredKeys()) is { } problem)
+        {
+            yield return problem;
+        }
+
+        if (node.SlowFlush is { } flush)
+        {
+            yield return SlowFlushes.Describe(flush.Duration);
+        }
+
+        if (node.Messages.HostLink.Unreached is [_, ..] silos)
+        {
+            yield return DescribeUnreached(silos, runtime);
+        }
+
+        foreach (var failing in node.Messages.Service.DeliveryProblems)
+        {
+            yield return failing;
+        }
+
+        if ((host?.FindProblem(node) ?? split?.FindProblem(node.View)) is { } apart)
+        {
+            yield return apart;
+        }
     }
 
     /// <summary>Whether the seeds list all nodes, but not this one. A pod of another deployment can get the address of a dead member.</summary>

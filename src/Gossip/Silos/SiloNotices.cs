@@ -38,10 +38,11 @@ internal sealed class SiloNotices(INodeContext node, SiloRoster roster, ISubscri
         view.Find(silo.Id) is { IsPresent: true, AwaitsFacts: false } member && member.Instance == silo;
 
     /// <summary>Each member tells all its clients. A client's contact alone is not enough: it may be stopping, and a new client has none yet.</summary>
+    /// <remarks>A client that has vanished would hold up each notice until its timeout.</remarks>
     private Task SendToClientsAsync(SiloNotice notice, CancellationToken cancellationToken)
     {
         var directory = node.ClientDirectory;
-        var clients = directory.Current.Values.Select(static client => client.Instance).Where(client => directory.AbilitiesOf(client).UsesSiloNotices);
+        var clients = directory.ListResponsive().Where(client => directory.AbilitiesOf(client).UsesSiloNotices);
         return SendAsync(clients, notice, cancellationToken);
     }
 

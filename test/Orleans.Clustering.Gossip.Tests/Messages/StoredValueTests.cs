@@ -293,13 +293,6 @@ public sealed class StoredValueTests
     internal interface INoted;
 
     [GenerateSerializer]
-    [OrleansFormOnly]
-    internal sealed record MarkedPayment(Secret Card)
-    {
-        public int Total { get; init; }
-    }
-
-    [GenerateSerializer]
     internal sealed record Noted<T>(T Value) : INoted;
 
     [GenerateSerializer]
@@ -319,6 +312,13 @@ public sealed class StoredValueTests
     }
 
 #pragma warning disable ORLEANS0004 // the omitted [Id] is the subject
+    [GenerateSerializer]
+    [OrleansFormOnly]
+    internal sealed record MarkedPayment(Secret Card)
+    {
+        public int Total { get; init; }
+    }
+
     [GenerateSerializer]
     internal sealed record Shipped(string Address) : Happening, IJsonOnDeserialized
     {

@@ -14,22 +14,10 @@ internal sealed class NoticeRequests(INodeContext node, MessagingService messagi
     /// <summary>Enough for a client's next poll. A silent node must not hold up a start or a stop for longer.</summary>
     private static readonly RequestOptions Options = new() { Timeout = TimeSpan.FromSeconds(2), FailsFast = true };
 
-    public async Task SendAsync(NodeInstance to, SiloNotice notice, CancellationToken cancellationToken)
+    public Task SendAsync(NodeInstance to, SiloNotice notice, CancellationToken cancellationToken)
     {
         var payload = MessagePayload.FromBytes(WireEncoding.Encode(notice, SiloNotice.Write));
-        var isSilent = true; // also if the silo's own request, which has the same timeout, ends first
-        try
-        {
-            var (_, answer) = await messaging.Sender.Requests.RequestAsync(to.Id, RequestType, payload, Options, cancellationToken).ConfigureAwait(false);
-            isSilent = answer.Outcome is SendOutcome.TimedOut or SendOutcome.Unreachable;
-        }
-        finally
-        {
-            if (isSilent)
-            {
-                node.ClientDirectory.Check(to.Id);
-            }
-        }
+        return messaging.Sender.Requests.RequestAsync(to.Id, RequestType, payload, Options, cancellationToken).AsTask();
     }
 
     public void Serve(SiloNotices notices) => messaging.Handlers.Add(

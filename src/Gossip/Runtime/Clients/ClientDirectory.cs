@@ -9,7 +9,8 @@ namespace Gossip.Runtime;
 /// <summary>Lists the clients that are connected to this node. Each entry needs an open connection, so the limit of connections bounds the list.</summary>
 /// <remarks>
 /// A client shows itself when it joins, when it polls its contact, and when it answers <see cref="CreateQuery"/>. Clients of all versions do these three
-/// things. Each member queries its silent clients, so that a vanished one does not hold up a silo's notices.
+/// things. Each client that has not shown itself of late is queried. It is removed only if it also owes a poll, or the answer to a message. Otherwise a
+/// paused client would miss messages that can still reach it in time.
 /// </remarks>
 internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncDisposable
 {
@@ -17,6 +18,8 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
     private const int PeriodsUntilQuery = 2;
 
     private const int PeriodsUntilRemoval = 4;
+
+    private const int PeriodsUntilUnresponsive = 4;
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
@@ -48,6 +51,15 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
         lock (_gate)
         {
             return [.. _entries.Values.Where(entry => entry.Polls == polling).Select(static entry => entry.Client.Instance)];
+        }
+    }
+
+    /// <summary>Gets the clients that have shown themselves in the last 15 to 20 s.</summary>
+    public ImmutableArray<NodeInstance> ListResponsive()
+    {
+        lock (_gate)
+        {
+            return [.. _entries.Values.Where(static entry => entry.UnseenPeriods < PeriodsUntilUnresponsive).Select(static entry => entry.Client.Instance)];
         }
     }
 
@@ -107,10 +119,10 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
             }
 
             entry.Abilities = entry.Abilities.With(features);
+            entry.UnseenPeriods = 0;
             if (polls || entry.SilentPeriods >= PeriodsUntilQuery)
             {
-                entry.Polls = polls;
-                entry.SilentPeriods = 0;
+                (entry.Polls, entry.SilentPeriods) = (polls, polls ? 0 : null);
             }
         }
     }
@@ -120,10 +132,7 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
     {
         lock (_gate)
         {
-            if (_entries.TryGetValue(client, out var entry) && !entry.Polls)
-            {
-                entry.SilentPeriods = Math.Max(entry.SilentPeriods, PeriodsUntilQuery - 1);
-            }
+            _entries.GetValueOrDefault(client)?.SilentPeriods ??= PeriodsUntilQuery - 1;
         }
     }
 
@@ -159,7 +168,9 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
         {
             foreach (var entry in _entries.Values)
             {
-                if (++entry.SilentPeriods >= PeriodsUntilQuery)
+                entry.SilentPeriods++;
+                entry.UnseenPeriods++;
+                if (entry.SilentPeriods >= PeriodsUntilQuery || entry.UnseenPeriods >= PeriodsUntilQuery)
                 {
                     silent.Add(entry.Client.Instance);
                 }
@@ -207,7 +218,10 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
 
         public bool Polls { get; set; }
 
-        /// <summary>The periods since its last poll or answer.</summary>
-        public int SilentPeriods { get; set; }
+        /// <summary>The periods for which a poll or an answer has been expected, or null if nothing is expected.</summary>
+        public int? SilentPeriods { get; set; }
+
+        /// <summary>The periods since it has last shown itself, whether or not it owes anything.</summary>
+        public int UnseenPeriods { get; set; }
     }
 }
