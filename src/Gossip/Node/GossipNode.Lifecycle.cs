@@ -288,7 +288,10 @@ public sealed partial class GossipNode
                 : NodeSetup.CreateBootstrapPlan(table, list);
             var settings = NodeSetup.CreateRegisterSettings(_options, table, directory, _registerMetrics);
             TableOrNull = await NodeTable.OpenAsync(_context, table, settings, bootstrap, random, cancellationToken).ConfigureAwait(false);
-            var opener = new LockStoreOpener(_context, table, settings, TableOrNull, new SeededRandom(random.NextUInt64()));
+            var opener = new LockStoreOpener(_context, table, settings, TableOrNull, new SeededRandom(random.NextUInt64()))
+            {
+                MajorityFound = () => runtime.Claim?.OnMajority(),
+            };
             var lockStore = new LockStoreService(_context, TableOrNull, opener);
             CoordinationOrNull = new NodeCoordination(_context, opener, lockStore);
             runtime.Add(TableOrNull.Agreement, lockStore);

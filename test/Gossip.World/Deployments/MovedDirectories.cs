@@ -47,6 +47,26 @@ internal static class MovedDirectories
         }
     }
 
+    /// <summary>The only node has lost its table, but its lock store takes writes. The cluster needs a person afterwards.</summary>
+    public static async Task PlayWithoutTableAsync(NodeWorld world)
+    {
+        var cluster = await Deployment.StartAsync(world, Pods.Of(1) with { Directories = Directories.All });
+        var only = cluster[0];
+        await world.PassAsync(10);
+        await cluster.CrashAsync(only);
+        _ = only.Disk!.DamageLog(SearchOption.TopDirectoryOnly) ?? throw new InvalidOperationException("The table has no log.");
+        cluster.Registers.OnDamaged(only.Disk, isTable: true);
+        await cluster.StartAsync(only);
+        for (var left = 6; left > 0; left--)
+        {
+            await world.PassAsync(5);
+            if (!await TryBootTogetherAsync(cluster, only))
+            {
+                throw new ViolationException("one-identity", "the old machine has not been marked");
+            }
+        }
+    }
+
     /// <summary>After a power cut, the old and the new machine meet before they meet a member. Returns whether the old directory is marked then.</summary>
     public static async Task<bool> TryBootTogetherAsync(Deployment cluster, Instance instance, int loneBoots = 0)
     {

@@ -55,6 +55,7 @@ internal static class Scripts
         ["copy-while-original-is-off"] = On(Copies.Three, Copies.StartWhileOriginalIsOffAsync),
         ["old-machine-boots"] = On(Copies.Three with { Seeds = 2 }, MovedDirectories.PlayAsync),
         ["old-and-new-boot"] = On(Copies.Three with { Seeds = 2 }, MovedDirectories.PlayBootsTogetherAsync),
+        ["old-and-new-boot-without-table"] = MovedDirectories.PlayWithoutTableAsync,
         ["reattached"] = On(Copies.Three with { Seeds = 0 }, SharedVolumes.ReattachEachAsync),
         ["reattached-of-two"] = On(new(2, Seeds: 0, Directories.All), SharedVolumes.ReattachEachAsync),
         ["start-first-share"] = On(new(1, Seeds: 0, Directories.All), SharedVolumes.StartSuccessorFirstAsync),

@@ -58,9 +58,9 @@ internal sealed class SimulatedDisk(SeededRandom random)
     }
 
     /// <summary>Flips a bit in an acknowledged write of a closed log. Returns the folder of its store, or null if no log has such a write.</summary>
-    public string? DamageLog()
+    public string? DamageLog(SearchOption stores = SearchOption.AllDirectories)
     {
-        var logs = (Directory.Exists(Folder) ? Directory.GetFiles(Folder, "log-*", SearchOption.AllDirectories) : [])
+        var logs = (Directory.Exists(Folder) ? Directory.GetFiles(Folder, "log-*", stores) : [])
             .Where(static log => !log.Contains("damaged-", StringComparison.Ordinal) && LogFrame.TryRead(File.ReadAllBytes(log), out _, out _))
             .Order(StringComparer.Ordinal).ToList();
         if (logs.Count == 0)

@@ -21,6 +21,7 @@ internal sealed class LockStoreOpener : IAsyncDisposable
     private Task _rowKeeper = Task.CompletedTask;
     private Task _monitor = Task.CompletedTask;
     private CoordinationHost? _host;
+    private bool _hasHadMajority;
 
     /// <param name="node">The node.</param>
     /// <param name="options">The options of the table, which has those of the lock store too.</param>
@@ -43,6 +44,9 @@ internal sealed class LockStoreOpener : IAsyncDisposable
 
     /// <summary>The host that runs the register on this node. Null until the node has opened the register.</summary>
     public CoordinationHost? Host => Volatile.Read(ref _host);
+
+    /// <summary>Called when the lock store first has a majority. It can take writes from then on, even if the table cannot.</summary>
+    public Action? MajorityFound { get; init; }
 
     public UsageMonitor Monitor { get; }
 
@@ -104,6 +108,15 @@ internal sealed class LockStoreOpener : IAsyncDisposable
         }
     }
 
+    private void ReportFirstMajority(AgreementEngine engine)
+    {
+        if (!_hasHadMajority && engine.IsQuorate)
+        {
+            _hasHadMajority = true;
+            MajorityFound?.Invoke();
+        }
+    }
+
     private CoordinationHost StartHost(IAcceptorStore store, RegisterOrigin? origin)
     {
         var tableSetup = _table.Agreement.Setup;
@@ -115,6 +128,7 @@ internal sealed class LockStoreOpener : IAsyncDisposable
             PreferredVoters = () => _table.Agreement.Voters,
         };
         var host = new CoordinationHost(_node, setup, store, _options, _settings.Metrics);
+        host.Agreement.BatchHandled = (engine, _) => ReportFirstMajority(engine);
         Volatile.Write(ref _host, host);
         host.Agreement.OnViewChanged(_node.View); // a change since the host read the view has found no host to tell
         _rowKeeper = Task.Run(() => CoordinationRowKeeper.RunAsync(host.Agreement, _table.Client, _node), CancellationToken.None);
