@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Text;
 
 namespace Gossip.Simulation.Coordination;
 
@@ -13,16 +14,20 @@ internal static class CoordinationCommand
         var count = int.Parse(arguments[1], CultureInfo.InvariantCulture);
         var plant = arguments.Length > 2 ? CoordinationPlant.All[arguments[2]] : null;
         var violations = 0;
+        var hash = 0UL;
         Parallel.For(first, first + count, seed =>
         {
-            StoreRun.Play(CoordinationRun.Draw((ulong)seed), out var violation, plant?.Invoke());
+            var history = StoreRun.Play(CoordinationRun.Draw((ulong)seed), out var violation, plant?.Invoke());
+            var trace = new TraceHash();
+            trace.Add(Encoding.UTF8.GetBytes(string.Join('\n', history.Select(static call => (call.Begun, call.Ended, call.Result?.Version, call.Seen?.Version)))));
+            Interlocked.Add(ref hash, trace.Value);
             if (violation is not null)
             {
                 Interlocked.Increment(ref violations);
                 Console.WriteLine($"VIOLATION store seed {seed}: {violation.Message}");
             }
         });
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{count} seeds, {violations} violations"));
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{count} seeds, {violations} violations, hash {hash:x16}"));
         return violations > 0 ? 1 : 0;
     }
 
@@ -39,9 +44,10 @@ internal static class CoordinationCommand
         }
 
         var violations = runs.Count(run => run.Violation is not null);
+        var hash = runs.Aggregate(0UL, static (sum, run) => sum + run.Hash);
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{runs.Count} seeds, {violations} violations, {runs.Sum(run => run.Grants)} grants, {runs.Sum(run => run.Losses)} losses, {runs.Sum(run => run.Events)} events"));
+            $"{runs.Count} seeds, {violations} violations, {runs.Sum(run => run.Grants)} grants, {runs.Sum(run => run.Losses)} losses, {runs.Sum(run => run.Events)} events, hash {hash:x16}"));
         return violations > 0 ? 1 : 0;
     }
 }

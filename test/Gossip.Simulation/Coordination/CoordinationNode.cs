@@ -252,6 +252,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         foreach (var (to, request) in requests)
         {
             var bytes = AgreementFormat.Encode(request);
+            world.Trace.Add(bytes);
             world.Send(Index, to, node => node.Call((engine, now) => engine.OnRequest(now, self, Read<AcceptorRequest>(bytes))));
         }
 
@@ -369,6 +370,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     private void Reply(NodeInstance to, AcceptorReply reply)
     {
         var bytes = AgreementFormat.Encode(reply);
+        world.Trace.Add(bytes);
         world.Send(Index, to.Id, node =>
         {
             if (node.Self == to)

@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Simulation.Coordination;
 
 /// <summary>The result of one seed.</summary>
-internal sealed record CoordinationResultOfSeed(ulong Seed, int Grants, int Losses, long Events, ViolationException? Violation);
+internal sealed record CoordinationResultOfSeed(ulong Seed, int Grants, int Losses, ulong Hash, long Events, ViolationException? Violation);
 
 /// <summary>Runs one seed of the locks. Users take locks while nodes crash, pause, sleep and are cut off. After the faults, each user gets a lock.</summary>
 internal static class CoordinationRun
@@ -56,7 +56,7 @@ internal static class CoordinationRun
             violation = e;
         }
 
-        return new CoordinationResultOfSeed(setup.Seed, world.Locks.Grants, world.Locks.Losses, world.Events, violation);
+        return new CoordinationResultOfSeed(setup.Seed, world.Locks.Grants, world.Locks.Losses, world.Trace.Value, world.Events, violation);
     }
 
     /// <summary>All nodes come back without their stores, and with the right time. They create a register that knows nothing of the earlier ones.</summary>

@@ -44,6 +44,8 @@ internal sealed class CoordinationWorld
 
     public List<WriteFate> InterruptedWrites { get; } = [];
 
+    public TraceHash Trace { get; } = new();
+
     public long Now { get; private set; }
 
     /// <summary>The time that is added to each flush.</summary>
@@ -80,6 +82,7 @@ internal sealed class CoordinationWorld
 
             var action = _events.Dequeue();
             (Now, Events) = (key.At, Events + 1);
+            Trace.Add((ulong)Now);
             action();
         }
 

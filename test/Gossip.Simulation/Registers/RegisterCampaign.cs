@@ -22,6 +22,9 @@ internal sealed class RegisterCampaign
 
     public long Events { get; private set; }
 
+    /// <summary>The sum of the hashes of all runs, so their order does not matter.</summary>
+    public ulong Hash { get; private set; }
+
     public static RegisterCampaign Play(ulong firstSeed, int seeds, int jobs, string? plant = null, bool isLarge = false)
     {
         var campaign = new RegisterCampaign();
@@ -35,6 +38,7 @@ internal sealed class RegisterCampaign
             {
                 campaign.Seeds++;
                 campaign.Events += result.Events;
+                campaign.Hash += result.Hash;
                 campaign.Counts.Add(result.Counts);
                 if (result.Violation is { Rule: RegisterRun.NonVacuity })
                 {
@@ -63,6 +67,7 @@ internal sealed class RegisterCampaign
 
         var time = Stopwatch.GetElapsedTime(begun);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{campaign.Seeds} seeds, {campaign.Vacuous} of them with too little to count, {campaign.Violations.Count} violations, {campaign.Events} events in {time.TotalSeconds:F1} s: {campaign.Counts}"));
+        Console.WriteLine($"hash {campaign.Hash:x16}");
         return campaign.Violations.Count > 0 ? 1 : 0;
     }
 }
