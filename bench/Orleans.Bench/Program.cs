@@ -60,8 +60,8 @@ switch (args)
         await Console.Error.WriteLineAsync("""
             compare RUNS [kill] [container] [pause] [host] [tuned] [start]
                              failures and starts beside Redis clustering; needs root. With beside- before a failure, our silos call AddGossip
-            messages ROUNDS  a message to five silos beside a grain service, in several shapes; needs root
-            sizes ROUNDS     large messages to three silos beside a grain service; needs root
+            messages ROUNDS  a message to five silos beside a grain service without and with TLS, in several shapes; needs root
+            sizes ROUNDS     large messages to three silos beside the same peers; needs root
             clients RUNS     the start and the stop of a silo with 10 and 100 clients, and their idle traffic, beside Redis clustering
             waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service
             overload         successes and heaps at one, two and ten times a handler's capacity, beside a grain service

@@ -21,25 +21,36 @@ internal sealed class MessageRows(Site site, int rounds, CancellationToken cance
     public static async Task<int> MeasureAsync(int rounds, CancellationToken cancellationToken)
     {
         PrintHead("A message to five silos");
-        await using (var secured = await Site.CreateAsync())
+        await using (var site = await Site.CreateAsync())
         {
-            secured.Certificate = SiloTls.CreateCertificate();
-            await new MessageRows(secured, rounds, cancellationToken).CompareAsync(Shape.BesideTls);
+            var rows = new MessageRows(site, rounds, cancellationToken);
+            await rows.CompareAsync(Shape.Plain, Shape.Silos);
+            await rows.CompareBlockingAsync();
         }
 
-        await using var plain = await Site.CreateAsync();
-        var rows = new MessageRows(plain, rounds, cancellationToken);
-        await rows.CompareAsync(Shape.Plain);
-        await rows.CompareBlockingAsync();
+        await CompareBesideTlsAsync(Shape.Plain, Shape.Silos, rounds, cancellationToken);
         return 0;
     }
 
     public static async Task<int> MeasureSizesAsync(int rounds, CancellationToken cancellationToken)
     {
         PrintHead("A message to three silos, 8 at a time");
-        await using var site = await Site.CreateAsync();
-        await new MessageRows(site, rounds, cancellationToken).CompareAsync(Shape.Sizes, Shape.SilosForSizes);
+        await using (var site = await Site.CreateAsync())
+        {
+            await new MessageRows(site, rounds, cancellationToken).CompareAsync(Shape.Sizes, Shape.SilosForSizes);
+        }
+
+        await CompareBesideTlsAsync(Shape.Sizes, Shape.SilosForSizes, rounds, cancellationToken);
         return 0;
+    }
+
+    private static async Task CompareBesideTlsAsync(Shape[] shapes, int silos, int rounds, CancellationToken cancellationToken)
+    {
+        Console.WriteLine();
+        PrintHead("The same beside Orleans' TLS");
+        await using var site = await Site.CreateAsync();
+        site.Certificate = SiloTls.CreateCertificate();
+        await new MessageRows(site, rounds, cancellationToken).CompareAsync(shapes, silos);
     }
 
     private static void PrintHead(string title)
@@ -64,7 +75,7 @@ internal sealed class MessageRows(Site site, int rounds, CancellationToken cance
         static double Median(List<Sample> side, Converter<Sample, double> read) => Deaths.Median(side.ConvertAll(read));
     }
 
-    private async Task CompareAsync(Shape[] shapes, int silos = Shape.Silos)
+    private async Task CompareAsync(Shape[] shapes, int silos)
     {
         await site.StartAsync(silos, usesRedis: false, remote: -1, cancellationToken);
         await Compiler.WarmUpAsync($"a message to {silos} silos", () => SumAsync(Verb.Compiled), () => PlayEachAsync(shapes, WarmUpTime));

@@ -74,8 +74,6 @@ internal sealed record Shape(string Name, int AtATime, Work Work = Work.Record, 
         new("64 KB of bytes", 8, Work.Kilobytes),
         new("1 MB of bytes", 8, Work.Megabyte),
     ];
-
-    public static Shape[] BesideTls { get; } = [Many with { Name = "64 at a time, beside TLS" }, Single with { Name = "one at a time, beside TLS" }];
 }
 
 /// <summary>The order to one silo to send for some time.</summary>
