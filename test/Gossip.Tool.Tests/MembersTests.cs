@@ -1,3 +1,7 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
 
@@ -19,6 +23,35 @@ public sealed class MembersTests(ToolCluster cluster) : IClassFixture<ToolCluste
         Assert.Equal(3, lines.Length);
         Assert.StartsWith("NODE ", lines[0], StringComparison.Ordinal);
         Assert.Contains(lines, line => line.StartsWith(cluster.First.View.Local.Name, StringComparison.Ordinal) && line.Contains("Alive  web ", StringComparison.Ordinal) && line.EndsWith("zone=a", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Seed_that_falls_silent_during_the_join_is_named()
+    {
+        await using var nodes = new LocalCluster();
+        await nodes.FormAsync(1);
+        using var proxy = new TcpListener(IPAddress.Loopback, 0);
+        proxy.Start();
+        var run = new ToolRun(["members", "-s", $"{proxy.LocalEndpoint}", "-c", nodes.Name]);
+        using var tool = await proxy.AcceptTcpClientAsync(Token);
+        using var member = new TcpClient();
+        await member.ConnectAsync(IPEndPoint.Parse(LocalCluster.Address(nodes[0])), Token);
+
+        await PassFrameAsync(tool.GetStream(), member.GetStream());
+        await PassFrameAsync(member.GetStream(), tool.GetStream());
+        var result = await run.EndAsync();
+
+        Assert.Equal(ExitCode.Unavailable, result.ExitCode);
+        Assert.Contains($"A member at {proxy.LocalEndpoint} answered, and then fell silent", result.Error, StringComparison.Ordinal);
+
+        static async Task PassFrameAsync(Stream from, Stream to)
+        {
+            var length = new byte[sizeof(int)];
+            await from.ReadExactlyAsync(length, Token);
+            var packet = new byte[BinaryPrimitives.ReadInt32LittleEndian(length)];
+            await from.ReadExactlyAsync(packet, Token);
+            await to.WriteAsync(length.Concat(packet).ToArray(), Token);
+        }
     }
 
     [Fact]

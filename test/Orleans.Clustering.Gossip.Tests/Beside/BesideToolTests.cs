@@ -168,9 +168,9 @@ public sealed class BesideToolTests : IAsyncDisposable
 
     private async Task<string> RunAsync(IHost silo, string command, int exitCode = 0)
     {
+        // The tool keeps its default profile. Local would give a join only 2 s, and this process stalls for longer while other tests start silos.
         var start = new ProcessStartInfo("dotnet", [Tool, .. command.Split(' ')]) { WorkingDirectory = _disks.FullName };
         start.Environment["Gossip__EncryptionKeys__0"] = _key;
-        start.Environment["Gossip__Profile"] = nameof(GossipProfile.Local);
         start.Environment["Gossip__SilenceTimeout"] = $"{Awaiting.Silence}";
         start.Environment["Orleans__ClusterId"] = _cluster.Id;
         start.Environment["Orleans__ServiceId"] = _cluster.Id;
