@@ -7,6 +7,9 @@ internal static class FrameFormat
 {
     public const int LengthSize = sizeof(uint);
 
+    /// <summary>Above this size, buffers avoid copying a frame, even at the price of a further read or of unused memory.</summary>
+    public const int LargeSize = 48 * 1024;
+
     /// <summary>The largest frame that nodes of all versions accept, in bytes.</summary>
     public const int MaxSize = 4 << 20;
 

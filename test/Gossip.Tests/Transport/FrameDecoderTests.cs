@@ -72,6 +72,35 @@ public sealed class FrameDecoderTests
     }
 
     [Theory]
+    [InlineData(MaxFrameSize, 256 * 1024)]
+    [InlineData(50_000, 64 * 1024)]
+    public void Buffer_grows_at_once_only_to_a_size_that_the_peer_has_sent(uint announced, int capacity)
+    {
+        using var decoder = new FrameDecoder(MaxFrameSize);
+        using var stream = new MemoryStream(Frame(new byte[200_000]));
+        ReadPacket(decoder, stream);
+
+        Feed(decoder, LengthPrefix(announced));
+        Feed(decoder, new byte[decoder.GetMemory().Length]);
+        Assert.Equal(FrameDecoder.InitialSize, decoder.Capacity);
+        _ = decoder.GetMemory();
+
+        Assert.Equal(capacity, decoder.Capacity);
+    }
+
+    [Fact]
+    public void Read_of_a_large_frame_takes_little_of_the_next_one()
+    {
+        var packet = RandomPacket(new Random(7), 70_000);
+        using var decoder = new FrameDecoder(MaxFrameSize);
+        using var stream = new MemoryStream([.. Frame(packet), .. Frame(packet)]);
+
+        Assert.Equal(packet, ReadPacket(decoder, stream));
+        Assert.InRange(stream.Position, 70_000, 71_000);
+        Assert.Equal(packet, ReadPacket(decoder, stream));
+    }
+
+    [Theory]
     [InlineData(0u)]
     [InlineData(MaxFrameSize + 1u)]
     [InlineData(uint.MaxValue)]
@@ -97,6 +126,17 @@ public sealed class FrameDecoderTests
         var packet = new byte[size];
         random.NextBytes(packet);
         return packet;
+    }
+
+    private static byte[] ReadPacket(FrameDecoder decoder, Stream stream)
+    {
+        ReadOnlyMemory<byte> packet;
+        while (!decoder.TryRead(out packet))
+        {
+            decoder.Advance(stream.ReadAtLeast(decoder.GetMemory().Span, minimumBytes: 1));
+        }
+
+        return packet.ToArray();
     }
 
     private static void Feed(FrameDecoder decoder, ReadOnlySpan<byte> bytes)

@@ -1,0 +1,18 @@
+using Xunit;
+
+namespace Gossip.Tests.Codecs;
+
+public sealed class MessagePayloadTests
+{
+    [Fact]
+    public void Copy_shares_only_memory_that_the_payload_owns()
+    {
+        byte[] bytes = [1, 2, 3];
+        var owned = MessagePayload.Own(PayloadKind.Bytes, bytes);
+        var borrowed = new MessagePayload(PayloadKind.Bytes, bytes);
+
+        Assert.True(owned.Copy().Encoded.Span.Overlaps(bytes));
+        Assert.False(borrowed.Copy().Encoded.Span.Overlaps(bytes));
+        Assert.False(owned.WithContent(borrowed).Copy().Encoded.Span.Overlaps(bytes));
+    }
+}
