@@ -28,7 +28,7 @@ internal class StubContext : INodeContext, INodeHooks
 
     public Feed<ClusterView> Views { get; } = new(ClusterView.Empty);
 
-    public virtual bool SpreadsFacts => true;
+    public virtual bool SpreadsMetadata => true;
 
     public JoinResult? LastFailedJoin => null;
 

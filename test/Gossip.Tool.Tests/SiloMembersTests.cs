@@ -11,10 +11,10 @@ public sealed class SiloMembersTests
     [InlineData("Active", MemberState.Alive, true, true)]
     [InlineData("Active", MemberState.Suspect, false, true)]
     [InlineData("Dead", MemberState.Suspect, true, false)]
-    public void Absent_cordon_is_known_only_from_current_metadata(string status, MemberState state, bool lacksFacts, bool isUnknown)
+    public void Absent_cordon_is_known_only_from_current_metadata(string status, MemberState state, bool lacksMetadata, bool isUnknown)
     {
         var metadata = new MetadataMap(new Dictionary<string, MetadataValue> { ["orleans.silo"] = Address });
-        var member = new ClusterMember(new NodeId(1)) { State = state, Metadata = metadata, LacksFacts = lacksFacts };
+        var member = new ClusterMember(new NodeId(1)) { State = state, Metadata = metadata, LacksMetadata = lacksMetadata };
         var row = new SiloEntry("web", status, Address, null, null, null);
 
         var silo = Assert.Single(SiloMembers.WithCordons([row], [member]));

@@ -39,10 +39,10 @@ internal sealed record EngineOptions
 
     public int MaxMembers { get; init; } = 16 * 1024;
 
-    public FactLimits FactLimits { get; init; } = new();
+    public MetadataLimits MetadataLimits { get; init; } = new();
 
     /// <summary>A pool that lets all engines of a simulation share equal tags and metadata, to save memory. Null outside simulations.</summary>
-    public SharedFacts? FactPool { get; init; }
+    public SharedEntries? MetadataPool { get; init; }
 
     /// <summary>The clock that timestamps changes to tags and metadata. It also advances when timestamps from other nodes arrive.</summary>
     public HybridClock Clock { get; init; } = new();

@@ -16,8 +16,8 @@ internal sealed class GossipEngine
     private readonly Reconnector _reconnector;
     private readonly Reaper _reaper;
     private readonly AntiEntropy _antiEntropy;
-    private readonly FactsExchange _facts;
-    private readonly OwnFacts _ownFacts;
+    private readonly MetadataExchange _facts;
+    private readonly LocalMetadata _localMetadata;
     private readonly JoinProtocol _join;
     private readonly LeaveProtocol _leave;
     private readonly Introduction _introduction;
@@ -40,8 +40,8 @@ internal sealed class GossipEngine
         Verdicts = new Verdicts(_context);
         _detector = new FailureDetector(_context, _rules, schedule, _paths, Verdicts);
         _antiEntropy = new AntiEntropy(_context);
-        _facts = new FactsExchange(_context, _antiEntropy);
-        _ownFacts = new OwnFacts(_context);
+        _facts = new MetadataExchange(_context, _antiEntropy);
+        _localMetadata = new LocalMetadata(_context);
         var broadcastTiming = new BroadcastTiming(options.Timing, options.BroadcastWindow);
         _window = new BroadcastWindow(options.BroadcastWindow.Ticks, options.MaxBroadcastBytes, options.BroadcastCounters);
         _repair = new BroadcastRepair(_context, _window, broadcastTiming);
@@ -53,7 +53,7 @@ internal sealed class GossipEngine
         _leave = new LeaveProtocol(_context);
         _broadcasts = new Broadcasts(_context, _window, _repair, broadcastTiming);
         _contact = new ClientContact(_context, _antiEntropy);
-        _calls = new TableCalls(_context, _join, _detector, _ownFacts);
+        _calls = new TableCalls(_context, _join, _detector, _localMetadata);
         _packets = new PacketHandler(
             _context, _rules, _detector, _paths, _antiEntropy, _facts, _join, _leave, _introduction, _broadcasts, _repair, _contact, _calls);
         _rules.Revived = CatchUpWith;
@@ -317,17 +317,17 @@ internal sealed class GossipEngine
 
     /// <summary>Changes the node's own tags and metadata atomically. A change with a null value removes its tag or key.</summary>
     /// <exception cref="MetadataLimitException">The change would exceed a limit.</exception>
-    public void ChangeFacts(in Moment now, IReadOnlyList<FactChange> changes)
+    public void ChangeMetadata(in Moment now, IReadOnlyList<MetadataEdit> changes)
     {
         _context.Now = now;
-        _ownFacts.Change(changes);
+        _localMetadata.Change(changes);
     }
 
     /// <summary>Copies the tags, the metadata and the table from the engine of this node's previous generation.</summary>
-    public void InheritFacts(in Moment now, GossipEngine previous)
+    public void InheritMetadata(in Moment now, GossipEngine previous)
     {
         _context.Now = now;
-        _ownFacts.Change([.. previous._context.Self.Facts.ToChanges().Where(static fact => fact is not { Kind: FactKind.System, Key: TableRivalry.FactKey })]);
+        _localMetadata.Change([.. previous._context.Self.Metadata.ToChanges().Where(static fact => fact is not { Kind: MetadataKind.System, Key: TableRivalry.MetadataKey })]);
         _calls.SetTable(previous._context.Guard.Own);
     }
 

@@ -23,7 +23,7 @@ internal sealed class PacketComposer(EngineContext context)
     private const int FrameSize = 64 * 1024;
 
     /// <summary>The largest frame that an engine with these options sends, in bytes. Only a frame with a single large broadcast can exceed it.</summary>
-    public static int MaxFrameSize(EngineOptions options) => FrameSize + options.FactLimits.MaxBytes;
+    public static int MaxFrameSize(EngineOptions options) => FrameSize + options.MetadataLimits.MaxBytes;
 
     /// <summary>
     /// The largest frame that an engine with these options accepts, in bytes. If broadcast repair is on, the limit is high enough for the largest

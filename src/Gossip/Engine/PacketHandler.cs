@@ -12,7 +12,7 @@ internal sealed class PacketHandler(
     FailureDetector detector,
     DatagramPaths paths,
     AntiEntropy antiEntropy,
-    FactsExchange facts,
+    MetadataExchange facts,
     JoinProtocol join,
     LeaveProtocol leave,
     Introduction introduction,
@@ -186,7 +186,7 @@ internal sealed class PacketHandler(
                 OnStatement(statement, header.Sender, source);
                 break;
             case MessageKind.Facts:
-                facts.OnFacts(body, source, sender);
+                facts.OnDelta(body, source, sender);
                 break;
             case MessageKind.Broadcast:
                 broadcasts.OnBroadcast(body);

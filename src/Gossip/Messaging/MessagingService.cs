@@ -74,7 +74,7 @@ internal sealed class MessagingService : INodeService
         Handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)));
         new ClientForwarder(host, Sender).Serve(Handlers);
         silos.Changed += (_, _) => _lanes.OnViewChanged(silos.Audience.View);
-        _lanes.Context.AsksForBundles = !host.SpreadsFacts && types.Orleans is not null;
+        _lanes.Context.AsksForBundles = !host.SpreadsMetadata && types.Orleans is not null;
         _intake = new MessageIntake(host, types, Handlers, Queue, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
         _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters);
         _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), _legacyReceiver, _intake, Counters);

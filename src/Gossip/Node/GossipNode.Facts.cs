@@ -9,7 +9,7 @@ public sealed partial class GossipNode
         ArgumentNullException.ThrowIfNull(change);
         var update = new NodeUpdate();
         change(update);
-        return _context.GetRunningRuntime(nameof(UpdateAsync)).ChangeFactsAsync(update.Changes, cancellationToken);
+        return _context.GetRunningRuntime(nameof(UpdateAsync)).ChangeMetadataAsync(update.Changes, cancellationToken);
     }
 
     /// <inheritdoc/>

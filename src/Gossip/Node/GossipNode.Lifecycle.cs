@@ -314,7 +314,7 @@ public sealed partial class GossipNode
             }
         }
 
-        await runtime.StartAsync(NodeSetup.GetInitialFacts(_options, runtime.Identity.Name, directory), cancellationToken).ConfigureAwait(false);
+        await runtime.StartAsync(NodeSetup.GetInitialMetadata(_options, runtime.Identity.Name, directory), cancellationToken).ConfigureAwait(false);
         await (presence?.PublishAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         var bound = _options.WebOnly ? "the web only" : runtime.Transport.LocalEndpoint.ToString();
         GossipLog.Started(Logger, Instance, bound, plan.Advertised.ToString(), _options.ClusterName);

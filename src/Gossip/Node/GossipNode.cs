@@ -55,7 +55,7 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         _context = new NodeContext((loggerFactory ?? NullLoggerFactory.Instance).CreateLogger("Gossip"), time, meterFactory)
         {
             ThreadTime = options.Machine?.Time ?? TimeProvider.System,
-            SpreadsFacts = !options.Client,
+            SpreadsMetadata = !options.Client,
             MayRelay = options.Tls is null,
         };
         Gate = new NetworkGate(options.AllowedNetworks, Time, Logger);

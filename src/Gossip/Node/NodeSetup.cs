@@ -94,21 +94,21 @@ internal static class NodeSetup
     public static bool StopsInOrder(GossipOptions options) => options is { Client: false, Table: { Votes: true, DataDirectory: not null } }
         && AddressMayChange(options);
 
-    public static List<FactChange> GetInitialFacts(GossipOptions options, string? name, NodeDirectory? directory)
+    public static List<MetadataEdit> GetInitialMetadata(GossipOptions options, string? name, NodeDirectory? directory)
     {
-        List<FactChange> facts = name is null ? [] : [new FactChange(FactKind.System, ViewBuilder.NameKey, name)];
+        List<MetadataEdit> facts = name is null ? [] : [new MetadataEdit(MetadataKind.System, ViewBuilder.NameKey, name)];
         if (options.ApplicationVersion.Length > 0)
         {
-            facts.Add(new FactChange(FactKind.System, ViewBuilder.ApplicationVersionKey, options.ApplicationVersion));
+            facts.Add(new MetadataEdit(MetadataKind.System, ViewBuilder.ApplicationVersionKey, options.ApplicationVersion));
         }
 
         if (directory?.FormerClusterName is { } former)
         {
-            facts.Add(new FactChange(FactKind.Metadata, NodeDirectory.FormerClusterKey, former));
+            facts.Add(new MetadataEdit(MetadataKind.User, NodeDirectory.FormerClusterKey, former));
         }
 
-        facts.AddRange(options.Tags.Select(tag => new FactChange(FactKind.Tag, tag, true)));
-        facts.AddRange(options.Metadata.Select(pair => new FactChange(FactKind.Metadata, pair.Key, pair.Value)));
+        facts.AddRange(options.Tags.Select(tag => new MetadataEdit(MetadataKind.Tag, tag, true)));
+        facts.AddRange(options.Metadata.Select(pair => new MetadataEdit(MetadataKind.User, pair.Key, pair.Value)));
         return facts;
     }
 
@@ -159,7 +159,7 @@ internal static class NodeSetup
         AcceptsApplicationVersion = options.AcceptApplicationVersion is { } accepts ? version => Accepts(accepts, version, logger) : null,
         MaxDatagramSize = options.MaxDatagramSize - (isSealed ? SealFormat.Overhead : 0),
         MaxMembers = options.MaxMembers,
-        FactLimits = new FactLimits { MaxBytes = options.MaxMetadataBytes },
+        MetadataLimits = new MetadataLimits { MaxBytes = options.MaxMetadataBytes },
         BroadcastWindow = options.Messaging.BroadcastWindow,
         MaxBroadcastBytes = options.Messaging.BroadcastBytes,
     };

@@ -21,7 +21,7 @@ internal sealed class Explanations(NodeContext node, MessagingService messages)
     public async Task<Explanation?> ExplainAsync(NodeId id, CancellationToken cancellationToken)
     {
         var local = await ExplainLocallyAsync(id, cancellationToken).ConfigureAwait(false);
-        return local is null || node.SpreadsFacts ? local : await AskAsync(local, cancellationToken).ConfigureAwait(false);
+        return local is null || node.SpreadsMetadata ? local : await AskAsync(local, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<bool> HasSignOfLifeAsync(NodeInstance instance, CancellationToken cancellationToken)

@@ -10,40 +10,40 @@ public class NodeUpdate
     private const int ChangeField = 1;
     private const ulong PlaceholderStamp = 1; // a placeholder: the node that applies the change assigns the real timestamp
 
-    private readonly List<FactChange> _changes = [];
+    private readonly List<MetadataEdit> _changes = [];
 
-    internal IReadOnlyList<FactChange> Changes => _changes;
+    internal IReadOnlyList<MetadataEdit> Changes => _changes;
 
     /// <summary>Adds a tag. Does nothing if the node already has the tag.</summary>
     /// <param name="tag">The tag: 1 to 256 bytes, case-sensitive.</param>
     /// <returns>This object.</returns>
     /// <exception cref="ArgumentException"><paramref name="tag"/> is null or empty.</exception>
-    public virtual NodeUpdate AddTag(string tag) => Add(FactKind.Tag, tag, true);
+    public virtual NodeUpdate AddTag(string tag) => Add(MetadataKind.Tag, tag, true);
 
     /// <summary>Removes a tag. Does nothing if the node does not have the tag.</summary>
     /// <param name="tag">The tag.</param>
     /// <returns>This object.</returns>
     /// <exception cref="ArgumentException"><paramref name="tag"/> is null or empty.</exception>
-    public virtual NodeUpdate RemoveTag(string tag) => Add(FactKind.Tag, tag, null);
+    public virtual NodeUpdate RemoveTag(string tag) => Add(MetadataKind.Tag, tag, null);
 
     /// <summary>Sets a metadata value. If the key already has this value, nothing changes and nothing is sent.</summary>
     /// <param name="key">The key: 1 to 256 bytes, case-sensitive.</param>
     /// <param name="value">The value.</param>
     /// <returns>This object.</returns>
     /// <exception cref="ArgumentException"><paramref name="key"/> is null or empty.</exception>
-    public virtual NodeUpdate Set(string key, MetadataValue value) => Add(FactKind.Metadata, key, value);
+    public virtual NodeUpdate Set(string key, MetadataValue value) => Add(MetadataKind.User, key, value);
 
     /// <summary>Deletes a metadata value. Does nothing if the key does not exist.</summary>
     /// <param name="key">The key.</param>
     /// <returns>This object.</returns>
     /// <exception cref="ArgumentException"><paramref name="key"/> is null or empty.</exception>
-    public virtual NodeUpdate Delete(string key) => Add(FactKind.Metadata, key, null);
+    public virtual NodeUpdate Delete(string key) => Add(MetadataKind.User, key, null);
 
     internal byte[] Encode() => WireEncoding.Encode(this, static (ref WireWriter writer, NodeUpdate update) =>
     {
         foreach (var (kind, key, value) in update._changes)
         {
-            writer.Bytes(ChangeField, Fact.Create(kind, key, value, PlaceholderStamp).Encoded);
+            writer.Bytes(ChangeField, MetadataEntry.Create(kind, key, value, PlaceholderStamp).Encoded);
         }
     });
 
@@ -54,7 +54,7 @@ public class NodeUpdate
     /// </param>
     internal static NodeUpdate? Read(ReadOnlySpan<byte> source, int maxBytes)
     {
-        if (source.Length > maxBytes * (long)FactLimits.ReplicaHeadroom)
+        if (source.Length > maxBytes * (long)MetadataLimits.ReplicaHeadroom)
         {
             return null;
         }
@@ -70,22 +70,22 @@ public class NodeUpdate
 
             ReadOnlySpan<byte> change = default;
             reader.Read(ref change);
-            if (!FactEntry.TryRead(change, out var entry) || entry.Kind is not (FactKind.Tag or FactKind.Metadata))
+            if (!EncodedMetadataEntry.TryRead(change, out var entry) || entry.Kind is not (MetadataKind.Tag or MetadataKind.User))
             {
                 return null;
             }
 
-            var fact = Fact.Create(entry);
-            update._changes.Add(new FactChange(fact.Kind, fact.Key, fact.Value));
+            var fact = MetadataEntry.Create(entry);
+            update._changes.Add(new MetadataEdit(fact.Kind, fact.Key, fact.Value));
         }
 
         return reader.Malformed ? null : update;
     }
 
-    private NodeUpdate Add(FactKind kind, string key, MetadataValue? value)
+    private NodeUpdate Add(MetadataKind kind, string key, MetadataValue? value)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
-        _changes.Add(new FactChange(kind, key, value));
+        _changes.Add(new MetadataEdit(kind, key, value));
         return this;
     }
 }

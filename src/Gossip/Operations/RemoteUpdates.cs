@@ -16,7 +16,7 @@ internal sealed class RemoteUpdates(NodeContext node, MessagingService messages)
         var runtime = node.GetRunningRuntime(nameof(UpdateAsync));
         if (member == runtime.Identity.Instance.Id)
         {
-            await runtime.ChangeFactsAsync(update.Changes, cancellationToken).ConfigureAwait(false);
+            await runtime.ChangeMetadataAsync(update.Changes, cancellationToken).ConfigureAwait(false);
             return;
         }
 
@@ -51,7 +51,7 @@ internal sealed class RemoteUpdates(NodeContext node, MessagingService messages)
 
         try
         {
-            await node.GetRunningRuntime(nameof(UpdateAsync)).ChangeFactsAsync(update.Changes, cancellationToken).ConfigureAwait(false);
+            await node.GetRunningRuntime(nameof(UpdateAsync)).ChangeMetadataAsync(update.Changes, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is MetadataLimitException or ArgumentException)
         {

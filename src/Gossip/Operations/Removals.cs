@@ -17,7 +17,7 @@ internal sealed class Removals(NodeContext node, MessagingService messages, bool
         var isForgotten = await ForgetLocallyAsync(id, cancellationToken).ConfigureAwait(false);
         try
         {
-            if (isForgotten && !node.SpreadsFacts)
+            if (isForgotten && !node.SpreadsMetadata)
             {
                 await AskMembersAsync(id, cancellationToken).ConfigureAwait(false);
             }
@@ -33,7 +33,7 @@ internal sealed class Removals(NodeContext node, MessagingService messages, bool
     public async Task<bool> RequestForgetAsync(NodeId id, CancellationToken cancellationToken)
     {
         node.GetRunningRuntime(nameof(RequestForgetAsync));
-        if (node.SpreadsFacts)
+        if (node.SpreadsMetadata)
         {
             return await ForgetLocallyAsync(id, cancellationToken).ConfigureAwait(false);
         }

@@ -4,7 +4,7 @@ namespace Gossip.Primitives;
 internal static class NameList
 {
     /// <summary>The system fact with the names of voters that a member knows only from its data directory.</summary>
-    public const string FactKey = "absent-voters";
+    public const string MetadataKey = "absent-voters";
 
     private const int MaxNameLength = 128;
 

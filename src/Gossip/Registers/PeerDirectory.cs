@@ -11,7 +11,7 @@ internal sealed class PeerDirectory(RegisterFacts keys)
     private readonly Dictionary<NodeId, (ClusterMember Member, AgreementPeer Peer)> _known = [];
 
     public static AgreementNotice? ReadNotice(ClusterMember member, string key) =>
-        member.SystemFacts.TryGet(key, out byte[]? bytes) && bytes is not null
+        member.SystemMetadata.TryGet(key, out byte[]? bytes) && bytes is not null
             ? AgreementNotice.Read(bytes)
             : null;
 
@@ -48,11 +48,11 @@ internal sealed class PeerDirectory(RegisterFacts keys)
 
     private AgreementPeer CreatePeer(ClusterMember member, ClusterMember? previousMember, AgreementPeer? previousPeer)
     {
-        var (notice, tableNotice) = previousMember is not null && ReferenceEquals(previousMember.SystemFacts, member.SystemFacts)
+        var (notice, tableNotice) = previousMember is not null && ReferenceEquals(previousMember.SystemMetadata, member.SystemMetadata)
             ? (previousPeer!.Notice, previousPeer.TableNotice)
             : Decode(member);
         var presence = member.IsPresent ? PeerPresence.Present : member.State == MemberState.Left ? PeerPresence.Left : PeerPresence.Dead;
-        var height = member.SystemFacts.TryGet(keys.Height, out ulong version) && version <= long.MaxValue
+        var height = member.SystemMetadata.TryGet(keys.Height, out ulong version) && version <= long.MaxValue
             ? (long)version
             : 0;
         var isRefusing = presence == PeerPresence.Dead && member.Verdict is MemberVerdict.Refusing or MemberVerdict.Ended;

@@ -11,7 +11,7 @@ internal static class Rivalries
 
     /// <summary>Finds a member that has met another table's nodes, and keeps them out of the view.</summary>
     public static TableRivalry? FindOutside(ClusterView view) => view.Present
-        .Select(static member => member.SystemFacts.TryGet(TableRivalry.FactKey, out byte[]? bytes)
+        .Select(static member => member.SystemMetadata.TryGet(TableRivalry.MetadataKey, out byte[]? bytes)
             && TableRivalry.TryRead(bytes, out var rivalry) ? rivalry : null)
         .FirstOrDefault(static rivalry => rivalry is not null);
 

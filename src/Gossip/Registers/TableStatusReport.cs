@@ -105,7 +105,7 @@ internal static class TableStatusReport
         var known = engine.Known is { State: var state, Lineage.IsNone: false } ? (int)state.Height : (int?)null;
         foreach (var member in view.Members)
         {
-            if (member.SystemFacts.TryGet(keys.Height, out ulong reported) && reported <= int.MaxValue
+            if (member.SystemMetadata.TryGet(keys.Height, out ulong reported) && reported <= int.MaxValue
                 && !(known >= (int)reported))
             {
                 known = (int)reported;

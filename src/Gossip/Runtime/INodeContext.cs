@@ -26,7 +26,7 @@ internal interface INodeContext
     Feed<ClusterView> Views { get; }
 
     /// <summary>Whether members receive what this node announces by gossip. False for a client.</summary>
-    bool SpreadsFacts { get; }
+    bool SpreadsMetadata { get; }
 
     /// <inheritdoc cref="SeedRetry.LastFailure"/>
     JoinResult? LastFailedJoin { get; }
@@ -70,7 +70,7 @@ internal interface INodeContext
     void Defer(IThreadPoolWorkItem work);
 
     /// <summary>
-    /// Gossips one of the library's own values, which members read from <see cref="ClusterMember.SystemFacts"/>. It replaces the previous value for the key.
+    /// Gossips one of the library's own values, which members read from <see cref="ClusterMember.SystemMetadata"/>. It replaces the previous value for the key.
     /// Null removes the key.
     /// </summary>
     Task AnnounceAsync(string key, MetadataValue? value, CancellationToken cancellationToken);

@@ -42,7 +42,7 @@ internal sealed class NodeContext : INodeContext
 
     public Feed<ClusterView> Views { get; } = new(ClusterView.Empty);
 
-    public required bool SpreadsFacts { get; init; }
+    public required bool SpreadsMetadata { get; init; }
 
     public JoinResult? LastFailedJoin => _runtime?.Seeds.LastFailure;
 
@@ -124,11 +124,11 @@ internal sealed class NodeContext : INodeContext
     public void Defer(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
     public Task AnnounceAsync(string key, MetadataValue? value, CancellationToken cancellationToken) =>
-        Runtime.ChangeFactsAsync([new FactChange(FactKind.System, key, value)], cancellationToken);
+        Runtime.ChangeMetadataAsync([new MetadataEdit(MetadataKind.System, key, value)], cancellationToken);
 
     public async ValueTask<bool> TryBroadcastAsync(ReadOnlyMemory<byte> envelope, CancellationToken cancellationToken)
     {
-        while (SpreadsFacts) // a client does not gossip, and sends to each member instead
+        while (SpreadsMetadata) // a client does not gossip, and sends to each member instead
         {
             var outcome = await Runtime.Pump.CallAsync((engine, now) => engine.TryBroadcast(now, envelope.Span), cancellationToken).ConfigureAwait(false);
             if (outcome == BroadcastOutcome.Accepted)

@@ -119,7 +119,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     }
 
     /// <summary>Starts the engine with the node's first tags and metadata, and begins to read the network.</summary>
-    public async Task StartAsync(IReadOnlyList<FactChange> facts, CancellationToken cancellationToken)
+    public async Task StartAsync(IReadOnlyList<MetadataEdit> facts, CancellationToken cancellationToken)
     {
         await Seeds.PollProvidersAsync(cancellationToken).ConfigureAwait(false);
         Pump.Start();
@@ -128,7 +128,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
             (engine, now) =>
             {
                 engine.Start(now, joining: Seeds.Count > 0);
-                engine.ChangeFacts(now, facts);
+                engine.ChangeMetadata(now, facts);
             },
             cancellationToken).ConfigureAwait(false);
     }
@@ -199,8 +199,8 @@ internal sealed class NodeRuntime : IAsyncDisposable
         CancellationToken.None);
 
     /// <summary>Changes the node's own tags, metadata and system facts atomically.</summary>
-    public Task ChangeFactsAsync(IReadOnlyList<FactChange> changes, CancellationToken cancellationToken) =>
-        Pump.CallAsync((engine, now) => engine.ChangeFacts(now, changes), cancellationToken);
+    public Task ChangeMetadataAsync(IReadOnlyList<MetadataEdit> changes, CancellationToken cancellationToken) =>
+        Pump.CallAsync((engine, now) => engine.ChangeMetadata(now, changes), cancellationToken);
 
     public Task AnnounceLeavingAsync() => Pump.CallAsync(static (engine, now) => engine.AnnounceLeaving(now), CancellationToken.None);
 
@@ -377,7 +377,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
         previous.Abandon(now);
         var next = new GossipEngine(_setup.Engine with { Self = Identity.Instance, RandomSeed = _setup.Random.NextUInt64() }, outbox);
         next.Start(now, joining);
-        next.InheritFacts(now, previous);
+        next.InheritMetadata(now, previous);
         if (!joining)
         {
             next.JoinThroughMembersOf(now, previous);

@@ -47,7 +47,7 @@ internal sealed class SiloMemory
 
     /// <summary>Whether a client has found a forgotten silo again, but not yet its tags. Until then, the remembered ones count.</summary>
     private static bool IsReturning(ClusterMember member, ClusterMember remembered) =>
-        member is { IsPresent: true, AwaitsFacts: true } && member.Instance == remembered.Instance;
+        member is { IsPresent: true, AwaitsMetadata: true } && member.Instance == remembered.Instance;
 
     private List<ClusterMember> RecordAndFindForgotten(ClusterView view, IReadOnlyDictionary<string, MessageHostState> membership)
     {

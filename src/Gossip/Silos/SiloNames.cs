@@ -14,7 +14,7 @@ internal static class SiloNames
 
     /// <summary>Gets a member's silo name as safe text, or null if it has announced none.</summary>
     public static string? Read(ClusterMember member) =>
-        member.SystemFacts.TryGet(Key, out string? name) ? UntrustedText.Clean(name, MaxBytes) : null;
+        member.SystemMetadata.TryGet(Key, out string? name) ? UntrustedText.Clean(name, MaxBytes) : null;
 
     /// <summary>Leaves out a name that is too long, because a part of it could be the name of another silo.</summary>
     public static Task AnnounceAsync(INodeContext node, string? name, CancellationToken cancellationToken)

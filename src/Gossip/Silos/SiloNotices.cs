@@ -35,7 +35,7 @@ internal sealed class SiloNotices(INodeContext node, SiloRoster roster, ISubscri
     }
 
     private static bool HasTagsOf(ClusterView view, NodeInstance silo) =>
-        view.Find(silo.Id) is { IsPresent: true, AwaitsFacts: false } member && member.Instance == silo;
+        view.Find(silo.Id) is { IsPresent: true, AwaitsMetadata: false } member && member.Instance == silo;
 
     /// <summary>Each member tells all its clients. A client's contact alone is not enough: it may be stopping, and a new client has none yet.</summary>
     /// <remarks>A client that has vanished would hold up each notice until its timeout.</remarks>

@@ -24,7 +24,7 @@ internal sealed class SiloSignals(INodeContext node, SiloNotices notices)
             return SiloState.Stopping;
         }
 
-        if (notice is not null || member.SystemFacts.ContainsKey(ServesKey))
+        if (notice is not null || member.SystemMetadata.ContainsKey(ServesKey))
         {
             return SiloState.Serving;
         }

@@ -11,7 +11,7 @@ namespace Gossip.Tables;
 internal static class HeartbeatName
 {
     private const string HashPrefix = "sha256:";
-    private static readonly int MaxBytes = FactLimits.Default.MaxKeyBytes - Encoding.UTF8.GetByteCount(TableFacts.HeartbeatPrefix);
+    private static readonly int MaxBytes = MetadataLimits.Default.MaxKeyBytes - Encoding.UTF8.GetByteCount(TableFacts.HeartbeatPrefix);
 
     /// <summary>Gets the name of a row. No two keys have the same name, because a key that looks like a hash is hashed, too.</summary>
     public static string FromKey(string key) =>

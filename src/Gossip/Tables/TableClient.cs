@@ -132,7 +132,7 @@ internal sealed class TableClient : ITableClient
     {
         TableChecks.ValidateKey(key);
         ThrowIfStopped();
-        if (!_node.SpreadsFacts)
+        if (!_node.SpreadsMetadata)
         {
             throw new NotSupportedException(
                 "This node is a client, and clients publish nothing by gossip, so no member would receive the heartbeat. Call HeartbeatAsync on a member.");

@@ -44,9 +44,9 @@ internal sealed class TableGossip
                 i++;
             }
 
-            if (i == previousMembers.Length || previousMembers[i].Id != member.Id || !ReferenceEquals(previousMembers[i].SystemFacts, member.SystemFacts))
+            if (i == previousMembers.Length || previousMembers[i].Id != member.Id || !ReferenceEquals(previousMembers[i].SystemMetadata, member.SystemMetadata))
             {
-                ReadFacts(member.SystemFacts);
+                ReadFacts(member.SystemMetadata);
             }
         }
 
@@ -90,7 +90,7 @@ internal sealed class TableGossip
 
         foreach (var member in _lastView?.Members ?? [])
         {
-            ReadFacts(member.SystemFacts);
+            ReadFacts(member.SystemMetadata);
         }
 
         _pruneThreshold = MaxOrphans + _times.Count; // at least MaxOrphans more heartbeats fit before the next pruning, however many members publish

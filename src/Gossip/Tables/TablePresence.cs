@@ -102,7 +102,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
 
     /// <summary>Finds a node of another table that only other members have met. Otherwise the two sides would lose each other when one node stops.</summary>
     private static NodeEndpoint[] FindRival(ClusterView view) =>
-        !view.Local.SystemFacts.ContainsKey(TableRivalry.FactKey) && Rivalries.FindOutside(view) is { } rivalry ? [rivalry.Other.Address] : [];
+        !view.Local.SystemMetadata.ContainsKey(TableRivalry.MetadataKey) && Rivalries.FindOutside(view) is { } rivalry ? [rivalry.Other.Address] : [];
 
     /// <summary>The call fails only if the node has stopped.</summary>
     private async Task PublishQuietlyAsync() => await PublishAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

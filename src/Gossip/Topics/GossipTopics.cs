@@ -295,7 +295,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     }
 
     private Task<ImmutableArray<NodeInstance>> AnnounceAsync(ulong version, TimeSpan timeout, CancellationToken cancellationToken) =>
-        _host.SpreadsFacts
+        _host.SpreadsMetadata
             ? _announcer.AnnounceAsync(version, timeout, cancellationToken)
             : _clientSubscriptions.AnnounceAsync(version, timeout, cancellationToken);
 
@@ -304,7 +304,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     /// subscribes on its behalf makes the announcement.
     /// </summary>
     private Task GossipVersionAsync(CancellationToken cancellationToken) =>
-        _host.SpreadsFacts ? _announcer.GossipVersionAsync(cancellationToken) : Task.CompletedTask;
+        _host.SpreadsMetadata ? _announcer.GossipVersionAsync(cancellationToken) : Task.CompletedTask;
 
     private async ValueTask WithdrawAsync(TopicSubscription subscription, TimeSpan timeout)
     {

@@ -81,7 +81,7 @@ internal sealed class TopicDelivery
     private void OnMessage(in RoutedMessage message, in MessagePayload payload, MessageBatch? batch)
     {
         var refusal = Read(payload, out var publication);
-        if (refusal is null && !_host.SpreadsFacts)
+        if (refusal is null && !_host.SpreadsMetadata)
         {
             batch?.HandOver();
             Forwarded.OnPublication(message, publication);

@@ -78,9 +78,9 @@ internal sealed class Convergence(SimWorld world)
             return $"holds node {subject.Index} {member.State} at incarnation {member.Incarnation}; it runs at {subject.Self.Incarnation}";
         }
 
-        if (member.Facts.Version != subject.Self.Facts.Version)
+        if (member.Metadata.Version != subject.Self.Metadata.Version)
         {
-            return $"has the facts of node {subject.Index} at {member.Facts.Version:x}; they are at {subject.Self.Facts.Version:x}";
+            return $"has the facts of node {subject.Index} at {member.Metadata.Version:x}; they are at {subject.Self.Metadata.Version:x}";
         }
 
         return contents ? ContentDifference(subject, member) : null;
@@ -88,21 +88,21 @@ internal sealed class Convergence(SimWorld world)
 
     private static string? ContentDifference(SimNode subject, Member member)
     {
-        var own = subject.Self.Facts;
-        if (SayTheSame(member.Facts.CreateSavepoint().Facts, own.CreateSavepoint().Facts))
+        var own = subject.Self.Metadata;
+        if (SayTheSame(member.Metadata.CreateSavepoint().Entries, own.CreateSavepoint().Entries))
         {
             return null; // equal sources give equal tags and metadata, and comparing the sources is much faster
         }
 
-        if (!member.Facts.Tags.SequenceEqual(own.Tags))
+        if (!member.Metadata.Tags.SequenceEqual(own.Tags))
         {
-            return $"has the tags [{string.Join(' ', member.Facts.Tags)}] of node {subject.Index}; they are [{string.Join(' ', own.Tags)}]";
+            return $"has the tags [{string.Join(' ', member.Metadata.Tags)}] of node {subject.Index}; they are [{string.Join(' ', own.Tags)}]";
         }
 
         return $"has other metadata of node {subject.Index} than it says";
     }
 
-    private static bool SayTheSame(Fact[] facts, Fact[] others)
+    private static bool SayTheSame(MetadataEntry[] facts, MetadataEntry[] others)
     {
         if (facts.Length != others.Length)
         {

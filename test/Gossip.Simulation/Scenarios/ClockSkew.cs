@@ -33,7 +33,7 @@ internal sealed class ClockSkew : Scenario
         }
 
         ClusterScript.WarmUp(world);
-        ClusterScript.ChangeFacts(world, TimeSpan.FromSeconds(1) / 2, Phase);
+        ClusterScript.ChangeMetadata(world, TimeSpan.FromSeconds(1) / 2, Phase);
         for (var steps = world.Nodes.Count; steps > 0; steps--)
         {
             world.After(ClusterDraw.Between(world.Random, TimeSpan.Zero, Phase), () => SetClock(world, world.Nodes[world.Random.Next(world.Nodes.Count)]));

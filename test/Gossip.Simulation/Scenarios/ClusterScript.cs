@@ -40,7 +40,7 @@ internal static class ClusterScript
     }
 
     /// <summary>Changes tags and metadata of random nodes for a time, at a given mean interval.</summary>
-    public static void ChangeFacts(SimWorld world, TimeSpan mean, TimeSpan duration)
+    public static void ChangeMetadata(SimWorld world, TimeSpan mean, TimeSpan duration)
     {
         var end = world.Now + duration.Ticks;
         Next();
@@ -51,7 +51,7 @@ internal static class ClusterScript
             {
                 if (world.Now <= end)
                 {
-                    OwnFacts.Change(world, world.Nodes[world.Random.Next(world.Nodes.Count)]);
+                    LocalMetadata.Change(world, world.Nodes[world.Random.Next(world.Nodes.Count)]);
                     Next();
                 }
             });

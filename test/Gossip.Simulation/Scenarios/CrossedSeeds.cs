@@ -32,7 +32,7 @@ internal sealed class CrossedSeeds : Scenario
 
         ClusterScript.StartAll(world);
         var duration = SeedJoining.AbsentInterval * Retries;
-        ClusterScript.ChangeFacts(world, TimeSpan.FromSeconds(1), duration);
+        ClusterScript.ChangeMetadata(world, TimeSpan.FromSeconds(1), duration);
         world.RunFor(duration);
         return new ConvergenceBounds(world).Rumours(1);
     }

@@ -29,7 +29,7 @@ internal sealed class Flapping : Scenario
         ClusterScript.WarmUp(world);
         var calm = world.Network.Conditions;
         world.Network.Conditions = calm with { Loss = ClusterDraw.Between(world.Random, 0, MaxLoss) };
-        ClusterScript.ChangeFacts(world, TimeSpan.FromSeconds(1), Duration);
+        ClusterScript.ChangeMetadata(world, TimeSpan.FromSeconds(1), Duration);
         var end = world.Now + Duration.Ticks;
         foreach (var node in ClusterDraw.Pick(world, 1 + world.Random.Next(Math.Max(1, world.Nodes.Count / MaxShare))))
         {

@@ -34,7 +34,7 @@ internal sealed class LossScenario : Scenario
             Duplication = ClusterDraw.Between(world.Random, MinDuplication, MaxDuplication),
             Jitter = ClusterDraw.Between(world.Random, TimeSpan.FromMilliseconds(1), world.Setup.Timing.ProbeTimeout / 4),
         };
-        ClusterScript.ChangeFacts(world, TimeSpan.FromSeconds(1), Duration);
+        ClusterScript.ChangeMetadata(world, TimeSpan.FromSeconds(1), Duration);
         world.RunFor(Duration);
         world.Network.Conditions = calm;
         return new ConvergenceBounds(world).Settling;

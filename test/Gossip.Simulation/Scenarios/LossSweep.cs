@@ -39,7 +39,7 @@ internal sealed class LossSweep : Scenario
         ClusterScript.WarmUp(world);
         var calm = world.Network.Conditions;
         world.Network.Conditions = calm with { Loss = _loss };
-        ClusterScript.ChangeFacts(world, TimeSpan.FromSeconds(1), Duration);
+        ClusterScript.ChangeMetadata(world, TimeSpan.FromSeconds(1), Duration);
         world.RunFor(Duration);
         world.Network.Conditions = calm;
         if (_loss == 0 && world.Counts[Fault.Suspicion] > 0)

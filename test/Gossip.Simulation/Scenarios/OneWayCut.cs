@@ -44,7 +44,7 @@ internal sealed class OneWayCut : Scenario
             }
         }
 
-        ClusterScript.ChangeFacts(world, TimeSpan.FromSeconds(2), Duration);
+        ClusterScript.ChangeMetadata(world, TimeSpan.FromSeconds(2), Duration);
         world.RunFor(Duration);
         world.Network.Heal();
         world.Trace.Note("all links work again");

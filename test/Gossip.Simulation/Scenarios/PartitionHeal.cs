@@ -34,7 +34,7 @@ internal sealed class PartitionHeal : Scenario
         world.Trace.Note("the network falls into two halves");
         AwaitSchism(world);
         var afterwards = ClusterDraw.Between(world.Random, TimeSpan.FromSeconds(5), MaxAfterwards);
-        ClusterScript.ChangeFacts(world, TimeSpan.FromSeconds(1), afterwards);
+        ClusterScript.ChangeMetadata(world, TimeSpan.FromSeconds(1), afterwards);
         world.RunFor(afterwards);
         world.Network.Heal();
         world.Trace.Note("the network heals");

@@ -26,7 +26,7 @@ internal sealed class PauseScenario : Scenario
     public override TimeSpan Play(SimWorld world)
     {
         ClusterScript.WarmUp(world);
-        ClusterScript.ChangeFacts(world, TimeSpan.FromSeconds(2), Phase);
+        ClusterScript.ChangeMetadata(world, TimeSpan.FromSeconds(2), Phase);
         var last = Phase; // tags and metadata change until then
         var paused = ClusterDraw.Pick(world, 1 + world.Random.Next(Math.Max(1, world.Nodes.Count / MaxShare)));
         foreach (var node in paused)

@@ -26,7 +26,7 @@ internal sealed class RestartScenario : Scenario
     public override TimeSpan Play(SimWorld world)
     {
         ClusterScript.WarmUp(world);
-        ClusterScript.ChangeFacts(world, TimeSpan.FromSeconds(1), Phase);
+        ClusterScript.ChangeMetadata(world, TimeSpan.FromSeconds(1), Phase);
         var victims = ClusterDraw.Pick(world, 1 + world.Random.Next(Math.Max(1, world.Nodes.Count / MaxShare)));
         var last = Phase; // tags and metadata change until then
         foreach (var victim in victims)

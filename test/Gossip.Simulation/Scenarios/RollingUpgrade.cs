@@ -57,7 +57,7 @@ internal sealed class RollingUpgrade : Scenario
         var order = ClusterDraw.Pick(world, world.Nodes.Count).Where(node => node != early).ToArray();
         for (var i = 0; i < order.Length; i++)
         {
-            ClusterScript.ChangeFacts(world, TimeSpan.FromSeconds(1), MaxPause);
+            ClusterScript.ChangeMetadata(world, TimeSpan.FromSeconds(1), MaxPause);
             DemandVersion(members, Old.Max);
             if (i == order.Length / 2 && world.Random.Next(2) == 0)
             {

@@ -48,7 +48,7 @@ internal sealed class SickSender : Scenario
         _sick = ClusterDraw.Pick(world, 1)[0];
         _sick.IsSick = true;
         var duration = ClusterDraw.Between(world.Random, MinTrouble, MaxTrouble);
-        ClusterScript.ChangeFacts(world, TimeSpan.FromSeconds(1), duration);
+        ClusterScript.ChangeMetadata(world, TimeSpan.FromSeconds(1), duration);
         switch (world.Random.Next(Ways))
         {
             case 0:

@@ -40,7 +40,7 @@ internal sealed class TableFull : Scenario
         ClusterScript.Start(world, world.Nodes.Take(limit));
         ViewAgreement.Await(world, bounds.Join(limit) + bounds.Repair);
         ClusterScript.Start(world, world.Nodes.Skip(limit));
-        ClusterScript.ChangeFacts(world, TimeSpan.FromSeconds(1), Siege);
+        ClusterScript.ChangeMetadata(world, TimeSpan.FromSeconds(1), Siege);
         world.RunFor(Siege);
         DemandOutside(world, _outsiders);
         ViewAgreement.Await(world, bounds.Rumours(limit) + bounds.Repair);

@@ -27,7 +27,7 @@ internal static class PacketText
                     text.Append(CultureInfo.InvariantCulture, $" {Name(world, statement.Subject)} {statement.State} inc {statement.Incarnation} facts {statement.FactsVersion:x}");
                     text.Append(statement.Accuser.IsNone ? "" : $" by {world.Find(statement.Accuser)?.Index}").Append(statement.History ? " history" : "");
                     break;
-                case MessageKind.Facts when FactsDelta.TryRead(reader.Bytes, out var delta):
+                case MessageKind.Facts when MetadataDelta.TryRead(reader.Bytes, out var delta):
                     text.Append(CultureInfo.InvariantCulture, $" {Name(world, delta.Owner)} {delta.After:x}..{delta.Upto:x} floor {delta.Floor:x} count {delta.Count}");
                     break;
                 case MessageKind.Ping or MessageKind.Ack or MessageKind.PingRequest or MessageKind.Nack when ProbeMessage.TryRead(reader.Bytes, out var probe):
@@ -51,7 +51,7 @@ internal static class PacketText
         {
             if (reader.Field == EntryField && reader.Type == WireType.Bytes && SyncEntry.TryRead(reader.Bytes, out var entry))
             {
-                text.Append(CultureInfo.InvariantCulture, $" [{Name(world, entry.Subject)} {entry.State} inc {entry.Incarnation} facts {entry.Facts.Version:x}]");
+                text.Append(CultureInfo.InvariantCulture, $" [{Name(world, entry.Subject)} {entry.State} inc {entry.Incarnation} facts {entry.Metadata.Version:x}]");
             }
         }
     }

@@ -131,7 +131,7 @@ internal sealed class SimNode(int index, NodeId id, Outbox outbox)
                 MaxMembers = world.Setup.MaxMembers,
                 BroadcastWindow = world.Setup.BroadcastWindow,
                 BroadcastCounters = Broadcasts,
-                FactPool = world.Facts.Get,
+                MetadataPool = world.MetadataPool.Get,
             },
             Outbox);
         Self = Engine.Table.Local;

@@ -57,7 +57,7 @@ internal sealed class SimWorld
     public BufferPool Buffers { get; } = new();
 
     /// <summary>The tags and metadata that nodes received.</summary>
-    public FactPool Facts { get; } = new();
+    public MetadataPool MetadataPool { get; } = new();
 
     public FaultCounts Counts { get; } = new();
 
@@ -164,7 +164,7 @@ internal sealed class SimWorld
         var joins = node.Seeds.Exists(seed => seed != node.Endpoint);
         node.Engine!.Start(node.At(this), joins);
         AfterCall(node);
-        OwnFacts.SetInitial(this, node);
+        LocalMetadata.SetInitial(this, node);
         if (joins)
         {
             Seeding.Begin(node);

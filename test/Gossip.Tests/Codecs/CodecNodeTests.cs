@@ -128,7 +128,7 @@ public sealed class CodecNodeTests
         }
     };
 
-    private static bool Tells(GossipNode node, GossipNode other) => LocalCluster.Sees(node, other).SystemFacts.TryGetValue(PayloadCompression.FactKey, out MetadataValue _);
+    private static bool Tells(GossipNode node, GossipNode other) => LocalCluster.Sees(node, other).SystemMetadata.TryGetValue(PayloadCompression.MetadataKey, out MetadataValue _);
 
     private static async Task<string> AskAsync(GossipNode from, GossipNode to) =>
         (await from.Messages.RequestAsync(to.Id, Type, MessagePayload.FromText(Text), cancellationToken: Token)).ReadText();

@@ -63,8 +63,8 @@ public sealed class PacketHandlerTests
         var largest = a.ExchangeStreams(b);
 
         Assert.InRange(largest, ValuesEach * ValueSize, LargestAnswer);
-        Assert.All(names, name => Assert.Equal(a.Member(name).Facts.Position, b.Member(name).Facts.Position));
-        Assert.Equal(Talkers * ValuesEach, names.Sum(name => b.Member(name).Facts.ToChanges().Count()));
+        Assert.All(names, name => Assert.Equal(a.Member(name).Metadata.Position, b.Member(name).Metadata.Position));
+        Assert.Equal(Talkers * ValuesEach, names.Sum(name => b.Member(name).Metadata.ToChanges().Count()));
     }
 
     [Fact]
@@ -105,14 +105,14 @@ public sealed class PacketHandlerTests
 
     private static void WriteFacts(ref WireWriter writer, char owner)
     {
-        var facts = new FactSet(new FactLimits());
+        var facts = new MetadataSet(new MetadataLimits());
         for (var i = 1; i <= ValuesEach; i++)
         {
-            facts.Set(FactKind.Metadata, $"key{i}", new string('v', ValueSize), (ulong)i << HybridTimestamp.CounterBits);
+            facts.Set(MetadataKind.User, $"key{i}", new string('v', ValueSize), (ulong)i << HybridTimestamp.CounterBits);
         }
 
         var mark = writer.Begin((int)MessageKind.Facts);
-        var nothing = default(FactsPosition);
+        var nothing = default(MetadataPosition);
         facts.WriteDelta(ref writer, TestNodes.Instance(owner), ref nothing);
         writer.End(mark);
     }

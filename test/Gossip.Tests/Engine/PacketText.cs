@@ -24,7 +24,7 @@ internal static class PacketText
                 return $"{name} {Instance(statement.Subject)} {Lower(statement.State)} {statement.Incarnation}"
                     + (statement.Accuser.IsNone ? "" : $" by {TestNodes.Name(statement.Accuser)}")
                     + (statement.History ? " history" : "");
-            case MessageKind.Facts when FactsDelta.TryRead(body, out var delta):
+            case MessageKind.Facts when MetadataDelta.TryRead(body, out var delta):
                 return $"{name} {Instance(delta.Owner)} {delta.After}..{delta.Upto} ({delta.Count})";
             case MessageKind.SyncWant:
                 var reader = new WireReader(body);

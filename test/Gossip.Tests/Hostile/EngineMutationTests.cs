@@ -71,7 +71,7 @@ public sealed class EngineMutationTests
         Assert.True(refused > Fuzz.EngineRounds / 100 && taken > Fuzz.EngineRounds / 4, $"{refused} refused, {taken} taken");
         Assert.Equal(GoldenPackets.B, engine.Table.Local.Instance);
         Assert.Equal(MemberState.Alive, engine.Table.Local.State);
-        Assert.Equal(["mine"], engine.Table.Local.Facts.Tags);
+        Assert.Equal(["mine"], engine.Table.Local.Metadata.Tags);
         Assert.InRange(engine.Table.Count, 1, MaxMembers);
         Assert.InRange(engine.SystemRumours.Count, 0, MaxRumours);
     }
@@ -93,12 +93,12 @@ public sealed class EngineMutationTests
                 ClusterHash = GoldenPackets.Cluster,
                 MaxMembers = MaxMembers,
                 MaxSystemRumours = MaxRumours,
-                FactLimits = new FactLimits { MaxBytes = MaxFactBytes },
+                MetadataLimits = new MetadataLimits { MaxBytes = MaxFactBytes },
             },
             outbox);
         var now = new Moment(0, 1);
         engine.Start(now, joining: false);
-        engine.ChangeFacts(now, [new FactChange(FactKind.Tag, "mine", true)]);
+        engine.ChangeMetadata(now, [new MetadataEdit(MetadataKind.Tag, "mine", true)]);
         engine.OnPacket(now, new PacketSource(GoldenPackets.EndpointA, 0), GoldenPackets.Ping());
         outbox.Clear();
         return engine;
@@ -115,7 +115,7 @@ public sealed class EngineMutationTests
                 table.Add(member.Instance);
                 table.Add(member.Endpoint);
                 table.Add(((int)member.State, member.Incarnation, (int)member.Traits));
-                table.Add((member.Facts.Version, member.Facts.Count, member.Suspicion?.Confirmations));
+                table.Add((member.Metadata.Version, member.Metadata.Count, member.Suspicion?.Confirmations));
             }
 
             return new Fingerprint(

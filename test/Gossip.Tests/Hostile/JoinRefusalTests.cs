@@ -57,14 +57,14 @@ public sealed class JoinRefusalTests
         host.ExchangeStreams(newcomer);
 
         Assert.Equal(MemberState.Alive, host.Member('b').State);
-        Assert.Equal(["mine"], host.Member('b').Facts.Tags);
+        Assert.Equal(["mine"], host.Member('b').Metadata.Tags);
     }
 
     private static EngineHarness Asking(char name, EngineHarness host, out byte[] reply)
     {
         var newcomer = new EngineHarness(name);
         newcomer.Do((engine, now) => engine.Start(now, joining: true));
-        newcomer.Do((engine, now) => engine.ChangeFacts(now, [new(Gossip.Engine.FactKind.Tag, "mine", true)]));
+        newcomer.Do((engine, now) => engine.ChangeMetadata(now, [new(Gossip.Engine.MetadataKind.Tag, "mine", true)]));
         newcomer.Do((engine, now) => engine.Join(now, host.Options.Endpoint, Token));
         host.Receive(new PacketSource(default, 1), newcomer.Take().Single().Bytes);
         reply = host.Take().Single().Bytes;

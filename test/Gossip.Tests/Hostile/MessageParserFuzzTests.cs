@@ -74,12 +74,12 @@ public sealed class MessageParserFuzzTests
     [Fact]
     public void Facts_parser_reads_or_refuses_any_bytes() => Fuzz.Run("facts", Bodies(MessageKind.Facts), FactSetOverhead, FactFactor, static input =>
     {
-        if (FactsDelta.TryRead(input, out var delta))
+        if (MetadataDelta.TryRead(input, out var delta))
         {
-            var facts = new FactSet(new FactLimits());
+            var facts = new MetadataSet(new MetadataLimits());
             var outcome = facts.Apply(delta);
-            Assert.True(facts.SizeInBytes <= new FactLimits().MaxBytes * FactLimits.ReplicaHeadroom);
-            Assert.True(outcome == FactsOutcome.Applied || facts.Count <= delta.Count);
+            Assert.True(facts.SizeInBytes <= new MetadataLimits().MaxBytes * MetadataLimits.ReplicaHeadroom);
+            Assert.True(outcome == DeltaOutcome.Applied || facts.Count <= delta.Count);
         }
     });
 
@@ -87,7 +87,7 @@ public sealed class MessageParserFuzzTests
     public void Fact_entry_and_value_parsers_read_or_refuse_any_bytes() => Fuzz.Run(
         "fact entry", [.. Bodies(MessageKind.Facts).Select(body => body[^20..]), .. FactValues()], StringOverhead, TextFactor, static input =>
         {
-            FactEntry.TryRead(input, out _);
+            EncodedMetadataEntry.TryRead(input, out _);
             MetadataValueFormat.TryRead(input, out _);
         });
 

@@ -49,8 +49,8 @@ public sealed partial class ConfigurationDocumentTests
         var transport = new TransportOptions { BindEndpoint = default };
         long[] limits =
         [
-            FactLimits.Default.MaxFacts,
-            FactLimits.Default.MaxKeyBytes,
+            MetadataLimits.Default.MaxEntries,
+            MetadataLimits.Default.MaxKeyBytes,
             TagExpression.MaxLength,
             TagExpression.MaxDepth,
             MessageLimits.MaxHeaders,

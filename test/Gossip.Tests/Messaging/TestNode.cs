@@ -123,7 +123,7 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
     /// <summary>Whether the node is a client itself, which no other node has in its view.</summary>
     public bool IsClient { get; set; }
 
-    public override bool SpreadsFacts => !IsClient;
+    public override bool SpreadsMetadata => !IsClient;
 
     public bool TrySend(NodeInstance to, ReadOnlySpan<byte> packet) =>
         to == Client && (Cluster.Nodes.Find(node => node.Self == to) is not { } client || _network.Send(this, client.LocalEndpoint, packet, isFrame: true));
@@ -196,7 +196,7 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
 
     public override Task AnnounceAsync(string key, MetadataValue? value, CancellationToken cancellationToken)
     {
-        Facts = MetadataMap.Empty.With([Fact.Create(FactKind.System, key, value!.Value, (ulong)TimeProvider.GetTimestamp() + 1)]);
+        Facts = MetadataMap.Empty.With([MetadataEntry.Create(MetadataKind.System, key, value!.Value, (ulong)TimeProvider.GetTimestamp() + 1)]);
         return Task.CompletedTask;
     }
 
@@ -210,7 +210,7 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
         Incarnation = 0,
         IsLocal = node == this,
         Tags = node.Tags,
-        SystemFacts = node.Facts,
+        SystemMetadata = node.Facts,
         Features = FeatureNames.Of(node.Features),
         Abilities = new(node.Features),
         Metadata = node.Metadata,

@@ -122,14 +122,14 @@ public class NodeMetadataTests
         await using var cluster = new LocalCluster();
         var a = await cluster.AddAsync(options =>
         {
-            Enumerable.Range(0, FactLimits.Default.MaxFacts).ToList().ForEach(number => options.Tags.Add($"tag-{number}"));
+            Enumerable.Range(0, MetadataLimits.Default.MaxEntries).ToList().ForEach(number => options.Tags.Add($"tag-{number}"));
             options.Table = new TableOptions();
         });
         var b = await cluster.AddAsync();
         await cluster.FormedAsync();
         await a.Table.ReadAllAsync(Token);
         await using var subscription = await a.Topics.SubscribeAsync("news", (_, _) => default, cancellationToken: Token);
-        await Awaiting.UntilAsync(() => LocalCluster.Sees(b, a).Tags.Count == FactLimits.Default.MaxFacts);
+        await Awaiting.UntilAsync(() => LocalCluster.Sees(b, a).Tags.Count == MetadataLimits.Default.MaxEntries);
     }
 
     [Fact]

@@ -95,7 +95,7 @@ public sealed class NodeNameTests
     private static Task<bool> ClaimAsync(GossipNode node, MetadataValue? name) => node.RuntimeOrNull!.Pump.CallAsync(
         (engine, now) =>
         {
-            engine.ChangeFacts(now, [new FactChange(FactKind.System, ViewBuilder.NameKey, name)]);
+            engine.ChangeMetadata(now, [new MetadataEdit(MetadataKind.System, ViewBuilder.NameKey, name)]);
             return true;
         },
         Token);

@@ -167,7 +167,7 @@ public sealed class HeartbeatPublisherTests
             Assert.Equal(Noon.AddMinutes(i), await HeartbeatAsync(cluster.Other, keys[i]));
         }
 
-        Assert.All(cluster.Gossip.FactsOf('a').Keys, key => Assert.InRange(Encoding.UTF8.GetByteCount(key), 1, FactLimits.Default.MaxKeyBytes));
+        Assert.All(cluster.Gossip.FactsOf('a').Keys, key => Assert.InRange(Encoding.UTF8.GetByteCount(key), 1, MetadataLimits.Default.MaxKeyBytes));
     }
 
     [Fact]

@@ -66,7 +66,7 @@ internal sealed class MemoryGossip
             }
 
             Sets++;
-            _maps[name] = _maps[name].With(_facts[name].Select(fact => Fact.Create(FactKind.System, fact.Key, fact.Value, ++_stamp)));
+            _maps[name] = _maps[name].With(_facts[name].Select(fact => MetadataEntry.Create(MetadataKind.System, fact.Key, fact.Value, ++_stamp)));
             Publish();
         }
     }
@@ -80,7 +80,7 @@ internal sealed class MemoryGossip
         State = MemberState.Alive,
         Incarnation = 0,
         IsLocal = isLocal,
-        SystemFacts = _maps.GetValueOrDefault(name, MetadataMap.Empty),
+        SystemMetadata = _maps.GetValueOrDefault(name, MetadataMap.Empty),
     };
 
     private sealed class Member(MemoryGossip gossip, char name) : StubContext

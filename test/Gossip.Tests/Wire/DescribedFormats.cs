@@ -43,7 +43,7 @@ internal static class DescribedFormats
             b => ProbeMessage.TryRead(b, out var v) ? Encode(v) : null),
         ["Member"] = (Encode(Statement), b => MemberStatement.TryRead(b, out var v) ? Encode(v) : null),
         ["SyncEntry"] = (
-            Encode(new SyncEntry { Subject = Node, Incarnation = 1, State = MemberState.Alive, Facts = new(2, 3) }),
+            Encode(new SyncEntry { Subject = Node, Incarnation = 1, State = MemberState.Alive, Metadata = new(2, 3) }),
             b => SyncEntry.TryRead(b, out var v) ? Encode(v) : null),
         ["JoinReply"] = (
             Join(-1, JoinStatus.Full, 2, new(1, 2), "v", Statement, new("a", "b")),

@@ -69,10 +69,10 @@ public class EngineFuzzTests
             MaxSystemRumours = MaxRumours,
             MaxUserRumours = MaxUserRumours,
             MaxUserRumourBytes = MaxUserRumourBytes,
-            FactLimits = new FactLimits { MaxBytes = MaxFactBytes },
+            MetadataLimits = new MetadataLimits { MaxBytes = MaxFactBytes },
         });
         harness.Do((engine, now) => engine.Start(now, joining: false));
-        harness.Do((engine, now) => engine.ChangeFacts(now, [new FactChange(FactKind.Tag, "mine", true)]));
+        harness.Do((engine, now) => engine.ChangeMetadata(now, [new MetadataEdit(MetadataKind.Tag, "mine", true)]));
         harness.Receive(new PacketSource(GoldenPackets.EndpointA, 0), GoldenPackets.Ping());
         return harness;
     }
@@ -96,8 +96,8 @@ public class EngineFuzzTests
         Assert.True(self.State == MemberState.Alive, when);
         Assert.True(self.Endpoint == GoldenPackets.EndpointB, when);
         Assert.True(self.Traits == MemberTraits.None, when);
-        Assert.True(self.Facts.Tags is ["mine"], when);
-        Assert.True(self.Facts.Count == 1, when);
+        Assert.True(self.Metadata.Tags is ["mine"], when);
+        Assert.True(self.Metadata.Count == 1, when);
     }
 
     private static void AssertIsBounded(GossipEngine engine, string when)
@@ -108,7 +108,7 @@ public class EngineFuzzTests
         Assert.True(engine.SystemRumours.Count <= MaxRumours, when);
         Assert.True(engine.UserRumours.Count <= MaxUserRumours, when);
         Assert.True(engine.UserRumours.Bytes <= MaxUserRumourBytes, when);
-        Assert.All(engine.Table.All, member => Assert.True(member.Facts.SizeInBytes <= MaxFactBytes * FactLimits.ReplicaHeadroom, when));
+        Assert.All(engine.Table.All, member => Assert.True(member.Metadata.SizeInBytes <= MaxFactBytes * MetadataLimits.ReplicaHeadroom, when));
     }
 
     private static void AssertAnswersPings(EngineHarness harness)

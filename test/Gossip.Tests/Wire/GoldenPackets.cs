@@ -210,16 +210,16 @@ internal static class GoldenPackets
 
     private static byte[] Facts()
     {
-        var facts = new FactSet(new FactLimits());
+        var facts = new MetadataSet(new MetadataLimits());
         var stamp = FactMicros << HybridTimestamp.CounterBits;
-        facts.Set(FactKind.Tag, "web", true, stamp);
-        facts.Set(FactKind.Metadata, "weight", 10, stamp + 1);
-        facts.Set(FactKind.Metadata, "zone", "north", stamp + 2);
-        facts.Remove(FactKind.Metadata, "weight", stamp + 3);
+        facts.Set(MetadataKind.Tag, "web", true, stamp);
+        facts.Set(MetadataKind.User, "weight", 10, stamp + 1);
+        facts.Set(MetadataKind.User, "zone", "north", stamp + 2);
+        facts.Remove(MetadataKind.User, "weight", stamp + 3);
         return Of(A, (ref WireWriter writer) =>
         {
             var mark = writer.Begin((int)MessageKind.Facts);
-            var nothing = default(FactsPosition);
+            var nothing = default(MetadataPosition);
             facts.WriteDelta(ref writer, A, ref nothing);
             writer.End(mark);
         });
@@ -315,8 +315,8 @@ internal static class GoldenPackets
 
     private static EngineHarness WithFacts(EngineHarness harness)
     {
-        harness.Do((engine, now) => engine.ChangeFacts(
-            now with { WallMicros = FactMicros }, [new FactChange(FactKind.Tag, "web", true)]));
+        harness.Do((engine, now) => engine.ChangeMetadata(
+            now with { WallMicros = FactMicros }, [new MetadataEdit(MetadataKind.Tag, "web", true)]));
         return harness;
     }
 

@@ -18,8 +18,8 @@ internal static class Reaction
         var text = new StringBuilder();
         foreach (var member in engine.Table.All.OrderBy(member => member.Id))
         {
-            var tags = string.Join(',', member.Facts.Tags);
-            var metadata = string.Join(',', member.Facts.Metadata.Select(pair => $"{pair.Key}={pair.Value}"));
+            var tags = string.Join(',', member.Metadata.Tags);
+            var metadata = string.Join(',', member.Metadata.User.Select(pair => $"{pair.Key}={pair.Value}"));
             text.AppendLine(null, $"{member.Instance} {member.Endpoint} {member.State} {member.Incarnation} {member.Traits} [{tags}] [{metadata}]");
         }
 

@@ -85,7 +85,7 @@ internal sealed class HandOverRequests(INodeContext node, MessagingService messa
             answer = isAllowed ? HandOver(request, context.Sender) : Answer.Refused(
                 "the leader lets no other node end its leadership. Set its GossipOptions.AllowUpdates, or start `gossip leader` with --allow-changes");
         }
-        else if (node.SpreadsFacts && node.Clients.Find(request.Leader) is not null)
+        else if (node.SpreadsMetadata && node.Clients.Find(request.Leader) is not null)
         {
             var payload = MessagePayload.FromBytes(WireEncoding.Encode(request, HandOverRequest.Write));
             var (_, passed) = await messages.AskAsync(request.Leader, HandOverMessageType, payload, cancellationToken).ConfigureAwait(false);

@@ -50,12 +50,12 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
         if (Host is { } host)
         {
             host.Agreement.OnViewChanged(view);
-            if (!node.SpreadsFacts && IsUnknownToMembers(view) && Interlocked.Exchange(ref _isSearching, 1) == 0)
+            if (!node.SpreadsMetadata && IsUnknownToMembers(view) && Interlocked.Exchange(ref _isSearching, 1) == 0)
             {
                 _search = _scheduler.Start(() => ReviveAsync(host));
             }
         }
-        else if (view.Members.Any(static member => member.SystemFacts.ContainsKey(Role.Facts.Notice)))
+        else if (view.Members.Any(static member => member.SystemMetadata.ContainsKey(Role.Facts.Notice)))
         {
             StartSearch();
         }
@@ -174,7 +174,7 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
 
     private static bool IsUnknownToMembers(ClusterView view) =>
         view.Members.Where(static member => member is { IsLocal: false, IsPresent: true }).ToList() is { Count: > 0 } members
-        && !members.Exists(static member => member.SystemFacts.ContainsKey(Role.Facts.Notice));
+        && !members.Exists(static member => member.SystemMetadata.ContainsKey(Role.Facts.Notice));
 
     /// <summary>
     /// Creates the register anew for a client that has outlived it, which happens when all members restart without data. Members do not create the register

@@ -80,7 +80,7 @@ internal sealed class UsageMonitor(INodeContext node, Func<AgreementHost?> getRe
     {
         try
         {
-            await node.AnnounceAsync(UsageNotice.FactKey, notice is null ? null : (MetadataValue?)notice.Encode(), node.Stopped).ConfigureAwait(false);
+            await node.AnnounceAsync(UsageNotice.MetadataKey, notice is null ? null : (MetadataValue?)notice.Encode(), node.Stopped).ConfigureAwait(false);
             return true;
         }
         catch (GossipException)

@@ -17,7 +17,7 @@ internal sealed partial record UsageNotice(
     [Field(4, MaxBytes = CoordinationLimits.MaxNameBytes)] string OutdatedClient = "",
     [Field(5)] bool SparesOwnEntries = false)
 {
-    public const string FactKey = "coordination.usage";
+    public const string MetadataKey = "coordination.usage";
 
     /// <summary>Sizes are announced as multiples of this number, so that most writes cause no gossip.</summary>
     public const int Step = 16 * 1024;
@@ -26,7 +26,7 @@ internal sealed partial record UsageNotice(
 
     /// <summary>Reads the notices of the other members that are present.</summary>
     public static IEnumerable<UsageNotice> ReadAll(ClusterView view) => view.Members
-        .Select(static member => member is { IsLocal: false, IsPresent: true } && member.SystemFacts.TryGetValue(FactKey, out MetadataValue value)
+        .Select(static member => member is { IsLocal: false, IsPresent: true } && member.SystemMetadata.TryGetValue(MetadataKey, out MetadataValue value)
             && value.TryGet(out byte[]? bytes) && TryRead(bytes, out var notice) ? notice : null)
         .OfType<UsageNotice>();
 

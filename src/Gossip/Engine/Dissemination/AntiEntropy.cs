@@ -238,7 +238,7 @@ internal sealed class AntiEntropy(EngineContext context)
                 // The floor is the timestamp up to which records of deleted facts have been discarded. Adopt the requester's floor if it is higher. The
                 // requester may have received part of a snapshot of all the member's facts. Only a node with the same floor can send the rest.
                 wants[member] = want;
-                member.Facts.RaiseFloor(wants.FactsOf(member).Floor);
+                member.Metadata.RaiseFloor(wants.MetadataOf(member).Floor);
                 _toSend.Add(member);
             }
         }
@@ -247,14 +247,14 @@ internal sealed class AntiEntropy(EngineContext context)
     }
 
     /// <summary>Requests a member's missing facts from <paramref name="sender"/>, unless an earlier request is still awaiting its answer.</summary>
-    public void RequestFacts(Member member, in PacketSource source, Member? sender)
+    public void RequestMetadata(Member member, in PacketSource source, Member? sender)
     {
-        if (context.Now.Ticks < member.FactsRequestDeadline)
+        if (context.Now.Ticks < member.MetadataRequestDeadline)
         {
             return;
         }
 
-        member.FactsRequestDeadline = context.Now.Ticks + (context.Timing.GossipInterval.Ticks * GapSpacing);
+        member.MetadataRequestDeadline = context.Now.Ticks + (context.Timing.GossipInterval.Ticks * GapSpacing);
         var writer = context.Packets.BeginDatagram();
         var mark = writer.Begin((int)MessageKind.SyncWant);
         SyncEntry.Of(member).Write(ref writer, EntryField);
@@ -279,7 +279,7 @@ internal sealed class AntiEntropy(EngineContext context)
     private static bool IsNewer(Member member, in SyncEntry theirs)
     {
         var ours = SyncEntry.Of(member);
-        return theirs.Subject.Id.IsNone || ours.HasNewerStateThan(theirs) || ours.HasNewerFactsThan(theirs);
+        return theirs.Subject.Id.IsNone || ours.HasNewerStateThan(theirs) || ours.HasNewerMetadataThan(theirs);
     }
 
     /// <summary>Sends the versions of all members in the differing buckets, in as many frames as needed.</summary>
@@ -386,7 +386,7 @@ internal sealed class AntiEntropy(EngineContext context)
                 ours = new SyncEntry { Subject = theirs.Subject };
             }
 
-            if (member is null || theirs.HasNewerStateThan(ours) || theirs.HasNewerFactsThan(ours))
+            if (member is null || theirs.HasNewerStateThan(ours) || theirs.HasNewerMetadataThan(ours))
             {
                 var start = writer.Position;
                 ours.Write(ref writer, EntryField);

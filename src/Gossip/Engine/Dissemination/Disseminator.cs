@@ -67,7 +67,7 @@ internal sealed class Disseminator
     public void SpreadAccusation(Member member, NodeId accuser) => Enqueue(new RumourKey(RumourKind.Accusation, member.Slot, accuser, 0));
 
     /// <summary>Spreads the changes to a member's facts (tags and metadata) that were made after <paramref name="since"/>.</summary>
-    public void SpreadFacts(Member member, FactsPosition since) => Enqueue(new RumourKey(RumourKind.Facts, member.Slot, default, 0), since);
+    public void SpreadMetadata(Member member, MetadataPosition since) => Enqueue(new RumourKey(RumourKind.Metadata, member.Slot, default, 0), since);
 
     /// <summary>Whether a user's broadcast fits in the queue without evicting another broadcast.</summary>
     public bool HasRoomFor(int payloadBytes) => _user.HasRoom(payloadBytes);
@@ -91,7 +91,7 @@ internal sealed class Disseminator
     public void Forget(Member member)
     {
         _system.Remove(new RumourKey(RumourKind.Member, member.Slot, default, 0));
-        _system.Remove(new RumourKey(RumourKind.Facts, member.Slot, default, 0));
+        _system.Remove(new RumourKey(RumourKind.Metadata, member.Slot, default, 0));
     }
 
     /// <summary>Fills the free space of a packet with rumours. <paramref name="receiver"/> is the receiver's slot in the member table.</summary>
@@ -139,7 +139,7 @@ internal sealed class Disseminator
     private long EagerInterval => _context.Timing.GossipInterval.Ticks / EagerIntervalDivisor;
 
     /// <summary>Queues a rumour. Does not queue it on a client, because all of a client's information comes from members.</summary>
-    private void Enqueue(RumourKey key, FactsPosition since = default)
+    private void Enqueue(RumourKey key, MetadataPosition since = default)
     {
         Changes += key.Kind == RumourKind.Accusation ? 0 : 1;
         if (!_context.Options.IsClient)
@@ -240,7 +240,7 @@ internal sealed class Disseminator
                 WriteAccusation(ref writer, member, rumour.Key.Source);
                 return RumourResult.Written;
             default:
-                return _receiver == member.Slot ? KeepForOthers(member) : WriteFacts(ref writer, member, rumour.Since);
+                return _receiver == member.Slot ? KeepForOthers(member) : WriteMetadata(ref writer, member, rumour.Since);
         }
     }
 
@@ -263,13 +263,13 @@ internal sealed class Disseminator
         statement.Write(ref writer);
     }
 
-    private static RumourResult WriteFacts(ref WireWriter writer, Member member, FactsPosition since)
+    private static RumourResult WriteMetadata(ref WireWriter writer, Member member, MetadataPosition since)
     {
         // Never send only part of a change, because later rumours would not complete it. If the change is too large even for an empty packet, send only the
         // version of the facts (an advert). The receiver then fetches the change.
         var start = writer.Position;
-        var written = FactsMessage.Write(ref writer, member, ref since);
-        if (written == FactsWritten.Complete || (written == FactsWritten.Advert && start == PacketHeader.Size))
+        var written = MetadataMessage.Write(ref writer, member, ref since);
+        if (written == DeltaWritten.Complete || (written == DeltaWritten.Advert && start == PacketHeader.Size))
         {
             return RumourResult.Written;
         }
@@ -280,8 +280,8 @@ internal sealed class Disseminator
 
     private static RumourResult WriteAdvert(ref WireWriter writer, Member member)
     {
-        var nothingMissing = member.Facts.Position;
-        FactsMessage.Write(ref writer, member, ref nothingMissing);
+        var nothingMissing = member.Metadata.Position;
+        MetadataMessage.Write(ref writer, member, ref nothingMissing);
         return RumourResult.Written;
     }
 }

@@ -16,7 +16,7 @@ internal enum RumourKind
     Accusation,
 
     /// <summary>A change of a member's tags and metadata.</summary>
-    Facts,
+    Metadata,
 
     /// <summary>A user's broadcast.</summary>
     Broadcast,
@@ -45,7 +45,7 @@ internal struct Rumour
     public RumourKey Key { get; set; }
 
     /// <summary>For tags and metadata: the rumour carries all changes that were made after this position.</summary>
-    public FactsPosition Since { get; set; }
+    public MetadataPosition Since { get; set; }
 
     /// <summary>For broadcasts and offers: the encoded message.</summary>
     public byte[] Payload { get; set; }

@@ -35,7 +35,7 @@ internal sealed class RumourQueue(int maxCount, int maxBytes)
     /// Adds a rumour. If a rumour with the same key is already queued, resets its transmission count instead, and keeps the earlier of the two
     /// <paramref name="since"/> positions.
     /// </summary>
-    public void Add(RumourKey key, FactsPosition since = default, byte[]? payload = null)
+    public void Add(RumourKey key, MetadataPosition since = default, byte[]? payload = null)
     {
         var index = _rumours.Find(key);
         if (index != RumourTable.None)

@@ -23,10 +23,10 @@ internal readonly struct SyncEntries : IDisposable
     /// Gets the other side's position in a member's facts (tags and metadata). Returns the default if the other side's entry is for another generation of the
     /// member.
     /// </summary>
-    public FactsPosition FactsOf(Member member)
+    public MetadataPosition MetadataOf(Member member)
     {
         ref var entry = ref _bySlot[member.Slot];
-        return entry.Subject == member.Instance ? entry.Facts : default;
+        return entry.Subject == member.Instance ? entry.Metadata : default;
     }
 
     public void Dispose() => ArrayPool<SyncEntry>.Shared.Return(_bySlot);

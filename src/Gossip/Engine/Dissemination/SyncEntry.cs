@@ -18,13 +18,13 @@ internal partial struct SyncEntry
     [Field(4)]
     public MemberState State { get; set; }
 
-    public FactsPosition Facts { get; set; }
+    public MetadataPosition Metadata { get; set; }
 
     [Field(5, IsFixed = true, IsOptional = true)]
-    private ulong FactsVersion { readonly get => Facts.Version; init => Facts = Facts with { Version = value }; }
+    private ulong FactsVersion { readonly get => Metadata.Version; init => Metadata = Metadata with { Version = value }; }
 
     [Field(6, IsFixed = true, IsOptional = true)]
-    private ulong FactsFloor { readonly get => Facts.Floor; init => Facts = Facts with { Floor = value }; }
+    private ulong FactsFloor { readonly get => Metadata.Floor; init => Metadata = Metadata with { Floor = value }; }
 
     private readonly (ulong Generation, ulong Incarnation, int State) Rank => (Subject.Generation, Incarnation, ViewDigest.Rank(State));
 
@@ -33,7 +33,7 @@ internal partial struct SyncEntry
         Subject = member.Instance,
         Incarnation = member.Incarnation,
         State = member.State,
-        Facts = member.Facts.Position,
+        Metadata = member.Metadata.Position,
     };
 
     public readonly void Write(ref WireWriter writer, int field) => Write(ref writer, field, this);
@@ -41,8 +41,8 @@ internal partial struct SyncEntry
     /// <summary>Whether this entry has a newer state for the member than <paramref name="other"/>.</summary>
     public readonly bool HasNewerStateThan(in SyncEntry other) => Rank.CompareTo(other.Rank) > 0;
 
-    public readonly bool HasNewerFactsThan(in SyncEntry other) =>
+    public readonly bool HasNewerMetadataThan(in SyncEntry other) =>
         Subject.Generation == other.Subject.Generation
-            ? Facts.Version > other.Facts.Version
-            : Subject.Generation > other.Subject.Generation && Facts.Version != 0;
+            ? Metadata.Version > other.Metadata.Version
+            : Subject.Generation > other.Subject.Generation && Metadata.Version != 0;
 }

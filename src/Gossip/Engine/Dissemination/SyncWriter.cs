@@ -64,18 +64,18 @@ internal sealed class SyncWriter(EngineContext context)
             }
 
             member.ToStatement(context.Now.Ticks, history: true).Write(ref writer);
-            var since = theirs.FactsOf(member);
-            if (since.Version >= member.Facts.Version)
+            var since = theirs.MetadataOf(member);
+            if (since.Version >= member.Metadata.Version)
             {
                 continue;
             }
 
-            FactsWritten written;
-            while ((written = FactsMessage.Write(ref writer, member, ref since)) is not FactsWritten.Complete)
+            DeltaWritten written;
+            while ((written = MetadataMessage.Write(ref writer, member, ref since)) is not DeltaWritten.Complete)
             {
-                if (written == FactsWritten.Advert && writer.Position <= PacketHeader.Size + StatementReserve)
+                if (written == DeltaWritten.Advert && writer.Position <= PacketHeader.Size + StatementReserve)
                 {
-                    break; // the next fact is too large even for an empty frame, which FactLimits should prevent
+                    break; // the next fact is too large even for an empty frame, which MetadataLimits should prevent
                 }
 
                 sent += writer.Position;

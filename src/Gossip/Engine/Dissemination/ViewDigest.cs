@@ -69,6 +69,6 @@ internal static class ViewDigest
         var hash = SeededRandom.Mix(member.Id.LowBits ^ SeededRandom.Mix(member.Instance.Generation));
         hash = SeededRandom.Mix(hash + member.Incarnation);
         hash = SeededRandom.Mix(hash + (ulong)Rank(member.State));
-        return SeededRandom.Mix(hash + member.Facts.Version);
+        return SeededRandom.Mix(hash + member.Metadata.Version);
     }
 }

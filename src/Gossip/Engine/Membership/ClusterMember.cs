@@ -118,10 +118,10 @@ public sealed record ClusterMember
     internal string? OwnName { get; init; }
 
     /// <summary>Whether the member has announced tags, metadata or a name, and none of them has arrived yet.</summary>
-    internal bool AwaitsFacts { get; init; }
+    internal bool AwaitsMetadata { get; init; }
 
     /// <summary>Whether some of the facts that the member had when this node found it are missing. They can arrive in several frames.</summary>
-    internal bool LacksFacts { get; init; }
+    internal bool LacksMetadata { get; init; }
 
     /// <summary>Whether the network makes the member <see cref="TcpOnly"/>, and not its options.</summary>
     internal bool IsUdpBlocked { get; init; }
@@ -134,7 +134,7 @@ public sealed record ClusterMember
         : NodeEndpoint.From(Address) with { Web = Web };
 
     /// <summary>The values that the library's own components publish for the member, separately from the user's metadata.</summary>
-    internal MetadataMap SystemFacts { get; init; } = MetadataMap.Empty;
+    internal MetadataMap SystemMetadata { get; init; } = MetadataMap.Empty;
 
     /// <summary>
     /// Whether the member takes part in the cluster: its state is <see cref="MemberState.Alive"/>, <see cref="MemberState.Suspect"/> or

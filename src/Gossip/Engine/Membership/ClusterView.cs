@@ -132,7 +132,7 @@ public sealed class ClusterView
             : null;
 
     private string? FindAbsentVoterName(NodeId id) => Members
-        .Select(member => member.SystemFacts.TryGet(NameList.FactKey, out string? list)
+        .Select(member => member.SystemMetadata.TryGet(NameList.MetadataKey, out string? list)
             ? NameList.Find(list!, id)
             : null)
         .FirstOrDefault(static name => name is not null);

@@ -8,7 +8,7 @@ namespace Gossip.Engine;
 /// The engine's mutable record of one member. Only the engine uses it. The record also creates statements, the messages that report the member's state to other
 /// nodes (<see cref="MemberStatement"/>).
 /// </summary>
-internal sealed class Member(int slot, NodeInstance instance, FactLimits factLimits, ViewSums sums)
+internal sealed class Member(int slot, NodeInstance instance, MetadataLimits metadataLimits, ViewSums sums)
 {
     private EncodedStatement _encoded;
     private MemberDigest _digest;
@@ -46,7 +46,7 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     public (long ConnectionId, long At)? LastFrame { get => _sightings?.LastFrame; set => (_sightings ??= new()).LastFrame = value; }
 
     /// <summary>The tags and metadata of the member.</summary>
-    public FactSet Facts { get; private set; } = new(factLimits);
+    public MetadataSet Metadata { get; private set; } = new(metadataLimits);
 
     /// <summary>The current suspicion while the member is <see cref="MemberState.Suspect"/>, otherwise null.</summary>
     public Suspicion? Suspicion { get; set; }
@@ -88,14 +88,14 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     /// <summary>If the member is dead, the time of the next attempt to contact it, in engine ticks.</summary>
     public long NextContact { get; set; }
 
-    /// <summary>Whether this node knows that <see cref="Facts"/> has a newer version, and is waiting for the rumour before it requests the changes.</summary>
-    public bool IsAwaitingFacts { get; set; }
+    /// <summary>Whether this node knows that <see cref="Metadata"/> has a newer version, and is waiting for the rumour before it requests the changes.</summary>
+    public bool IsAwaitingMetadata { get; set; }
 
     /// <summary>The version of the facts that the first statement about this generation reported. It is 0 if the member had none.</summary>
-    public ulong AnnouncedFactsVersion { get; set; }
+    public ulong AnnouncedMetadataVersion { get; set; }
 
     /// <summary>The time at which the outstanding request for the member's facts times out, in engine ticks.</summary>
-    public long FactsRequestDeadline { get; set; }
+    public long MetadataRequestDeadline { get; set; }
 
     /// <summary>The snapshot for views, cached until the member changes.</summary>
     public ClusterMember? Snapshot { get; set; }
@@ -130,10 +130,10 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
     {
         Instance = instance;
         Incarnation = 0;
-        Facts = new FactSet(factLimits);
+        Metadata = new MetadataSet(metadataLimits);
         Suspicion = null;
         _sightings = null;
-        FactsRequestDeadline = 0;
+        MetadataRequestDeadline = 0;
         MarkChanged();
     }
 
@@ -183,7 +183,7 @@ internal sealed class Member(int slot, NodeInstance instance, FactLimits factLim
         Versions = Versions,
         Features = Features,
         Accuser = State == MemberState.Dead ? Accuser : default,
-        FactsVersion = Facts.Version,
+        FactsVersion = Metadata.Version,
         History = history,
         AgeSeconds = IsGone ? (ulong)Math.Max(0, (now - StateSince) / TimeSpan.TicksPerSecond) : 0,
     };

@@ -7,7 +7,7 @@ namespace Gossip.Engine;
 /// All known members, indexed by slot and by node id. A slot is a small integer by which other structures refer to a member. Slots are dense and are
 /// reused. Slot 0 is the local node.
 /// </summary>
-internal sealed class MemberTable(int capacity, FactLimits factLimits, ulong hashSeed = 0)
+internal sealed class MemberTable(int capacity, MetadataLimits metadataLimits, ulong hashSeed = 0)
 {
     public const int LocalSlot = 0;
 
@@ -130,7 +130,7 @@ internal sealed class MemberTable(int capacity, FactLimits factLimits, ulong has
             _slots.Add(null);
         }
 
-        var member = new Member(slot, instance, factLimits, Sums) { Endpoint = endpoint, Datagrams = this[LocalSlot]?.Datagrams ?? DatagramVerdict.Open };
+        var member = new Member(slot, instance, metadataLimits, Sums) { Endpoint = endpoint, Datagrams = this[LocalSlot]?.Datagrams ?? DatagramVerdict.Open };
         _slots[slot] = member;
         _index.Add(_index.Hash(instance.Id), slot);
         return member;

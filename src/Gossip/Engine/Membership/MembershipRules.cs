@@ -210,7 +210,7 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
         member.Traits = statement.Traits;
         member.Versions = statement.Versions;
         member.Features = statement.Features;
-        member.AnnouncedFactsVersion = statement.FactsVersion;
+        member.AnnouncedMetadataVersion = statement.FactsVersion;
         member.Incarnation = statement.Incarnation;
         member.Accuser = statement.Accuser;
         var state = statement.State == MemberState.Suspect ? MemberState.Alive : statement.State;

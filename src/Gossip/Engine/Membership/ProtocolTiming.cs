@@ -78,7 +78,7 @@ internal sealed record ProtocolTiming
     /// How long a node remembers that it deleted a tag or a metadata key. A member that was unreachable for longer receives all of the node's current tags
     /// and metadata instead of the changes.
     /// </summary>
-    public TimeSpan FactTombstoneRetention { get; init; } = TimeSpan.FromHours(1);
+    public TimeSpan MetadataTombstoneRetention { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>The timing for processes on one machine, and for tests.</summary>
     public static ProtocolTiming Local { get; } = new()

@@ -22,10 +22,10 @@ internal sealed class Reaper(EngineContext context, FormerMembers former)
 
         _next = context.Now.Ticks + context.Timing.SyncInterval.Ticks;
         ReapMembers();
-        var retention = (ulong)context.Timing.FactTombstoneRetention.TotalMicroseconds;
+        var retention = (ulong)context.Timing.MetadataTombstoneRetention.TotalMicroseconds;
         if (context.Now.WallMicros > retention)
         {
-            context.Self.Facts.CollectTombstones((context.Now.WallMicros - retention) << HybridTimestamp.CounterBits);
+            context.Self.Metadata.CollectTombstones((context.Now.WallMicros - retention) << HybridTimestamp.CounterBits);
         }
     }
 

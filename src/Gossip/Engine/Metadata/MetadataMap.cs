@@ -8,13 +8,13 @@ namespace Gossip;
 [SuppressMessage("Naming", "CA1710:Identifiers should have correct suffix", Justification = "Map is the usual word for it.")]
 public sealed class MetadataMap : IReadOnlyDictionary<string, MetadataValue>
 {
-    private readonly Fact[] _facts; // ordered by key, without tombstones
+    private readonly MetadataEntry[] _facts; // ordered by key, without tombstones
 
     /// <summary>Creates a map with the given entries, for a test.</summary>
     public MetadataMap(IReadOnlyDictionary<string, MetadataValue> entries) =>
-        _facts = Empty.With(entries.Select(static entry => Fact.Create(FactKind.Metadata, entry.Key, entry.Value, 1)))._facts;
+        _facts = Empty.With(entries.Select(static entry => MetadataEntry.Create(MetadataKind.User, entry.Key, entry.Value, 1)))._facts;
 
-    private MetadataMap(Fact[] facts) => _facts = facts;
+    private MetadataMap(MetadataEntry[] facts) => _facts = facts;
 
     /// <summary>An empty map.</summary>
     public static MetadataMap Empty { get; } = new([]);
@@ -113,21 +113,21 @@ public sealed class MetadataMap : IReadOnlyDictionary<string, MetadataValue>
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
     /// <summary>Gets a map with the given entries. Returns this instance if they are unchanged.</summary>
-    internal MetadataMap With(IEnumerable<Fact> facts)
+    internal MetadataMap With(IEnumerable<MetadataEntry> facts)
     {
-        Fact[] ordered = [.. facts.OrderBy(fact => fact.Key, StringComparer.Ordinal)];
+        MetadataEntry[] ordered = [.. facts.OrderBy(fact => fact.Key, StringComparer.Ordinal)];
         return ordered.Length == 0 ? Empty : ordered.AsSpan().SequenceEqual(_facts) ? this : new MetadataMap(ordered);
     }
 
-    private Fact? Find(string key)
+    private MetadataEntry? Find(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
         var index = _facts.AsSpan().BinarySearch(new SoughtKey(key));
         return index >= 0 ? _facts[index] : null;
     }
 
-    private readonly struct SoughtKey(string key) : IComparable<Fact>
+    private readonly struct SoughtKey(string key) : IComparable<MetadataEntry>
     {
-        public int CompareTo(Fact? other) => string.CompareOrdinal(key, other!.Key);
+        public int CompareTo(MetadataEntry? other) => string.CompareOrdinal(key, other!.Key);
     }
 }

@@ -63,7 +63,7 @@ public sealed class MessageHostLink
     public static bool LacksMetadata(ClusterMember member)
     {
         ArgumentNullException.ThrowIfNull(member);
-        return member.LacksFacts;
+        return member.LacksMetadata;
     }
 
     /// <summary>Gets the name that Orleans has for a member's silo, without control characters. Null if the member has announced none.</summary>

@@ -35,5 +35,5 @@ internal sealed class NoticeRequests(INodeContext node, MessagingService messagi
     }
 
     /// <summary>A member gets a notice from the silo itself. A client gets it from the members.</summary>
-    private bool MayComeFrom(SiloNotice notice, NodeInstance sender) => notice.Silo == sender || !node.SpreadsFacts;
+    private bool MayComeFrom(SiloNotice notice, NodeInstance sender) => notice.Silo == sender || !node.SpreadsMetadata;
 }

@@ -44,7 +44,7 @@ internal sealed class TypeGuards(InboundPipeline pipeline, INodeContext host)
     }
 
     private static bool Knows(ClusterView view, NodeInstance origin) =>
-        view.Find(origin.Id) is { AwaitsFacts: false } member && member.Instance.Generation >= origin.Generation;
+        view.Find(origin.Id) is { AwaitsMetadata: false } member && member.Instance.Generation >= origin.Generation;
 
     /// <summary>A client learns of a new member only at its next poll, and would refuse that member's first messages.</summary>
     private async ValueTask<MessagePayload> CheckWhenOriginIsKnownAsync(TypeGuard guard, MessageContext context, MessageNext next, CancellationToken token)

@@ -13,7 +13,7 @@ internal sealed class CompressionAnnouncer(INodeContext host, PayloadCompression
     /// <summary>Handles a change of the cluster view. Joining and rejoining also change the view, so both trigger the announcement.</summary>
     public void OnViewChanged(ClusterView view)
     {
-        if (compression.AnnouncedIds.IsEmpty || !host.SpreadsFacts || view.Local.State is not (MemberState.Alive or MemberState.Joining))
+        if (compression.AnnouncedIds.IsEmpty || !host.SpreadsMetadata || view.Local.State is not (MemberState.Alive or MemberState.Joining))
         {
             return;
         }
@@ -35,7 +35,7 @@ internal sealed class CompressionAnnouncer(INodeContext host, PayloadCompression
     {
         try
         {
-            await host.AnnounceAsync(PayloadCompression.FactKey, (byte[])[.. compression.AnnouncedIds], CancellationToken.None).ConfigureAwait(false);
+            await host.AnnounceAsync(PayloadCompression.MetadataKey, (byte[])[.. compression.AnnouncedIds], CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception e)
         {

@@ -15,7 +15,7 @@ internal sealed class PayloadCompression
     /// <summary>
     /// The key of the system metadata entry in which a node announces its compressors other than Brotli. The value has one id byte per compressor.
     /// </summary>
-    public const string FactKey = "compressions";
+    public const string MetadataKey = "compressions";
 
     public const int None = 0;
 
@@ -115,7 +115,7 @@ internal sealed class PayloadCompression
 
     private static bool IsSupportedBy(ClusterMember? member, int compression) =>
         compression == BrotliCompressor.BrotliId
-        || (member?.SystemFacts.TryGetValue(FactKey, out MetadataValue reported) == true && reported.TryGet(out byte[]? ids)
+        || (member?.SystemMetadata.TryGetValue(MetadataKey, out MetadataValue reported) == true && reported.TryGet(out byte[]? ids)
             && ids?.Contains((byte)compression) == true);
 
     private static MessagePayload Compress(IPayloadCompressor? compressor, in MessagePayload payload)

@@ -190,7 +190,7 @@ internal sealed class MessageIntake(
             Delivery = needsAnswer ? Delivery.Reliable : Delivery.BestEffort,
             Headers = envelope.Headers.Read(),
             Payload = payload,
-            Forwarded = envelope.Origin is { } forwarded && !host.SpreadsFacts ? forwarded : null, // only clients get such messages
+            Forwarded = envelope.Origin is { } forwarded && !host.SpreadsMetadata ? forwarded : null, // only clients get such messages
         };
         if (batch is not null && found.Length == 1 && !isLibrary)
         {

@@ -363,7 +363,7 @@ public abstract class Target
 
         // A client is in its own view, and may have the members' tags because it shares their configuration.
         internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache) =>
-            host.SpreadsFacts ? base.Resolve(host, audience, cache) : others.Resolve(host, audience, cache);
+            host.SpreadsMetadata ? base.Resolve(host, audience, cache) : others.Resolve(host, audience, cache);
     }
 
     private sealed class Tagged(string tag) : Members

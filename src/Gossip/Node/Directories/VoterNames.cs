@@ -59,7 +59,7 @@ internal sealed class VoterNames
     {
         try
         {
-            await _node.AnnounceAsync(NameList.FactKey, names.Length > 0 ? names : default(MetadataValue?), CancellationToken.None).ConfigureAwait(false);
+            await _node.AnnounceAsync(NameList.MetadataKey, names.Length > 0 ? names : default(MetadataValue?), CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception e) when (e is MetadataLimitException or GossipStateException)
         {

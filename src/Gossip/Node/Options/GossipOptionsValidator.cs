@@ -245,18 +245,18 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
     /// <summary>Checks the total size of the initial tags and metadata, by the same rule that applies to changes at run time.</summary>
     private static void CheckMetadataSize(GossipOptions options, List<string> failures)
     {
-        var facts = new FactSet(new FactLimits { MaxBytes = options.MaxMetadataBytes });
+        var facts = new MetadataSet(new MetadataLimits { MaxBytes = options.MaxMetadataBytes });
         var stamp = 0UL;
         try
         {
             foreach (var tag in options.Tags)
             {
-                facts.Set(FactKind.Tag, tag, true, ++stamp);
+                facts.Set(MetadataKind.Tag, tag, true, ++stamp);
             }
 
             foreach (var (key, value) in options.Metadata)
             {
-                facts.Set(FactKind.Metadata, key, value, ++stamp);
+                facts.Set(MetadataKind.User, key, value, ++stamp);
             }
         }
         catch (MetadataLimitException e)

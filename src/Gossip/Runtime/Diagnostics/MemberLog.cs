@@ -23,7 +23,7 @@ internal sealed class MemberLog(ILogger logger)
 
     private bool TryWrite(in EngineEvent change, ClusterView? view)
     {
-        if (view?.Find(change.Subject.Id) is { AwaitsFacts: true, State: MemberState.Alive })
+        if (view?.Find(change.Subject.Id) is { AwaitsMetadata: true, State: MemberState.Alive })
         {
             return false;
         }

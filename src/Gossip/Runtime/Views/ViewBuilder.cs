@@ -48,14 +48,14 @@ internal static class ViewBuilder
         Protocol = member.Versions,
         Features = FeatureNames.Of(member.Features),
         Abilities = member.Abilities,
-        Tags = member.Facts.Tags,
-        Metadata = member.Facts.Metadata,
-        SystemFacts = member.Facts.System,
-        ApplicationVersion = member.Facts.TryGet(FactKind.System, ApplicationVersionKey, out var version) ? version.ToString() ?? "" : "",
-        OwnName = member.Facts.TryGet(FactKind.System, NameKey, out var name) && name.TryGet(out string? text) && !string.IsNullOrWhiteSpace(text)
+        Tags = member.Metadata.Tags,
+        Metadata = member.Metadata.User,
+        SystemMetadata = member.Metadata.System,
+        ApplicationVersion = member.Metadata.TryGet(MetadataKind.System, ApplicationVersionKey, out var version) ? version.ToString() ?? "" : "",
+        OwnName = member.Metadata.TryGet(MetadataKind.System, NameKey, out var name) && name.TryGet(out string? text) && !string.IsNullOrWhiteSpace(text)
             ? UntrustedText.Clean(text, MaxNameLength).Trim()
             : null,
-        AwaitsFacts = member.AnnouncedFactsVersion != 0 && member.Facts.Version == 0,
-        LacksFacts = member.Facts.Version < member.AnnouncedFactsVersion,
+        AwaitsMetadata = member.AnnouncedMetadataVersion != 0 && member.Metadata.Version == 0,
+        LacksMetadata = member.Metadata.Version < member.AnnouncedMetadataVersion,
     };
 }

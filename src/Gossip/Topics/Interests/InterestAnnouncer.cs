@@ -56,7 +56,7 @@ internal sealed class InterestAnnouncer(INodeContext host, MessageSender sender,
             var version = local.Version;
             if (version > _gossipedVersion)
             {
-                await host.AnnounceAsync(InterestTracker.FactKey, version, cancellationToken).ConfigureAwait(false);
+                await host.AnnounceAsync(InterestTracker.MetadataKey, version, cancellationToken).ConfigureAwait(false);
                 Volatile.Write(ref _gossipedVersion, version);
             }
         }

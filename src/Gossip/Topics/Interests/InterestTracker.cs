@@ -15,7 +15,7 @@ namespace Gossip.Topics;
 internal sealed class InterestTracker(INodeContext host, SiloRoster silos, MessageSender sender, CancellationToken stopped)
 {
     /// <summary>The key of the system metadata entry in which a node announces the version of its subscriptions.</summary>
-    public const string FactKey = "topics";
+    public const string MetadataKey = "topics";
 
     /// <summary>The maximum number of concurrent fetches. The limit keeps a node that joins a large cluster from being flooded with replies.</summary>
     private const int MaxConcurrentFetches = 16;
@@ -317,7 +317,7 @@ internal sealed class InterestTracker(INodeContext host, SiloRoster silos, Messa
         !member.IsLocal
         && !_replaced.Contains(member.Instance)
         && member.State is MemberState.Alive or MemberState.Suspect
-        && member.SystemFacts.TryGetValue(FactKey, out MetadataValue reported)
+        && member.SystemMetadata.TryGetValue(MetadataKey, out MetadataValue reported)
         && reported.TryGet(out ulong version)
         && version > _known.PositionOf(member.Instance).Version;
 

@@ -64,7 +64,7 @@ internal sealed class TopicRequestDelivery
     private Answer? TryEnqueue(in RoutedMessage message, in Publication request) => TryEnqueue(
         new MessageContext(_messages.Types)
         {
-            Sender = request.Origin == default || _host.SpreadsFacts ? message.Sender : request.Origin, // only clients get forwarded requests
+            Sender = request.Origin == default || _host.SpreadsMetadata ? message.Sender : request.Origin, // only clients get forwarded requests
             Type = request.Type,
             Verb = MessageVerb.Request,
             Id = message.Id,

@@ -29,7 +29,7 @@ public class AntiEntropyTests
                 harness.Hear('s', TestNodes.Says((char)random.Next('c', 'z'), states[random.Next(states.Length)], (ulong)random.Next(3), (ulong)random.Next(1, 3)));
             }
 
-            harness.Do((engine, now) => engine.ChangeFacts(now, [new(FactKind.Tag, $"tag-{seed}", true), new(FactKind.Metadata, "k", random.Next())]));
+            harness.Do((engine, now) => engine.ChangeMetadata(now, [new(MetadataKind.Tag, $"tag-{seed}", true), new(MetadataKind.User, "k", random.Next())]));
             harness.Take();
         }
 
@@ -44,20 +44,20 @@ public class AntiEntropyTests
     public void Facts_larger_than_a_frame_arrive_in_parts()
     {
         const int keys = 200;
-        var options = TestNodes.Options('a') with { FactLimits = new FactLimits { MaxBytes = 1024 * 1024 } };
+        var options = TestNodes.Options('a') with { MetadataLimits = new MetadataLimits { MaxBytes = 1024 * 1024 } };
         var a = new EngineHarness(options);
         a.Do((engine, now) => engine.Start(now, joining: false));
-        var b = new EngineHarness(TestNodes.Options('b') with { FactLimits = options.FactLimits });
+        var b = new EngineHarness(TestNodes.Options('b') with { MetadataLimits = options.MetadataLimits });
         b.Do((engine, now) => engine.Start(now, joining: true));
         for (var i = 0; i < keys; i++)
         {
-            a.Do((engine, now) => engine.ChangeFacts(now, [new(FactKind.Metadata, $"key-{i}", new string('x', 4000))]));
+            a.Do((engine, now) => engine.ChangeMetadata(now, [new(MetadataKind.User, $"key-{i}", new string('x', 4000))]));
         }
 
         b.Do((engine, now) => engine.Join(now, TestNodes.Endpoint('a'), 1));
         Exchange(b, a, seed: 0);
 
-        Assert.Equal(keys, b.Member('a').Facts.Metadata.Count);
+        Assert.Equal(keys, b.Member('a').Metadata.User.Count);
     }
 
     [Fact]
@@ -66,19 +66,19 @@ public class AntiEntropyTests
         var owner = EngineHarness.Started('a');
         var reader = EngineHarness.Started('b');
         var local = owner.Engine.Table.Local;
-        var since = default(FactsPosition);
-        owner.Do((engine, now) => engine.ChangeFacts(now, [new(FactKind.Metadata, "first", 1)]));
-        var firstPart = TestPacket.Of(local.Instance, (ref WireWriter writer) => FactsMessage.Write(ref writer, local, ref since));
-        owner.Do((engine, now) => engine.ChangeFacts(now, [new(FactKind.Metadata, "last", 2)]));
+        var since = default(MetadataPosition);
+        owner.Do((engine, now) => engine.ChangeMetadata(now, [new(MetadataKind.User, "first", 1)]));
+        var firstPart = TestPacket.Of(local.Instance, (ref WireWriter writer) => MetadataMessage.Write(ref writer, local, ref since));
+        owner.Do((engine, now) => engine.ChangeMetadata(now, [new(MetadataKind.User, "last", 2)]));
         reader.Hear('a', local.ToStatement(owner.Now.Ticks, history: false));
 
         reader.Receive(new PacketSource(TestNodes.Endpoint('a'), 0), firstPart);
         var partial = ViewBuilder.Snapshot(reader.Member('a'));
-        reader.Receive('a', (ref WireWriter writer) => FactsMessage.Write(ref writer, local, ref since));
+        reader.Receive('a', (ref WireWriter writer) => MetadataMessage.Write(ref writer, local, ref since));
 
         Assert.True(partial.Metadata.ContainsKey("first"));
-        Assert.True(partial.LacksFacts);
-        Assert.False(ViewBuilder.Snapshot(reader.Member('a')).LacksFacts);
+        Assert.True(partial.LacksMetadata);
+        Assert.False(ViewBuilder.Snapshot(reader.Member('a')).LacksMetadata);
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public class AntiEntropyTests
     {
         const int Invented = 6000;
         const char Other = 'c'; // in a bucket of its own
-        var context = TestNodes.Context(TestNodes.Options('a') with { FactLimits = new FactLimits { MaxBytes = 1024 } });
+        var context = TestNodes.Context(TestNodes.Options('a') with { MetadataLimits = new MetadataLimits { MaxBytes = 1024 } });
         context.AddAlive(Other);
         for (var i = 1; i <= Invented; i++)
         {
@@ -178,5 +178,5 @@ public class AntiEntropyTests
     private static List<SentPacket> Streams(EngineHarness harness) => [.. harness.Take().Where(packet => packet.Path != TransmitPath.Datagram)];
 
     private static string Text(EngineHarness harness) => string.Join('\n', harness.Engine.Table.All.OrderBy(member => member.Id).Select(member =>
-        $"{member.Instance} {(member.State == MemberState.Suspect ? MemberState.Alive : member.State)} {member.Incarnation} {string.Join(',', member.Facts.Tags)} {string.Join(',', member.Facts.Metadata.Select(pair => $"{pair.Key}={pair.Value}"))}"));
+        $"{member.Instance} {(member.State == MemberState.Suspect ? MemberState.Alive : member.State)} {member.Incarnation} {string.Join(',', member.Metadata.Tags)} {string.Join(',', member.Metadata.User.Select(pair => $"{pair.Key}={pair.Value}"))}"));
 }

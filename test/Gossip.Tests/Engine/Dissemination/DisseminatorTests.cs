@@ -104,7 +104,7 @@ public class DisseminatorTests
     public void Rumour_is_sent_exactly_as_often_as_the_retransmit_limit()
     {
         var a = EngineHarness.Started('a', 'b', 'c', 'd', 'e');
-        a.Do((engine, now) => engine.ChangeFacts(now, [new(FactKind.Tag, "web", true)]));
+        a.Do((engine, now) => engine.ChangeMetadata(now, [new(MetadataKind.Tag, "web", true)]));
         var limit = a.Options.Timing.RetransmitLimit(a.Engine.Table.Count);
         a.Advance(a.Options.Timing.GossipInterval * limit);
 
@@ -118,14 +118,14 @@ public class DisseminatorTests
         var a = EngineHarness.Started('a', 'b', 'c');
         a.Advance(a.Options.Timing.GossipInterval * 10);
         a.Take();
-        a.Do((engine, now) => engine.ChangeFacts(now, [new(FactKind.Metadata, "big", new string('x', 2 * a.Options.MaxDatagramSize))]));
+        a.Do((engine, now) => engine.ChangeMetadata(now, [new(MetadataKind.User, "big", new string('x', 2 * a.Options.MaxDatagramSize))]));
         a.Advance(TimeSpan.FromMilliseconds(1));
 
         var facts = a.Take().SelectMany(packet => TestPacket.Messages(packet.Bytes)).Where(message => message.Kind == MessageKind.Facts).ToList();
         Assert.NotEmpty(facts);
         Assert.All(facts, message =>
         {
-            Assert.True(FactsDelta.TryRead(message.Body, out var delta));
+            Assert.True(MetadataDelta.TryRead(message.Body, out var delta));
             Assert.Equal((0, delta.Upto), (delta.Count, delta.After));
         });
     }

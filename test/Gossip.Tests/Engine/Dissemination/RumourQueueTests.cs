@@ -40,13 +40,13 @@ public class RumourQueueTests
     public void Repeated_rumour_replaces_the_old_one_and_resets_its_count()
     {
         var queue = new RumourQueue(MaxCount, MaxBytes);
-        queue.Add(Key(1), new FactsPosition(5, 0));
+        queue.Add(Key(1), new MetadataPosition(5, 0));
         Offer(queue, room: 1);
 
-        queue.Add(Key(1), new FactsPosition(9, 0));
+        queue.Add(Key(1), new MetadataPosition(9, 0));
         Assert.Equal(1, queue.Count);
         Assert.True(queue.TryGet(Key(1), out var rumour));
-        Assert.Equal(new FactsPosition(5, 0), rumour.Since);
+        Assert.Equal(new MetadataPosition(5, 0), rumour.Since);
         for (var i = 0; i < Limit; i++)
         {
             Assert.Equal([1], Offer(queue, room: 1));

@@ -32,7 +32,7 @@ public class ViewDigestTests
             (_, member) => member.BeginGeneration(TestNodes.Instance('c', generation: 2)),
             (_, member) =>
             {
-                member.Facts.Set(FactKind.Tag, "web", true, stamp: 1);
+                member.Metadata.Set(MetadataKind.Tag, "web", true, stamp: 1);
                 member.MarkChanged();
             },
         ];

@@ -181,11 +181,11 @@ public sealed class DatagramPathsTests
         {
             Assert.Equal(BroadcastOutcome.Accepted, origin.Engine!.TryBroadcast(origin.At(world), BitConverter.GetBytes((long)origin.Index + 1)));
             world.AfterCall(origin);
-            Gossip.Simulation.OwnFacts.Change(world, origin);
+            Gossip.Simulation.LocalMetadata.Change(world, origin);
         }
 
         world.RunFor(Soon);
         Assert.Equal(expected, world.Counts[Fault.BroadcastReceived]);
-        Assert.All(origins, origin => Assert.All(world.Nodes, node => Assert.Equal(origin.Self.Facts.Version, Sees(node, origin).Facts.Version)));
+        Assert.All(origins, origin => Assert.All(world.Nodes, node => Assert.Equal(origin.Self.Metadata.Version, Sees(node, origin).Metadata.Version)));
     }
 }

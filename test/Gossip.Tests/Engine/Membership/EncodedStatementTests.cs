@@ -31,7 +31,7 @@ public sealed class EncodedStatementTests
             member => member.BeginGeneration(TestNodes.Instance('b', generation: 2)),
             member =>
             {
-                member.Facts.Set(FactKind.Tag, "web", true, stamp: 1);
+                member.Metadata.Set(MetadataKind.Tag, "web", true, stamp: 1);
                 member.MarkChanged();
             },
         ];
@@ -66,7 +66,7 @@ public sealed class EncodedStatementTests
         member.Endpoint = new Gossip.Primitives.NodeEndpoint(UInt128.MaxValue, 1);
         member.Incarnation = MemberStatement.MaxIncarnation;
         member.Traits = MemberTraits.StreamOnly | MemberTraits.Forgotten;
-        member.Facts.Set(FactKind.Tag, "web", true, stamp: ulong.MaxValue);
+        member.Metadata.Set(MetadataKind.Tag, "web", true, stamp: ulong.MaxValue);
 
         Assert.Equal(Fresh(member), Write(member));
         Assert.False(member.Encoded.IsEmpty);

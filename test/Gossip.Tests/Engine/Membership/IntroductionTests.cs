@@ -12,14 +12,14 @@ public class IntroductionTests
     public void Introduction_ends_once_the_newcomer_and_all_members_know_each_other()
     {
         var (a, b, c) = (EngineHarness.Started('a', 'c'), Joining('b'), EngineHarness.Started('c'));
-        b.Do((engine, now) => engine.ChangeFacts(now, [new FactChange(FactKind.Tag, "web", true)]));
+        b.Do((engine, now) => engine.ChangeMetadata(now, [new MetadataEdit(MetadataKind.Tag, "web", true)]));
 
         Exchange(b, a, c, isCReached: () => true);
 
         Assert.Single(b.Events, item => item.Kind == EngineEventKind.Introduced);
         Assert.Equal(MemberState.Alive, b.Member('c').State);
         Assert.Equal(MemberState.Alive, c.Member('b').State);
-        Assert.Equal(b.Engine.Table.Local.Facts.Version, c.Member('b').Facts.Version);
+        Assert.Equal(b.Engine.Table.Local.Metadata.Version, c.Member('b').Metadata.Version);
     }
 
     [Fact]

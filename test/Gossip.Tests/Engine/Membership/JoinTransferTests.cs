@@ -44,7 +44,7 @@ public sealed class JoinTransferTests
 
     private static EngineHarness Start(char name, int maxMetadataBytes, bool joining)
     {
-        var harness = new EngineHarness(TestNodes.Options(name) with { FactLimits = new FactLimits { MaxBytes = maxMetadataBytes } });
+        var harness = new EngineHarness(TestNodes.Options(name) with { MetadataLimits = new MetadataLimits { MaxBytes = maxMetadataBytes } });
         harness.Do((engine, now) => engine.Start(now, joining));
         return harness;
     }

@@ -30,7 +30,7 @@ public sealed class MemberTableTests
     [Fact]
     public void Full_table_evicts_only_dead_or_left_members()
     {
-        var table = new MemberTable(Capacity, new FactLimits());
+        var table = new MemberTable(Capacity, new MetadataLimits());
         Member[] members = [.. "abcd".Select(name => table.TryAdd(TestNodes.Instance(name), TestNodes.Endpoint(name), out _)!)];
         for (var i = 0; i < members.Length; i++)
         {
@@ -71,7 +71,7 @@ public sealed class MemberTableTests
     public void Restarting_member_waits_for_its_facts_only_once()
     {
         var context = TestNodes.Context(TestNodes.Options('a'));
-        var facts = new FactsExchange(context, new AntiEntropy(context));
+        var facts = new MetadataExchange(context, new AntiEntropy(context));
         var member = context.AddAlive('b');
         for (ulong i = 1; i <= Churn; i++)
         {
@@ -86,5 +86,5 @@ public sealed class MemberTableTests
     private static extern ref List<Member> Ring(ProbeSchedule schedule);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_lagging")]
-    private static extern ref Queue<(Member Member, NodeInstance Instance, ulong Version, long Due)> Waiting(FactsExchange facts);
+    private static extern ref Queue<(Member Member, NodeInstance Instance, ulong Version, long Due)> Waiting(MetadataExchange facts);
 }

@@ -8,7 +8,7 @@ public class ReaperTests
     private static readonly ProtocolTiming Timing = ProtocolTiming.Lan with
     {
         TombstoneRetention = TimeSpan.FromMinutes(10),
-        FactTombstoneRetention = TimeSpan.FromMinutes(2),
+        MetadataTombstoneRetention = TimeSpan.FromMinutes(2),
     };
 
     [Theory]
@@ -44,14 +44,14 @@ public class ReaperTests
     public void Deleted_facts_of_the_node_are_forgotten_after_their_retention()
     {
         var a = Start();
-        a.Do((engine, now) => engine.ChangeFacts(now, [new(FactKind.Tag, "web", true)]));
-        a.Do((engine, now) => engine.ChangeFacts(now, [new(FactKind.Tag, "web", null)]));
-        a.Advance(Timing.FactTombstoneRetention - Timing.SyncInterval);
-        Assert.Equal(1, a.Engine.Table.Local.Facts.Count);
+        a.Do((engine, now) => engine.ChangeMetadata(now, [new(MetadataKind.Tag, "web", true)]));
+        a.Do((engine, now) => engine.ChangeMetadata(now, [new(MetadataKind.Tag, "web", null)]));
+        a.Advance(Timing.MetadataTombstoneRetention - Timing.SyncInterval);
+        Assert.Equal(1, a.Engine.Table.Local.Metadata.Count);
 
         a.Advance(Timing.SyncInterval * 3);
-        Assert.Equal(0, a.Engine.Table.Local.Facts.Count);
-        Assert.Equal(a.Engine.Table.Local.Facts.Version, a.Engine.Table.Local.Facts.Floor);
+        Assert.Equal(0, a.Engine.Table.Local.Metadata.Count);
+        Assert.Equal(a.Engine.Table.Local.Metadata.Version, a.Engine.Table.Local.Metadata.Floor);
     }
 
     private static EngineHarness Start()

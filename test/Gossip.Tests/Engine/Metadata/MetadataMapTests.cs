@@ -7,14 +7,14 @@ public class MetadataMapTests
 {
     private static MetadataMap Map()
     {
-        var set = new FactSet(FactLimits.Default);
-        set.Set(FactKind.Metadata, "b", 8, 1 << HybridTimestamp.CounterBits);
-        set.Set(FactKind.Metadata, "a", "12", 2 << HybridTimestamp.CounterBits);
-        set.Set(FactKind.Metadata, "Z", true, 3 << HybridTimestamp.CounterBits);
-        set.Set(FactKind.Tag, "tag", true, 4 << HybridTimestamp.CounterBits);
-        set.Set(FactKind.Metadata, "gone", 1, 5 << HybridTimestamp.CounterBits);
-        set.Remove(FactKind.Metadata, "gone", 6 << HybridTimestamp.CounterBits);
-        return set.Metadata;
+        var set = new MetadataSet(MetadataLimits.Default);
+        set.Set(MetadataKind.User, "b", 8, 1 << HybridTimestamp.CounterBits);
+        set.Set(MetadataKind.User, "a", "12", 2 << HybridTimestamp.CounterBits);
+        set.Set(MetadataKind.User, "Z", true, 3 << HybridTimestamp.CounterBits);
+        set.Set(MetadataKind.Tag, "tag", true, 4 << HybridTimestamp.CounterBits);
+        set.Set(MetadataKind.User, "gone", 1, 5 << HybridTimestamp.CounterBits);
+        set.Remove(MetadataKind.User, "gone", 6 << HybridTimestamp.CounterBits);
+        return set.User;
     }
 
     [Fact]
@@ -62,5 +62,5 @@ public class MetadataMapTests
     }
 
     [Fact]
-    public void Empty_metadata_is_a_shared_instance() => Assert.Same(MetadataMap.Empty, new FactSet(FactLimits.Default).Metadata);
+    public void Empty_metadata_is_a_shared_instance() => Assert.Same(MetadataMap.Empty, new MetadataSet(MetadataLimits.Default).User);
 }

@@ -157,14 +157,14 @@ public class TagExpressionTests
 
     private static MetadataMap OneNodeMetadata()
     {
-        var facts = new Gossip.Engine.FactSet(new Gossip.Engine.FactLimits());
+        var facts = new Gossip.Engine.MetadataSet(new Gossip.Engine.MetadataLimits());
         var stamp = 1UL;
         foreach (var (key, value) in new (string, MetadataValue)[] { ("dc", "eu-west"), ("cores", 8), ("mark", "~*") })
         {
-            facts.Set(Gossip.Engine.FactKind.Metadata, key, value, ++stamp);
+            facts.Set(Gossip.Engine.MetadataKind.User, key, value, ++stamp);
         }
 
-        return facts.Metadata;
+        return facts.User;
     }
 
     private static string Names(Target target, ClusterView view) =>

@@ -32,6 +32,6 @@ public sealed class AnnouncedStatusTests
         State = state,
         Incarnation = 0,
         IsLocal = isLocal,
-        SystemFacts = MetadataMap.Empty.With(notice is null ? [] : [Fact.Create(FactKind.System, NodeCoordination.Role.Facts.Notice, notice.Encode(), 1)]),
+        SystemMetadata = MetadataMap.Empty.With(notice is null ? [] : [MetadataEntry.Create(MetadataKind.System, NodeCoordination.Role.Facts.Notice, notice.Encode(), 1)]),
     };
 }

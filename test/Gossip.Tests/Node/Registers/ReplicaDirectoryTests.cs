@@ -137,7 +137,7 @@ public sealed class ReplicaDirectoryTests : IAsyncDisposable
         var old = await StartAloneAsync();
         var next = await StartAsync(LocalCluster.AnyPort, [LocalCluster.Address(old)]);
         await next.Store.GetAsync<string>("cart", Token);
-        await Awaiting.UntilAsync(() => old.View.Find(next.Id)?.SystemFacts.ContainsKey("coordination") == true);
+        await Awaiting.UntilAsync(() => old.View.Find(next.Id)?.SystemMetadata.ContainsKey("coordination") == true);
         await old.StopAsync(Token);
         await next.Store.SetAsync("cart", "pen", Token);
         await _cluster.KillAsync(next);

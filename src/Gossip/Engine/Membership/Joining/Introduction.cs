@@ -169,8 +169,8 @@ internal sealed class Introduction(EngineContext context)
         var writer = context.Packets.BeginDatagram();
         new ProbeMessage { Sequence = ++_sequence, Target = member.Instance }.Write(ref writer, MessageKind.Ping);
         context.Self.ToStatement(context.Now.Ticks, history: false).Write(ref writer);
-        var since = default(FactsPosition);
-        FactsMessage.Write(ref writer, context.Self, ref since);
+        var since = default(MetadataPosition);
+        MetadataMessage.Write(ref writer, context.Self, ref since);
         context.Packets.SendTo(ref writer, member);
         _pending.Add(new Request(_sequence, Step.Greeted, member.Instance, member.Endpoint, context.Now.Ticks + context.Timing.ProbeTimeout.Ticks, attempts));
     }

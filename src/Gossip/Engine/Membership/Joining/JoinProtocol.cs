@@ -353,8 +353,8 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
     {
         var writer = context.Packets.BeginFrame();
         CreateOwnStatement().Write(ref writer);
-        var since = default(FactsPosition);
-        FactsMessage.Write(ref writer, context.Self, ref since);
+        var since = default(MetadataPosition);
+        MetadataMessage.Write(ref writer, context.Self, ref since);
         context.Packets.SendUnmarkedFrame(ref writer, host); // both nodes have agreed to the join
     }
 

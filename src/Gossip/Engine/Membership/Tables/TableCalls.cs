@@ -8,7 +8,7 @@ namespace Gossip.Engine;
 /// call its address for as long as it is away, without backoff, and it listens for a moment before it creates a table. Calls also keep track of another
 /// table's members, once one of them has been met.
 /// </summary>
-internal sealed class TableCalls(EngineContext context, JoinProtocol join, FailureDetector detector, OwnFacts facts)
+internal sealed class TableCalls(EngineContext context, JoinProtocol join, FailureDetector detector, LocalMetadata facts)
 {
     /// <summary>In a larger cluster each member calls less often, so that an address gets no more calls than from this many.</summary>
     private const int MaxCallers = 8;
@@ -148,7 +148,7 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
 
         try
         {
-            facts.Change([new FactChange(FactKind.System, TableRivalry.FactKey, _rivalry is null ? default(MetadataValue?) : _rivalry.Encode())]);
+            facts.Change([new MetadataEdit(MetadataKind.System, TableRivalry.MetadataKey, _rivalry is null ? default(MetadataValue?) : _rivalry.Encode())]);
             _announced = _rivalry;
         }
         catch (GossipException)

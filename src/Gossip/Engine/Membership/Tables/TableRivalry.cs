@@ -11,7 +11,7 @@ namespace Gossip.Engine;
 internal sealed partial record TableRivalry([Field(1)] TableSide Own, [Field(2)] TableSide Other)
 {
     /// <summary>The key under which a member that has met the other side announces this.</summary>
-    public const string FactKey = "table.rival";
+    public const string MetadataKey = "table.rival";
 
     public bool MustStop => Other.Outranks(Own);
 

@@ -3,15 +3,15 @@ using Gossip.Wire;
 
 namespace Gossip.Engine;
 
-/// <summary>One fact (a tag or metadata entry) in a received <see cref="FactsDelta"/>. It is validated, but not copied out of the receive buffer.</summary>
-internal ref struct FactEntry
+/// <summary>One fact (a tag or metadata entry) in a received <see cref="MetadataDelta"/>. It is validated, but not copied out of the receive buffer.</summary>
+internal ref struct EncodedMetadataEntry
 {
     private const int KindField = 1;
     private const int KeyField = 2;
     private const int StampField = 3;
     private const int ValueField = 4; // absent in a tombstone, which marks a deletion
 
-    public FactKind Kind { get; private set; }
+    public MetadataKind Kind { get; private set; }
 
     public ReadOnlySpan<byte> Key { get; private set; }
 
@@ -23,7 +23,7 @@ internal ref struct FactEntry
 
     public ReadOnlySpan<byte> Encoded { get; private init; }
 
-    public static void Write(ref WireWriter writer, FactKind kind, string key, MetadataValue? value, ulong stamp)
+    public static void Write(ref WireWriter writer, MetadataKind kind, string key, MetadataValue? value, ulong stamp)
     {
         writer.Number(KindField, (int)kind);
         writer.Text(KeyField, key);
@@ -36,9 +36,9 @@ internal ref struct FactEntry
         }
     }
 
-    public static bool TryRead(ReadOnlySpan<byte> encoded, out FactEntry entry)
+    public static bool TryRead(ReadOnlySpan<byte> encoded, out EncodedMetadataEntry entry)
     {
-        entry = new FactEntry { Encoded = encoded };
+        entry = new EncodedMetadataEntry { Encoded = encoded };
         int kind = 0;
         ulong stamp = 0;
         ReadOnlySpan<byte> key = default, value = default;
@@ -63,7 +63,7 @@ internal ref struct FactEntry
             }
         }
 
-        entry.Kind = (FactKind)kind;
+        entry.Kind = (MetadataKind)kind;
         entry.Key = key;
         entry.Stamp = stamp;
         entry.Value = value;

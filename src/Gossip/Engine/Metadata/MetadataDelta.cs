@@ -7,10 +7,10 @@ namespace Gossip.Engine;
 /// timestamps (stamps) are above <see cref="After"/> and at most <see cref="Upto"/>. The struct is a view over the receive buffer, which is validated as a
 /// whole before use.
 /// </summary>
-internal ref struct FactsDelta
+internal ref struct MetadataDelta
 {
     /// <summary>
-    /// The maximum size of the header (all fields except the entries), in bytes. A buffer of this size plus <see cref="FactSet.SizeInBytes"/> holds all
+    /// The maximum size of the header (all fields except the entries), in bytes. A buffer of this size plus <see cref="MetadataSet.SizeInBytes"/> holds all
     /// facts of a set.
     /// </summary>
     public const int MaxHeaderSize = 2 + NodeId.Size + 1 + 10 + (3 * (1 + sizeof(ulong)));
@@ -62,15 +62,15 @@ internal ref struct FactsDelta
         writer.Fixed64(FloorField, floor);
     }
 
-    public static void WriteEntry(ref WireWriter writer, Fact fact) => writer.Bytes(EntryField, fact.Encoded);
+    public static void WriteEntry(ref WireWriter writer, MetadataEntry fact) => writer.Bytes(EntryField, fact.Encoded);
 
     /// <summary>
     /// Reads and validates a delta without allocating. Stamps must be ascending and lie between <see cref="After"/> and <see cref="Upto"/>. This method has
     /// no clock, so it does not check whether <see cref="Upto"/> and <see cref="Floor"/> lie in the future.
     /// </summary>
-    public static bool TryRead(ReadOnlySpan<byte> body, out FactsDelta delta)
+    public static bool TryRead(ReadOnlySpan<byte> body, out MetadataDelta delta)
     {
-        delta = new FactsDelta { _body = body };
+        delta = new MetadataDelta { _body = body };
         NodeId owner = default;
         ulong generation = 0, after = 0, upto = 0, floor = 0, first = ulong.MaxValue, last = 0;
         var reader = new WireReader(body);
@@ -82,7 +82,7 @@ internal ref struct FactsDelta
                 continue;
             }
 
-            if (reader.Type != WireType.Bytes || !FactEntry.TryRead(reader.Bytes, out var entry) || entry.Stamp <= last)
+            if (reader.Type != WireType.Bytes || !EncodedMetadataEntry.TryRead(reader.Bytes, out var entry) || entry.Stamp <= last)
             {
                 return false;
             }
@@ -102,9 +102,9 @@ internal ref struct FactsDelta
     }
 
     /// <summary>Reads only the fields before the entries. For most received deltas, these fields are enough to show that nothing is new.</summary>
-    public static bool TryReadHeader(ReadOnlySpan<byte> body, out FactsDelta header)
+    public static bool TryReadHeader(ReadOnlySpan<byte> body, out MetadataDelta header)
     {
-        header = new FactsDelta { _body = body };
+        header = new MetadataDelta { _body = body };
         NodeId owner = default;
         ulong generation = 0, after = 0;
         ulong upto = ulong.MaxValue, floor = ulong.MaxValue; // if these fields do not precede the entries, treat the delta as new
@@ -122,19 +122,19 @@ internal ref struct FactsDelta
     }
 
     /// <summary>Gets the facts, ordered by stamp. Returns shared instances if there is a <paramref name="pool"/>, and new copies otherwise.</summary>
-    public readonly Fact[] ToFacts(SharedFacts? pool) => pool is null ? ReadFacts() : pool(_body, this);
+    public readonly MetadataEntry[] ToEntries(SharedEntries? pool) => pool is null ? ReadEntries() : pool(_body, this);
 
     /// <summary>Copies the facts out of the buffer, ordered by stamp.</summary>
-    public readonly Fact[] ReadFacts()
+    public readonly MetadataEntry[] ReadEntries()
     {
-        var facts = new Fact[Count];
+        var facts = new MetadataEntry[Count];
         var count = 0;
         var reader = new WireReader(_body);
         while (reader.Next())
         {
-            if (reader.Field == EntryField && FactEntry.TryRead(reader.Bytes, out var entry))
+            if (reader.Field == EntryField && EncodedMetadataEntry.TryRead(reader.Bytes, out var entry))
             {
-                facts[count++] = Fact.Create(entry);
+                facts[count++] = MetadataEntry.Create(entry);
             }
         }
 
@@ -165,4 +165,4 @@ internal ref struct FactsDelta
 }
 
 /// <summary>Gets the facts of a delta with the given body, in an array that others share.</summary>
-internal delegate Fact[] SharedFacts(ReadOnlySpan<byte> body, in FactsDelta delta);
+internal delegate MetadataEntry[] SharedEntries(ReadOnlySpan<byte> body, in MetadataDelta delta);

@@ -6,14 +6,14 @@ namespace Gossip.Simulation;
 /// Lets the engines of a simulation share equal facts (tags and metadata). Each engine keeps every member's facts, so without sharing, a thousand nodes would
 /// hold a million sets of facts instead of a thousand.
 /// </summary>
-internal sealed class FactPool
+internal sealed class MetadataPool
 {
     private const int MaxDeltas = 64 * 1024;
 
-    private readonly Dictionary<byte[], Fact[]> _byBody = new(new BodyComparer());
+    private readonly Dictionary<byte[], MetadataEntry[]> _byBody = new(new BodyComparer());
 
     /// <summary>Gets the facts of a delta with the given body. The array is shared, and must not be modified.</summary>
-    public Fact[] Get(ReadOnlySpan<byte> body, in FactsDelta delta)
+    public MetadataEntry[] Get(ReadOnlySpan<byte> body, in MetadataDelta delta)
     {
         var bodies = _byBody.GetAlternateLookup<ReadOnlySpan<byte>>();
         if (!bodies.TryGetValue(body, out var facts))
@@ -23,7 +23,7 @@ internal sealed class FactPool
                 _byBody.Clear();
             }
 
-            facts = delta.ReadFacts();
+            facts = delta.ReadEntries();
             bodies[body] = facts;
         }
 

@@ -3,22 +3,22 @@ using Gossip.Wire;
 namespace Gossip.Engine;
 
 /// <summary>Writes a member's facts (tags and metadata) into a packet, as one <see cref="MessageKind.Facts"/> message.</summary>
-internal static class FactsMessage
+internal static class MetadataMessage
 {
     /// <summary>The bytes reserved for <see cref="WireWriter.End"/>, which needs a longer length prefix if the body exceeds 127 bytes.</summary>
     private const int LengthReserve = 4;
 
-    /// <summary>Writes as many of the facts after <paramref name="since"/> as fit. See <see cref="FactSet.WriteDelta"/>.</summary>
-    public static FactsWritten Write(ref WireWriter writer, Member member, ref FactsPosition since)
+    /// <summary>Writes as many of the facts after <paramref name="since"/> as fit. See <see cref="MetadataSet.WriteDelta"/>.</summary>
+    public static DeltaWritten Write(ref WireWriter writer, Member member, ref MetadataPosition since)
     {
-        if (writer.Remaining < FactsDelta.MaxHeaderSize + (2 * LengthReserve))
+        if (writer.Remaining < MetadataDelta.MaxHeaderSize + (2 * LengthReserve))
         {
-            return FactsWritten.Nothing;
+            return DeltaWritten.Nothing;
         }
 
         var mark = writer.Begin((int)MessageKind.Facts);
         writer.ReserveTail(LengthReserve);
-        var written = member.Facts.WriteDelta(ref writer, member.Instance, ref since);
+        var written = member.Metadata.WriteDelta(ref writer, member.Instance, ref since);
         writer.ReserveTail(-LengthReserve);
         writer.End(mark);
         return written;

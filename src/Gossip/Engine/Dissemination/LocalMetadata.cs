@@ -1,14 +1,14 @@
 namespace Gossip.Engine;
 
 /// <summary>Changes this node's own tags and metadata, and spreads the changes.</summary>
-internal sealed class OwnFacts(EngineContext context)
+internal sealed class LocalMetadata(EngineContext context)
 {
     /// <summary>Applies all changes, or none if one is refused.</summary>
-    public void Change(IReadOnlyList<FactChange> changes)
+    public void Change(IReadOnlyList<MetadataEdit> changes)
     {
         var self = context.Self;
-        var before = self.Facts.Position;
-        var savepoint = self.Facts.CreateSavepoint();
+        var before = self.Metadata.Position;
+        var savepoint = self.Metadata.CreateSavepoint();
         try
         {
             foreach (var change in changes)
@@ -21,23 +21,23 @@ internal sealed class OwnFacts(EngineContext context)
                 }
 
                 _ = change.Value is { } value
-                    ? self.Facts.Set(change.Kind, change.Key, value, stamp)
-                    : self.Facts.Remove(change.Kind, change.Key, stamp);
+                    ? self.Metadata.Set(change.Kind, change.Key, value, stamp)
+                    : self.Metadata.Remove(change.Kind, change.Key, stamp);
             }
         }
         catch
         {
-            self.Facts.Restore(savepoint);
+            self.Metadata.Restore(savepoint);
             throw;
         }
 
-        if (self.Facts.Position != before)
+        if (self.Metadata.Position != before)
         {
             self.MarkChanged();
             context.Outbox.ViewChanged = true;
             if (context.Table.Count > 1)
             {
-                context.Rumours.SpreadFacts(self, before);
+                context.Rumours.SpreadMetadata(self, before);
             }
         }
     }

@@ -4,7 +4,7 @@ namespace Gossip.Engine;
 /// Limits on the facts (tags and metadata) that one node owns. Every member stores a replica of every other member's facts, so these limits protect the
 /// whole cluster.
 /// </summary>
-internal sealed record FactLimits
+internal sealed record MetadataLimits
 {
     /// <summary>
     /// The factor by which a replica may exceed the limits. While a change arrives in parts, a replica can hold both the owner's old facts and its new
@@ -16,7 +16,7 @@ internal sealed record FactLimits
     /// The number of additional facts allowed for the library's own entries, such as heartbeats and the node's voting status. Tombstones (records of
     /// deletions) may use any capacity that is left.
     /// </summary>
-    private const int SystemFactAllowance = 512;
+    private const int SystemEntryAllowance = 512;
     private const int SystemByteAllowance = 32 * 1024;
 
     private const string TooManyBytesRemedy = "Store less, or raise GossipOptions.MaxMetadataBytes on every node.";
@@ -24,24 +24,24 @@ internal sealed record FactLimits
     private const string TotalLimitRemedy = "Use fewer tags and keys, or send heartbeats for fewer table rows. Heartbeats count towards this limit.";
     private const string KeyTooLongRemedy = "Use a shorter tag or key.";
 
-    public static FactLimits Default { get; } = new();
+    public static MetadataLimits Default { get; } = new();
 
     /// <summary>The maximum length of a tag or key, in UTF-8 bytes.</summary>
     public int MaxKeyBytes { get; init; } = 256;
 
     /// <summary>The maximum number of tags and metadata keys that the user can set.</summary>
-    public int MaxFacts { get; init; } = 1024;
+    public int MaxEntries { get; init; } = 1024;
 
     /// <summary>The maximum total size of the user's tags and metadata, in bytes on the wire.</summary>
     public int MaxBytes { get; init; } = 64 * 1024;
 
     /// <summary>Whether a received delta (a batch of changed facts) is within the limits. This is checked before any memory is allocated for it.</summary>
-    public bool AllowsDelta(scoped in FactsDelta delta) =>
+    public bool AllowsDelta(scoped in MetadataDelta delta) =>
         delta.LongestKey <= MaxKeyBytes && AllowsReplica(delta.Count, delta.SizeInBytes);
 
     /// <summary>Whether a replica may grow to this size.</summary>
     public bool AllowsReplica(int count, int sizeInBytes) =>
-        count <= (long)MaxFacts * ReplicaHeadroom && sizeInBytes <= (long)MaxBytes * ReplicaHeadroom;
+        count <= (long)MaxEntries * ReplicaHeadroom && sizeInBytes <= (long)MaxBytes * ReplicaHeadroom;
 
     /// <exception cref="MetadataLimitException">The key is longer than allowed.</exception>
     public void CheckKey(string key, int keyBytes)
@@ -54,11 +54,11 @@ internal sealed record FactLimits
     }
 
     /// <summary>Whether an owner may have this many facts and bytes, including tombstones.</summary>
-    public bool AllowsOwner(int count, int sizeInBytes) => count <= MaxAllFacts && sizeInBytes <= MaxAllBytes;
+    public bool AllowsOwner(int count, int sizeInBytes) => count <= MaxAllEntries && sizeInBytes <= MaxAllBytes;
 
     /// <summary>Checks the facts that an owner would have after a change. Tombstones do not count, because the owner can discard them.</summary>
     /// <exception cref="MetadataLimitException">The owner would have more facts or bytes than allowed.</exception>
-    public void Check(ReadOnlySpan<Fact> facts)
+    public void Check(ReadOnlySpan<MetadataEntry> facts)
     {
         int count = 0, size = 0, userCount = 0, userSize = 0;
         foreach (var fact in facts)
@@ -70,21 +70,21 @@ internal sealed record FactLimits
 
             count++;
             size += fact.Size;
-            if (fact.Kind != FactKind.System)
+            if (fact.Kind != MetadataKind.System)
             {
                 userCount++;
                 userSize += fact.Size;
             }
         }
 
-        Check("The number of tags and metadata keys", userCount, MaxFacts, TooManyKeysRemedy);
+        Check("The number of tags and metadata keys", userCount, MaxEntries, TooManyKeysRemedy);
         Check("The size in bytes of all tags and metadata", userSize, MaxBytes, TooManyBytesRemedy);
-        Check("The number of tags, metadata keys and the library's own entries", count, MaxAllFacts, TotalLimitRemedy);
+        Check("The number of tags, metadata keys and the library's own entries", count, MaxAllEntries, TotalLimitRemedy);
         Check("The size in bytes of all tags, metadata and the library's own entries", size, MaxAllBytes, TotalLimitRemedy);
     }
 
     /// <summary>The maximum number of facts that an owner can have, including tombstones. A replica accepts at least as many.</summary>
-    private int MaxAllFacts => MaxFacts + Math.Min(MaxFacts, SystemFactAllowance);
+    private int MaxAllEntries => MaxEntries + Math.Min(MaxEntries, SystemEntryAllowance);
 
     private int MaxAllBytes => MaxBytes + Math.Min(MaxBytes, SystemByteAllowance);
 

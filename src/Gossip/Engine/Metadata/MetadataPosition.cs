@@ -9,10 +9,10 @@ namespace Gossip.Engine;
 /// The timestamp up to which deletions have been applied and their records (tombstones) removed. If it is above <paramref name="Version"/>, a snapshot of
 /// all facts has begun to arrive, and the facts above the version are not confirmed yet.
 /// </param>
-internal readonly record struct FactsPosition(ulong Version, ulong Floor);
+internal readonly record struct MetadataPosition(ulong Version, ulong Floor);
 
-/// <summary>The result of <see cref="FactSet.WriteDelta"/>.</summary>
-internal enum FactsWritten
+/// <summary>The result of <see cref="MetadataSet.WriteDelta"/>.</summary>
+internal enum DeltaWritten
 {
     /// <summary>Nothing was written, because not even the header fits in the buffer.</summary>
     Nothing,
@@ -27,8 +27,8 @@ internal enum FactsWritten
     Complete,
 }
 
-/// <summary>The result of <see cref="FactSet.Apply"/>.</summary>
-internal enum FactsOutcome
+/// <summary>The result of <see cref="MetadataSet.Apply"/>.</summary>
+internal enum DeltaOutcome
 {
     /// <summary>The delta contained nothing new.</summary>
     Ignored,
@@ -38,10 +38,10 @@ internal enum FactsOutcome
 
     /// <summary>
     /// Earlier facts are missing. The newer facts of the delta were applied, but the position did not change. The caller should request the changes after
-    /// <see cref="FactSet.Position"/>.
+    /// <see cref="MetadataSet.Position"/>.
     /// </summary>
     Gap,
 
-    /// <summary>The delta exceeds <see cref="FactLimits"/>, and nothing changed.</summary>
+    /// <summary>The delta exceeds <see cref="MetadataLimits"/>, and nothing changed.</summary>
     Refused,
 }

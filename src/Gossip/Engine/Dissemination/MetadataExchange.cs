@@ -5,7 +5,7 @@ namespace Gossip.Engine;
 /// that earlier changes are missing, they are requested from the delta's sender. A statement (a report of a member's state) can also reveal a newer version of
 /// that member's facts. If no delta follows, the changes are requested from the member itself.
 /// </summary>
-internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntropy)
+internal sealed class MetadataExchange(EngineContext context, AntiEntropy antiEntropy)
 {
     /// <summary>
     /// The number of gossip intervals to wait for a delta after learning that a member's facts have a newer version. Then the delta is requested.
@@ -16,9 +16,9 @@ internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntro
 
     public long NextDeadline => _lagging.TryPeek(out var first) ? first.Due : long.MaxValue;
 
-    public void OnFacts(ReadOnlySpan<byte> body, in PacketSource source, Member? sender)
+    public void OnDelta(ReadOnlySpan<byte> body, in PacketSource source, Member? sender)
     {
-        if (IsKnown(body) || !FactsDelta.TryRead(body, out var delta) || delta.Owner.Id == context.Self.Id)
+        if (IsKnown(body) || !MetadataDelta.TryRead(body, out var delta) || delta.Owner.Id == context.Self.Id)
         {
             return;
         }
@@ -40,24 +40,24 @@ internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntro
 
         // Advances this node's clock to the delta's timestamp, unless that is too far in the future. Either way, the timestamp orders the member's facts.
         context.Options.Clock.TryObserve(delta.Upto, context.Now.WallMicros);
-        var before = member.Facts.Position;
-        switch (member.Facts.Apply(delta, context.Options.FactPool))
+        var before = member.Metadata.Position;
+        switch (member.Metadata.Apply(delta, context.Options.MetadataPool))
         {
-            case FactsOutcome.Applied:
-                member.FactsRequestDeadline = 0;
+            case DeltaOutcome.Applied:
+                member.MetadataRequestDeadline = 0;
                 MarkChanged(member);
                 // A node that has just joined does not pass on facts that arrive over a connection, because the other members already know them. The
                 // exception is facts that come directly from their owner. An unknown sender counts as the owner, because it is a joining node that is
                 // sending its own facts.
                 if (!context.IsNewcomer || !source.IsStream || sender is null || sender == member)
                 {
-                    context.Rumours.SpreadFacts(member, before);
+                    context.Rumours.SpreadMetadata(member, before);
                 }
 
                 break;
-            case FactsOutcome.Gap:
+            case DeltaOutcome.Gap:
                 MarkChanged(member);
-                antiEntropy.RequestFacts(member, source, sender);
+                antiEntropy.RequestMetadata(member, source, sender);
                 break;
         }
     }
@@ -65,9 +65,9 @@ internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntro
     /// <summary>Handles the version of a member's facts, as reported in a statement about the member.</summary>
     public void OnVersionReported(Member member, ulong version)
     {
-        if (version > member.Facts.Version && !member.IsAwaitingFacts)
+        if (version > member.Metadata.Version && !member.IsAwaitingMetadata)
         {
-            member.IsAwaitingFacts = true;
+            member.IsAwaitingMetadata = true;
             _lagging.Enqueue((member, member.Instance, version, context.Now.Ticks + (context.Timing.GossipInterval.Ticks * DeltaWaitIntervals)));
         }
     }
@@ -78,10 +78,10 @@ internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntro
         {
             _lagging.Dequeue();
             var member = first.Member;
-            member.IsAwaitingFacts = false;
-            if (member.IsPresent && member.Instance == first.Instance && member.Facts.Version < first.Version && context.Table[member.Slot] == member)
+            member.IsAwaitingMetadata = false;
+            if (member.IsPresent && member.Instance == first.Instance && member.Metadata.Version < first.Version && context.Table[member.Slot] == member)
             {
-                antiEntropy.RequestFacts(member, default, member);
+                antiEntropy.RequestMetadata(member, default, member);
             }
         }
     }
@@ -93,10 +93,10 @@ internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntro
     /// </summary>
     private bool IsKnown(ReadOnlySpan<byte> body)
     {
-        if (!FactsDelta.TryReadHeader(body, out var header)
+        if (!MetadataDelta.TryReadHeader(body, out var header)
             || !context.Table.TryFind(header.Owner.Id, out var member)
             || header.Owner != member.Instance
-            || !member.Facts.IsKnown(header))
+            || !member.Metadata.IsKnown(header))
         {
             return false;
         }
@@ -104,7 +104,7 @@ internal sealed class FactsExchange(EngineContext context, AntiEntropy antiEntro
         if (member.Slot != MemberTable.LocalSlot)
         {
             context.Options.Clock.TryObserve(header.Upto, context.Now.WallMicros);
-            member.Facts.RaiseFloor(header.Floor);
+            member.Metadata.RaiseFloor(header.Floor);
         }
 
         return true;

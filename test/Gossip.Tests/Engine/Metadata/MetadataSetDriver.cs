@@ -6,40 +6,40 @@ using Xunit;
 namespace Gossip.Tests.Engine.Metadata;
 
 /// <summary>Moves deltas between fact sets as bytes.</summary>
-internal static class FactSetDriver
+internal static class MetadataSetDriver
 {
     public static readonly NodeInstance Owner = new(new NodeId(0x0102), 3);
 
     /// <summary>The next delta for a reader at <paramref name="since"/>, empty when nothing fits.</summary>
-    public static byte[] Delta(FactSet set, ref FactsPosition since, out FactsWritten written, int room = 1 << 20)
+    public static byte[] Delta(MetadataSet set, ref MetadataPosition since, out DeltaWritten written, int room = 1 << 20)
     {
         using var buffer = MemoryPool<byte>.Shared.Rent(room);
         var writer = new WireWriter(buffer.Memory.Span[..room]);
         written = set.WriteDelta(ref writer, Owner, ref since);
         Assert.False(writer.Overflowed);
-        Assert.Equal(written == FactsWritten.Nothing, writer.Position == 0);
+        Assert.Equal(written == DeltaWritten.Nothing, writer.Position == 0);
         return writer.Written.ToArray();
     }
 
-    public static byte[] Delta(FactSet set, FactsPosition since = default, int room = 1 << 20) => Delta(set, ref since, out _, room);
+    public static byte[] Delta(MetadataSet set, MetadataPosition since = default, int room = 1 << 20) => Delta(set, ref since, out _, room);
 
-    public static FactsOutcome Apply(FactSet set, byte[] bytes)
+    public static DeltaOutcome Apply(MetadataSet set, byte[] bytes)
     {
-        Assert.True(FactsDelta.TryRead(bytes, out var delta));
+        Assert.True(MetadataDelta.TryRead(bytes, out var delta));
         Assert.Equal(Owner, delta.Owner);
         return set.Apply(delta);
     }
 
     /// <summary>Everything that can be seen of a set, tombstones and stamps included.</summary>
-    public static string Content(FactSet set) =>
+    public static string Content(MetadataSet set) =>
         $"{set.Position} {set.Count} {set.SizeInBytes} {Convert.ToHexString(Delta(set))} "
-        + $"{string.Join(',', set.Tags)} {string.Join(',', set.Metadata.Select(pair => $"{pair.Key}={pair.Value}@{set.Metadata.GetTimestamp(pair.Key)}"))}";
+        + $"{string.Join(',', set.Tags)} {string.Join(',', set.User.Select(pair => $"{pair.Key}={pair.Value}@{set.User.GetTimestamp(pair.Key)}"))}";
 
     /// <summary>A delta put together by hand.</summary>
     public static byte[] Edit(ulong after, ulong upto, byte[][] entries, ulong floor = 0)
     {
         var writer = new WireWriter(new byte[1024]);
-        FactsDelta.WriteHeader(ref writer, Owner, after, upto, floor);
+        MetadataDelta.WriteHeader(ref writer, Owner, after, upto, floor);
         foreach (var entry in entries)
         {
             writer.Bytes(6, entry);
@@ -64,11 +64,11 @@ internal static class FactSetDriver
     }
 
     /// <summary>A random change by the owner, over few keys so that they collide.</summary>
-    public static void Change(FactSet owner, Random random, ref ulong stamp)
+    public static void Change(MetadataSet owner, Random random, ref ulong stamp)
     {
         stamp += (ulong)random.Next(1, 4);
         var key = $"k{random.Next(8)}";
-        var kind = random.Next(4) == 0 ? FactKind.Tag : FactKind.Metadata;
+        var kind = random.Next(4) == 0 ? MetadataKind.Tag : MetadataKind.User;
         switch (random.Next(10))
         {
             case < 5:

@@ -4,13 +4,13 @@ using Gossip.Wire;
 namespace Gossip.Engine;
 
 /// <summary>The kind of a fact. The numeric values are part of the wire format. Unknown kinds from newer versions are kept and passed on.</summary>
-internal enum FactKind
+internal enum MetadataKind
 {
     /// <summary>A tag of the node. The key is its name.</summary>
     Tag = 1,
 
     /// <summary>A key and value that the user set.</summary>
-    Metadata = 2,
+    User = 2,
 
     /// <summary>A key and value that the library set, such as the application version.</summary>
     System = 3,
@@ -20,13 +20,13 @@ internal enum FactKind
 /// One tag, metadata entry or system entry of a node, or a record of its deletion. A fact keeps its encoded bytes. This lets a node forward fields that it
 /// does not understand, and makes sending the fact a plain copy.
 /// </summary>
-internal sealed class Fact
+internal sealed class MetadataEntry
 {
     private const int MaxOverhead = 48; // field keys, length prefixes, kind and stamp
 
     private readonly byte[] _encoded;
 
-    private Fact(FactKind kind, string key, MetadataValue? value, ulong stamp, byte[] encoded)
+    private MetadataEntry(MetadataKind kind, string key, MetadataValue? value, ulong stamp, byte[] encoded)
     {
         Kind = kind;
         Key = key;
@@ -35,7 +35,7 @@ internal sealed class Fact
         _encoded = encoded;
     }
 
-    public FactKind Kind { get; }
+    public MetadataKind Kind { get; }
 
     public string Key { get; }
 
@@ -48,20 +48,20 @@ internal sealed class Fact
     public bool IsTombstone => Value is null;
 
     /// <summary>The encoded size in bytes, including the field key and length prefix that precede the fact in a message.</summary>
-    public int Size => FactsDelta.SizeOfEntry(_encoded.Length);
+    public int Size => MetadataDelta.SizeOfEntry(_encoded.Length);
 
     public ReadOnlySpan<byte> Encoded => _encoded;
 
-    public static Fact Create(FactKind kind, string key, MetadataValue? value, ulong stamp)
+    public static MetadataEntry Create(MetadataKind kind, string key, MetadataValue? value, ulong stamp)
     {
         var size = MaxOverhead + Encoding.UTF8.GetByteCount(key) + (value is { } v ? MetadataValueFormat.MaxSizeOf(v) : 0);
         var writer = new WireWriter(new byte[size]);
-        FactEntry.Write(ref writer, kind, key, value, stamp);
-        return new Fact(kind, key, value, stamp, writer.Written.ToArray());
+        EncodedMetadataEntry.Write(ref writer, kind, key, value, stamp);
+        return new MetadataEntry(kind, key, value, stamp, writer.Written.ToArray());
     }
 
     /// <summary>Creates a fact from a received entry, which was validated when it was read.</summary>
-    public static Fact Create(scoped in FactEntry entry)
+    public static MetadataEntry Create(scoped in EncodedMetadataEntry entry)
     {
         MetadataValue? value = null;
         if (entry.HasValue)
@@ -70,9 +70,9 @@ internal sealed class Fact
             value = read;
         }
 
-        return new Fact(entry.Kind, Encoding.UTF8.GetString(entry.Key), value, entry.Stamp, entry.Encoded.ToArray());
+        return new MetadataEntry(entry.Kind, Encoding.UTF8.GetString(entry.Key), value, entry.Stamp, entry.Encoded.ToArray());
     }
 
     /// <summary>Whether this fact is about the given tag or key.</summary>
-    public bool HasKey(FactKind kind, string key) => Kind == kind && Key == key;
+    public bool HasKey(MetadataKind kind, string key) => Kind == kind && Key == key;
 }

@@ -13,19 +13,19 @@ namespace Gossip.Engine;
 /// one with the higher stamp wins. A deletion is also a fact, called a tombstone. When the owner removes old tombstones, it raises <see cref="Floor"/>.
 /// Replicas normally receive deltas, which hold the facts in a range of stamps. A replica that has not seen all deletions up to the floor needs a snapshot of
 /// all facts instead. Such a replica drops every fact that the snapshot does not contain. The class is not thread-safe, but the objects that <see cref="Tags"/>
-/// and <see cref="Metadata"/> return are.
+/// and <see cref="User"/> return are.
 /// </remarks>
-internal sealed class FactSet(FactLimits limits)
+internal sealed class MetadataSet(MetadataLimits limits)
 {
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>The number of facts up to which comparing all pairs is faster than a dictionary.</summary>
-    private const int MaxFactsForLinearScan = 16;
+    private const int MaxEntriesForLinearScan = 16;
 
-    private Fact[] _facts = []; // ordered by stamp; replaced as a whole, so a refused change has no effect
+    private MetadataEntry[] _facts = []; // ordered by stamp; replaced as a whole, so a refused change has no effect
     private ulong _highestVersion; // the highest Version so far; a received fact at or below this stamp is either already in the set or outdated
     private ImmutableSortedSet<string> _tags = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
-    private MetadataMap _metadata = MetadataMap.Empty;
+    private MetadataMap _user = MetadataMap.Empty;
     private MetadataMap _system = MetadataMap.Empty;
     private bool _areMapsCurrent = true; // whether the three fields above match _facts
 
@@ -33,11 +33,11 @@ internal sealed class FactSet(FactLimits limits)
     public ulong Version { get; private set; }
 
     /// <summary>
-    /// The stamp up to which tombstones were removed. It exceeds <see cref="Version"/> while a snapshot is arriving (see <see cref="FactsPosition"/>).
+    /// The stamp up to which tombstones were removed. It exceeds <see cref="Version"/> while a snapshot is arriving (see <see cref="MetadataPosition"/>).
     /// </summary>
     public ulong Floor { get; private set; }
 
-    public FactsPosition Position => new(Version, Floor);
+    public MetadataPosition Position => new(Version, Floor);
 
     /// <summary>The number of facts, including tombstones.</summary>
     public int Count => _facts.Length;
@@ -49,12 +49,12 @@ internal sealed class FactSet(FactLimits limits)
     public ImmutableSortedSet<string> Tags => EnsureMaps()._tags;
 
     /// <summary>The metadata. Returns the same object until it changes.</summary>
-    public MetadataMap Metadata => EnsureMaps()._metadata;
+    public MetadataMap User => EnsureMaps()._user;
 
     /// <summary>The library's own values. Returns the same object until they change.</summary>
     public MetadataMap System => EnsureMaps()._system;
 
-    public bool TryGet(FactKind kind, string key, out MetadataValue value)
+    public bool TryGet(MetadataKind kind, string key, out MetadataValue value)
     {
         var found = Find(kind, key)?.Value;
         value = found.GetValueOrDefault();
@@ -67,7 +67,7 @@ internal sealed class FactSet(FactLimits limits)
     /// The key is empty or not valid text, the value has no known kind, or the stamp is not above <see cref="Version"/>.
     /// </exception>
     /// <exception cref="MetadataLimitException">The change would exceed the limits.</exception>
-    public bool Set(FactKind kind, string key, MetadataValue value, ulong stamp)
+    public bool Set(MetadataKind kind, string key, MetadataValue value, ulong stamp)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
         limits.CheckKey(key, StrictUtf8.GetByteCount(key));
@@ -83,7 +83,7 @@ internal sealed class FactSet(FactLimits limits)
         }
 
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(stamp, Version);
-        var facts = With(Fact.Create(kind, key, value, stamp), old);
+        var facts = With(MetadataEntry.Create(kind, key, value, stamp), old);
         limits.Check(facts);
         CommitOwn(facts, stamp);
         return true;
@@ -92,7 +92,7 @@ internal sealed class FactSet(FactLimits limits)
     /// <summary>Owner: deletes a value. Does nothing if the key does not exist.</summary>
     /// <returns>Whether there was a change.</returns>
     /// <exception cref="ArgumentOutOfRangeException">The stamp is not above <see cref="Version"/>.</exception>
-    public bool Remove(FactKind kind, string key, ulong stamp)
+    public bool Remove(MetadataKind kind, string key, ulong stamp)
     {
         if (Find(kind, key) is not { IsTombstone: false } old)
         {
@@ -100,7 +100,7 @@ internal sealed class FactSet(FactLimits limits)
         }
 
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(stamp, Version);
-        CommitOwn(With(Fact.Create(kind, key, value: null, stamp), old), stamp);
+        CommitOwn(With(MetadataEntry.Create(kind, key, value: null, stamp), old), stamp);
         return true;
     }
 
@@ -108,11 +108,11 @@ internal sealed class FactSet(FactLimits limits)
     public Savepoint CreateSavepoint() => new(_facts, Version, Floor);
 
     /// <summary>Owner: undoes all changes since the savepoint.</summary>
-    public void Restore(Savepoint savepoint) => Commit(savepoint.Facts, savepoint.Version, savepoint.Floor);
+    public void Restore(Savepoint savepoint) => Commit(savepoint.Entries, savepoint.Version, savepoint.Floor);
 
     /// <summary>Gets the changes that would create the same content in an empty set.</summary>
-    public IEnumerable<FactChange> ToChanges() =>
-        _facts.Where(fact => !fact.IsTombstone).Select(fact => new FactChange(fact.Kind, fact.Key, fact.Value));
+    public IEnumerable<MetadataEdit> ToChanges() =>
+        _facts.Where(fact => !fact.IsTombstone).Select(fact => new MetadataEdit(fact.Kind, fact.Key, fact.Value));
 
     /// <summary>
     /// Owner: removes the tombstones with stamps below <paramref name="olderThan"/>, and raises <see cref="Floor"/> to the highest removed stamp.
@@ -142,21 +142,21 @@ internal sealed class FactSet(FactLimits limits)
 
     /// <summary>
     /// Writes a delta, the body of a <see cref="MessageKind.Facts"/> message. The delta holds the facts that a reader at <paramref name="since"/> lacks, in
-    /// stamp order, as many as fit in the buffer. While the result is <see cref="FactsWritten.Partial"/>, call the method again with the same variable.
+    /// stamp order, as many as fit in the buffer. While the result is <see cref="DeltaWritten.Partial"/>, call the method again with the same variable.
     /// </summary>
     /// <param name="writer">The writer. It must not have overflowed.</param>
     /// <param name="owner">The owner of the facts.</param>
     /// <param name="since">The reader's position. On return, the position that the reader will have after it applies the delta.</param>
-    public FactsWritten WriteDelta(ref WireWriter writer, NodeInstance owner, ref FactsPosition since)
+    public DeltaWritten WriteDelta(ref WireWriter writer, NodeInstance owner, ref MetadataPosition since)
     {
         // A reader below the floor may have missed deletions whose tombstones are gone, so it gets a snapshot from the start. The exception is a reader
         // with the same floor. It is already receiving that snapshot, and continues from its version.
         var continues = since.Version >= Floor || since.Floor == Floor;
         var after = continues ? since.Version : 0;
-        var room = writer.Remaining - FactsDelta.SizeOfHeader(owner);
+        var room = writer.Remaining - MetadataDelta.SizeOfHeader(owner);
         if (room < 0)
         {
-            return FactsWritten.Nothing;
+            return DeltaWritten.Nothing;
         }
 
         var first = CountUpTo(after);
@@ -175,40 +175,40 @@ internal sealed class FactSet(FactLimits limits)
         }
 
         var upto = complete || advert ? Version : _facts[next - 1].Stamp;
-        FactsDelta.WriteHeader(ref writer, owner, after, upto, Floor);
+        MetadataDelta.WriteHeader(ref writer, owner, after, upto, Floor);
         if (advert)
         {
-            return FactsWritten.Advert;
+            return DeltaWritten.Advert;
         }
 
         foreach (var fact in _facts.AsSpan(first..next))
         {
-            FactsDelta.WriteEntry(ref writer, fact);
+            MetadataDelta.WriteEntry(ref writer, fact);
         }
 
-        since = new FactsPosition(upto, Math.Max(since.Floor, Floor));
-        return complete ? FactsWritten.Complete : FactsWritten.Partial;
+        since = new MetadataPosition(upto, Math.Max(since.Floor, Floor));
+        return complete ? DeltaWritten.Complete : DeltaWritten.Partial;
     }
 
     /// <summary>Replica: whether a delta's header alone shows that the delta contains nothing new.</summary>
-    public bool IsKnown(scoped in FactsDelta delta) => delta.Upto <= Version && delta.Floor <= Math.Max(Version, Floor);
+    public bool IsKnown(scoped in MetadataDelta delta) => delta.Upto <= Version && delta.Floor <= Math.Max(Version, Floor);
 
     /// <summary>
     /// Replica: applies a delta. Any node may have written the delta, but it must be for the same generation of the owner as this replica. Deltas may be lost,
     /// repeated and reordered.
     /// </summary>
-    public FactsOutcome Apply(scoped in FactsDelta delta, SharedFacts? pool = null)
+    public DeltaOutcome Apply(scoped in MetadataDelta delta, SharedEntries? pool = null)
     {
         var known = Math.Max(Version, Floor);
         if (IsKnown(delta))
         {
             RaiseFloor(delta.Floor);
-            return FactsOutcome.Ignored;
+            return DeltaOutcome.Ignored;
         }
 
         if (!limits.AllowsDelta(delta))
         {
-            return FactsOutcome.Refused;
+            return DeltaOutcome.Refused;
         }
 
         // While a snapshot is arriving in parts, only a delta with exactly the same floor can continue it. A delta with a lower floor may contain facts
@@ -219,16 +219,16 @@ internal sealed class FactSet(FactLimits limits)
         {
             // There is a gap before this delta. Merge its facts, but keep the position. Skip facts below the floor: they may have been deleted, and only a
             // delta that closes the gap can show that.
-            return delta.Count == 0 || Merge(delta.ToFacts(pool), Math.Max(_highestVersion, Floor), Unconfirmed.None, Position)
-                ? FactsOutcome.Gap
-                : FactsOutcome.Refused;
+            return delta.Count == 0 || Merge(delta.ToEntries(pool), Math.Max(_highestVersion, Floor), Unconfirmed.None, Position)
+                ? DeltaOutcome.Gap
+                : DeltaOutcome.Refused;
         }
 
         // Only a snapshot removes the facts that it omits. If any other delta omits a fact, a newer fact for that key is still to come. Removing the old
         // fact early would make the key vanish for a moment.
         var unconfirmed = restarts || Version < Floor ? new Unconfirmed(restarts ? 0 : Version, delta.Upto) : Unconfirmed.None;
-        var position = new FactsPosition(delta.Upto, Math.Max(Floor, delta.Floor));
-        return Merge(delta.ToFacts(pool), _highestVersion, unconfirmed, position) ? FactsOutcome.Applied : FactsOutcome.Refused;
+        var position = new MetadataPosition(delta.Upto, Math.Max(Floor, delta.Floor));
+        return Merge(delta.ToEntries(pool), _highestVersion, unconfirmed, position) ? DeltaOutcome.Applied : DeltaOutcome.Refused;
     }
 
     /// <summary>
@@ -236,10 +236,10 @@ internal sealed class FactSet(FactLimits limits)
     /// </summary>
     private void RemoveTombstonesUpTo(ulong floor) => Commit(Array.FindAll(_facts, fact => !fact.IsTombstone || fact.Stamp > floor), Version, floor);
 
-    private Fact[] With(Fact fact, Fact? replaced) => [.. _facts.Where(other => other != replaced), fact];
+    private MetadataEntry[] With(MetadataEntry fact, MetadataEntry? replaced) => [.. _facts.Where(other => other != replaced), fact];
 
     /// <summary>Owner: forgets the oldest tombstones if there are too many. Readers that missed those deletions get a snapshot.</summary>
-    private void CommitOwn(Fact[] facts, ulong version)
+    private void CommitOwn(MetadataEntry[] facts, ulong version)
     {
         Commit(facts, version, Floor);
         var (count, size, last) = (Count, SizeInBytes, 0UL);
@@ -259,7 +259,7 @@ internal sealed class FactSet(FactLimits limits)
         RaiseFloor(last);
     }
 
-    private void Commit(Fact[] facts, ulong version, ulong floor)
+    private void Commit(MetadataEntry[] facts, ulong version, ulong floor)
     {
         Version = version;
         Floor = floor;
@@ -275,21 +275,21 @@ internal sealed class FactSet(FactLimits limits)
     }
 
     /// <summary>Computes the tags and maps that readers see. Unchanged ones stay the same object, so watchers detect changes by reference.</summary>
-    private FactSet EnsureMaps()
+    private MetadataSet EnsureMaps()
     {
         if (!_areMapsCurrent)
         {
-            var tags = LiveFacts(FactKind.Tag).Select(fact => fact.Key).Order(StringComparer.Ordinal);
+            var tags = LiveEntries(MetadataKind.Tag).Select(fact => fact.Key).Order(StringComparer.Ordinal);
             _tags = tags.SequenceEqual(_tags, StringComparer.Ordinal) ? _tags : ImmutableSortedSet.CreateRange(StringComparer.Ordinal, tags);
-            _metadata = _metadata.With(LiveFacts(FactKind.Metadata));
-            _system = _system.With(LiveFacts(FactKind.System));
+            _user = _user.With(LiveEntries(MetadataKind.User));
+            _system = _system.With(LiveEntries(MetadataKind.System));
             _areMapsCurrent = true;
         }
 
         return this;
     }
 
-    private static int SizeOf(Fact[] facts)
+    private static int SizeOf(MetadataEntry[] facts)
     {
         var size = 0;
         foreach (var fact in facts)
@@ -300,9 +300,9 @@ internal sealed class FactSet(FactLimits limits)
         return size;
     }
 
-    private IEnumerable<Fact> LiveFacts(FactKind kind) => _facts.Where(fact => fact.Kind == kind && !fact.IsTombstone);
+    private IEnumerable<MetadataEntry> LiveEntries(MetadataKind kind) => _facts.Where(fact => fact.Kind == kind && !fact.IsTombstone);
 
-    private Fact? Find(FactKind kind, string key) => Array.Find(_facts, fact => fact.HasKey(kind, key));
+    private MetadataEntry? Find(MetadataKind kind, string key) => Array.Find(_facts, fact => fact.HasKey(kind, key));
 
     // The number of facts with stamps up to the given one.
     private int CountUpTo(ulong stamp)
@@ -324,7 +324,7 @@ internal sealed class FactSet(FactLimits limits)
         return low;
     }
 
-    private bool Merge(Fact[] update, ulong staleUpTo, Unconfirmed unconfirmed, FactsPosition position)
+    private bool Merge(MetadataEntry[] update, ulong staleUpTo, Unconfirmed unconfirmed, MetadataPosition position)
     {
         if (CanStoreWithoutMerge(update, staleUpTo, Math.Min(position.Floor, position.Version)))
         {
@@ -348,7 +348,7 @@ internal sealed class FactSet(FactLimits limits)
             }
         }
 
-        // Facts that the snapshot did not confirm are outdated. They are dropped after the merge, not before it, so that the merge cannot replace them with
+        // Entries that the snapshot did not confirm are outdated. They are dropped after the merge, not before it, so that the merge cannot replace them with
         // even older facts.
         foreach (var fact in _facts)
         {
@@ -360,7 +360,7 @@ internal sealed class FactSet(FactLimits limits)
 
         // Keep the tombstones above the version, even those below the floor. Without them, an older fact that arrives late could bring a deleted key back.
         var collectedUpTo = Math.Min(position.Floor, position.Version);
-        Fact[] merged = [.. newest.Values.Where(fact => !fact.IsTombstone || fact.Stamp > collectedUpTo).OrderBy(fact => fact.Stamp)];
+        MetadataEntry[] merged = [.. newest.Values.Where(fact => !fact.IsTombstone || fact.Stamp > collectedUpTo).OrderBy(fact => fact.Stamp)];
         if (!limits.AllowsReplica(merged.Length, SizeOf(merged)))
         {
             return false;
@@ -374,9 +374,9 @@ internal sealed class FactSet(FactLimits limits)
     /// Whether the update can be stored as it is, without a merge. The set must be empty, and the update must have only a few facts, all new and with distinct
     /// keys. This is typical for a newly discovered member, and is the most frequent case in a large cluster.
     /// </summary>
-    private bool CanStoreWithoutMerge(Fact[] update, ulong staleUpTo, ulong collectedUpTo)
+    private bool CanStoreWithoutMerge(MetadataEntry[] update, ulong staleUpTo, ulong collectedUpTo)
     {
-        if (_facts.Length > 0 || update.Length > MaxFactsForLinearScan)
+        if (_facts.Length > 0 || update.Length > MaxEntriesForLinearScan)
         {
             return false;
         }
@@ -401,7 +401,7 @@ internal sealed class FactSet(FactLimits limits)
     }
 
     /// <summary>A saved state of the set.</summary>
-    internal readonly record struct Savepoint(Fact[] Facts, ulong Version, ulong Floor);
+    internal readonly record struct Savepoint(MetadataEntry[] Entries, ulong Version, ulong Floor);
 
     // The range of stamps whose facts are dropped unless the snapshot contains them.
     private readonly record struct Unconfirmed(ulong After, ulong Upto)
