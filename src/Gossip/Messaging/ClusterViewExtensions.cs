@@ -6,8 +6,8 @@ namespace Gossip.Messaging;
 internal static class ClusterViewExtensions
 {
     /// <summary>Gets the view of the cluster for a type of message. Libraries, such as the cache, keep the quicker verdict of gossip.</summary>
-    public static Audience AudienceFor(this SiloRoster silos, int type) =>
-        MessageTypeNumber.IsApplication(type) || type == MessageTypeNumber.Publication ? silos.Audience : silos.ByGossip;
+    public static RoutingSnapshot RoutingFor(this SiloRoster silos, int type) =>
+        MessageTypeNumber.IsApplication(type) || type == MessageTypeNumber.Publication ? silos.Routing : silos.ByGossip;
 
     /// <summary>Whether this generation of a node has left, died or been replaced. False for a client, because clients never appear in the view.</summary>
     public static bool IsGone(this ClusterView view, NodeInstance node) => view.Find(node.Id) is { } member && (!member.IsPresent || member.Instance != node);

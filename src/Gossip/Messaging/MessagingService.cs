@@ -60,7 +60,7 @@ internal sealed class MessagingService : INodeService
         var requests = new RequestSender(host, silos, _lanes, _legacySender, encoder, Own, maxMessageSize);
         Sender = new MessageSender(host, silos, _lanes, _legacySender, compression, encoder, requests, bestEffort, Own, maxMessageSize);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
-        var describeNode = () => silos.Audience.Describe(host.Self);
+        var describeNode = () => silos.Routing.Describe(host.Self);
         _invocation = new HandlerInvocation(
             host, Pipeline, Hosted, encoder, compression, requests.Parts, maxMessageSize, stopped, new LateRefusals(host, describeNode), Counters, Instruments)
         {
@@ -73,7 +73,7 @@ internal sealed class MessagingService : INodeService
         Handlers = new HandlerTable(Queue, types);
         Handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)));
         new ClientForwarder(host, Sender).Serve(Handlers);
-        silos.Changed += (_, _) => _lanes.OnViewChanged(silos.Audience.View);
+        silos.Changed += (_, _) => _lanes.OnViewChanged(silos.Routing.View);
         _lanes.Context.AsksForBundles = !host.SpreadsMetadata && types.Orleans is not null;
         _intake = new MessageIntake(host, types, Handlers, Queue, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
         _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters);
@@ -131,7 +131,7 @@ internal sealed class MessagingService : INodeService
 
     /// <summary>Describes each silo that has a <see cref="DeliveryAlarm"/>.</summary>
     public IReadOnlyList<string> DeliveryProblems =>
-        [.. Silos.Audience.View.Members.Select(member => _lanes.FindPaths(member.Instance)?.Alarm.Problem).OfType<string>()];
+        [.. Silos.Routing.View.Members.Select(member => _lanes.FindPaths(member.Instance)?.Alarm.Problem).OfType<string>()];
 
     /// <summary>The bytes held for large messages of which only some parts have arrived.</summary>
     public long PartBytes => _parts.Bytes;
@@ -234,9 +234,9 @@ internal sealed class MessagingService : INodeService
     public void OnViewChanged(ClusterView view)
     {
         Silos.OnViewChanged(view);
-        _lanes.OnViewChanged(Silos.Audience.View);
+        _lanes.OnViewChanged(Silos.Routing.View);
         _legacySender.OnViewChanged(view);
-        _numbers.OnViewChanged(Silos.Audience.View);
+        _numbers.OnViewChanged(Silos.Routing.View);
         _announcer.OnViewChanged(view);
     }
 
@@ -258,7 +258,7 @@ internal sealed class MessagingService : INodeService
         }
 
         _legacySender.OnViewChanged(_host.View);
-        _numbers.OnViewChanged(Silos.Audience.View);
+        _numbers.OnViewChanged(Silos.Routing.View);
     }
 
     /// <summary>Lets a feature send its last requests when the node stops, while answers are still accepted. Called before the node starts.</summary>

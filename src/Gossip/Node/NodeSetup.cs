@@ -58,7 +58,7 @@ internal static class NodeSetup
     }
 
     public static RegisterSettings CreateRegisterSettings(GossipOptions options, TableOptions table, NodeDirectory? directory, RegisterMetrics metrics) => new(
-        StoreOwner.CreateLabel(options),
+        DirectoryRule.CreateLabel(options),
         directory?.Own.Path,
         OffersVote: table.Votes && !options.Client,
         table.Zone,

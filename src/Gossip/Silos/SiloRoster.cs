@@ -3,54 +3,54 @@ using Gossip.Runtime;
 
 namespace Gossip.Silos;
 
-/// <summary>Collects gossip's view, the notices of silos and Orleans' membership, and keeps the <see cref="Audience"/> that follows. Thread-safe.</summary>
+/// <summary>Combines gossip's view, the notices of silos and Orleans' membership into a <see cref="RoutingSnapshot"/>. Thread-safe.</summary>
 internal sealed class SiloRoster(INodeContext node)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeInstance, SiloNotice> _notices = [];
     private readonly SiloMemory _memory = new();
     private IReadOnlyDictionary<string, MessageHostState> _membership = ImmutableDictionary<string, MessageHostState>.Empty;
-    private volatile Audience _audience = new(ClusterView.Empty);
-    private volatile Audience _byGossip = new(ClusterView.Empty);
+    private volatile RoutingSnapshot _routing = new(ClusterView.Empty);
+    private volatile RoutingSnapshot _byGossip = new(ClusterView.Empty);
     private volatile ClusterView _latestWithOthers = ClusterView.Empty;
     private volatile string? _membershipFailure;
 
-    /// <summary>Occurs when <see cref="Audience"/> has changed although gossip's view has not.</summary>
+    /// <summary>Occurs when <see cref="Routing"/> has changed although gossip's view has not.</summary>
     public event EventHandler? Changed;
 
     /// <summary>Whether an active silo that gossip has never found is no target.</summary>
     public bool IgnoresSilosWithoutNodes { get; init; }
 
-    /// <summary>See <see cref="Audience.MembersStandForSilos"/>. Set before the node starts.</summary>
+    /// <summary>See <see cref="RoutingSnapshot.MembersStandForSilos"/>. Set before the node starts.</summary>
     public bool MembersStandForSilos { get; set; }
 
     /// <summary>Why Orleans' membership cannot be read, or null.</summary>
     public string? MembershipFailure => _membershipFailure;
 
-    /// <summary>The audience of the application's messages. It is the same object until something changes.</summary>
-    public Audience Audience
+    /// <summary>The routing snapshot of the application's messages. It is the same object until something changes.</summary>
+    public RoutingSnapshot Routing
     {
         get
         {
-            var audience = _audience;
-            return audience.ByGossip.View == node.View ? audience : CatchUpWithGossip();
+            var routing = _routing;
+            return routing.ByGossip.View == node.View ? routing : CatchUpWithGossip();
         }
     }
 
-    /// <summary>The audience as gossip alone sees it. It takes no lock, because the beats of the cache must not wait for a pool thread.</summary>
-    public Audience ByGossip
+    /// <summary>The routing snapshot as gossip alone sees it. It takes no lock, because the beats of the cache must not wait for a pool thread.</summary>
+    public RoutingSnapshot ByGossip
     {
         get
         {
             var view = node.View;
-            var audience = _byGossip;
-            if (audience.View != view)
+            var routing = _byGossip;
+            if (routing.View != view)
             {
-                audience = new Audience(view) { MembersStandForSilos = MembersStandForSilos };
-                _byGossip = audience;
+                routing = new RoutingSnapshot(view) { MembersStandForSilos = MembersStandForSilos };
+                _byGossip = routing;
             }
 
-            return audience;
+            return routing;
         }
     }
 
@@ -70,7 +70,7 @@ internal sealed class SiloRoster(INodeContext node)
         lock (_gate)
         {
             _membership = membership;
-            _audience = CreateAudience();
+            _routing = CreateSnapshot();
         }
 
         Changed?.Invoke(this, EventArgs.Empty);
@@ -89,37 +89,37 @@ internal sealed class SiloRoster(INodeContext node)
                 _notices[notice.Silo] = notice;
             }
 
-            _audience = CreateAudience();
+            _routing = CreateSnapshot();
         }
 
         Changed?.Invoke(this, EventArgs.Empty);
     }
 
-    private Audience CatchUpWithGossip()
+    private RoutingSnapshot CatchUpWithGossip()
     {
         lock (_gate)
         {
-            if (_audience.ByGossip.View != node.View)
+            if (_routing.ByGossip.View != node.View)
             {
-                _audience = CreateAudience();
+                _routing = CreateSnapshot();
             }
 
-            return _audience;
+            return _routing;
         }
     }
 
-    private Audience CreateAudience()
+    private RoutingSnapshot CreateSnapshot()
     {
         var byGossip = ByGossip;
         var (members, neverFound) = _memory.Update(byGossip.View, _membership);
         ForgetNoticesExceptOf(members);
 
-        Dictionary<NodeId, Standing> silos = [];
+        Dictionary<NodeId, RoutingState> silos = [];
         foreach (var member in members)
         {
             if (SiloSignals.Read(member, _notices.GetValueOrDefault(member.Instance)) is { } announced)
             {
-                silos[member.Id] = new Standing(SiloRule.Decide(announced, FindInOrleans(member)), SiloMetadata.IsCordoned(member));
+                silos[member.Id] = new RoutingState(SiloRule.Decide(announced, FindInOrleans(member)), SiloMetadata.IsCordoned(member));
             }
         }
 
@@ -130,13 +130,13 @@ internal sealed class SiloRoster(INodeContext node)
         }
 
         var kept = members.Select(member => KeepWhileListed(member, silos.GetValueOrDefault(member.Id)));
-        return new Audience(new ClusterView(byGossip.View.Version, byGossip.View.Local, [.. kept]), byGossip, silos, unfound);
+        return new RoutingSnapshot(new ClusterView(byGossip.View.Version, byGossip.View.Local, [.. kept]), byGossip, silos, unfound);
     }
 
     /// <summary>Orleans decides which silos are alive. So gossip's verdict on a serving silo in Orleans' membership is only a suspicion.</summary>
-    private ClusterMember KeepWhileListed(ClusterMember member, Standing standing)
+    private ClusterMember KeepWhileListed(ClusterMember member, RoutingState state)
     {
-        if (member.State != MemberState.Dead || !standing.Serves)
+        if (member.State != MemberState.Dead || !state.Serves)
         {
             return member;
         }

@@ -95,8 +95,8 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     internal async Task<bool> HasOtherMemberAsync(Interest interest, CancellationToken cancellationToken)
     {
         await _tracker.CatchUpAsync(MessageLimits.DefaultTimeout, cancellationToken).ConfigureAwait(false);
-        var audience = _messages.Silos.Audience;
-        var ready = audience.View.Present.Where(member => QueueGroupRoute.IsReady(member, audience));
+        var routing = _messages.Silos.Routing;
+        var ready = routing.View.Present.Where(member => QueueGroupRoute.IsReady(member, routing));
         return ready.Any(member => _tracker.List(member.Instance, MaxSubscriptions).Contains(interest));
     }
 

@@ -22,7 +22,7 @@ internal sealed class TopicPublisher(
     TopicCounters counters)
 {
     private readonly ResolutionCache<string, TopicRoute> _routes = new(StringComparer.Ordinal);
-    private readonly ResolutionCache<string, TopicRoute> _libraryRoutes = new(StringComparer.Ordinal); // they have another audience
+    private readonly ResolutionCache<string, TopicRoute> _libraryRoutes = new(StringComparer.Ordinal); // they have another routing snapshot
     private ulong _lastNumber;
 
     public RouteReaders Readers { get; } = new();
@@ -31,9 +31,9 @@ internal sealed class TopicPublisher(
     /// <exception cref="TopicException">The text is not a valid topic.</exception>
     public TopicRoute RouteOf(string topic, int type)
     {
-        var audience = sender.AudienceFor(type);
+        var routing = sender.RoutingFor(type);
         var isLibrary = !MessageTypeNumber.IsApplication(type);
-        var known = (isLibrary ? _libraryRoutes : _routes).For(audience, local.Changes + tracker.Changes);
+        var known = (isLibrary ? _libraryRoutes : _routes).For(routing, local.Changes + tracker.Changes);
         if (known.TryGet(topic, out var route))
         {
             return route;
@@ -41,9 +41,9 @@ internal sealed class TopicPublisher(
 
         TopicSyntax.ThrowIfInvalidTopic(topic);
         List<Subscriber> found = [];
-        local.Match(topic, audience.View.Local.Instance, found);
+        local.Match(topic, routing.View.Local.Instance, found);
         tracker.Match(topic, found);
-        return known.Add(topic, new TopicRoute(found, audience, isLibrary ? null : silos), found.Count);
+        return known.Add(topic, new TopicRoute(found, routing, isLibrary ? null : silos), found.Count);
     }
 
     /// <summary>Gets and advances the turn of a queue group. The node's id offsets it, so that publishers do not all start with the same subscriber.</summary>
@@ -179,10 +179,10 @@ internal sealed class TopicPublisher(
         {
             var node = group.Candidate(turn, attempt);
             var message = publication.For(group.Name, node.Id);
-            var recipient = Target.Recipient.Of(sender.AudienceFor(publication.Type), node.Id);
+            var recipient = Target.Recipient.Of(sender.RoutingFor(publication.Type), node.Id);
             options = options with
             {
-                FailsFast = attempt + 1 < group.Count || !recipient.Standing.Serves,
+                FailsFast = attempt + 1 < group.Count || !recipient.RoutingState.Serves,
                 MovesOn = group.HasReadyAfter(attempt),
             };
             var result = node == host.Self

@@ -13,31 +13,31 @@ internal sealed class TopicRoute
     private Publication.Head? _head;
 
     /// <param name="found">The subscribers of the topic, in any order and with duplicates.</param>
-    /// <param name="audience">The members.</param>
+    /// <param name="routing">The members.</param>
     /// <param name="silos">The silos, unless the publications are a library's.</param>
-    public TopicRoute(IReadOnlyCollection<Subscriber> found, Audience audience, SiloRoster? silos = null)
+    public TopicRoute(IReadOnlyCollection<Subscriber> found, RoutingSnapshot routing, SiloRoster? silos = null)
     {
         _silos = silos;
         var ungrouped = Present(found.Where(static subscriber => subscriber.Group is null));
         IsLocal = ungrouped.Any(static member => member.IsLocal);
         var others = ungrouped.Where(static member => !member.IsLocal)
-            .Select(member => Target.Recipient.Of(audience, member))
-            .Concat(audience.Unfound.Select(static silo => new Target.Recipient(silo)))
+            .Select(member => Target.Recipient.Of(routing, member))
+            .Concat(routing.Unfound.Select(static silo => new Target.Recipient(silo)))
             .OrderBy(static recipient => recipient.Instance.Id)
             .ToImmutableArray();
-        Others = others.RemoveAll(static recipient => !recipient.Standing.IsAwaited);
-        NotAwaited = others.RemoveAll(static recipient => recipient.Standing.IsAwaited);
+        Others = others.RemoveAll(static recipient => !recipient.RoutingState.IsAwaited);
+        NotAwaited = others.RemoveAll(static recipient => recipient.RoutingState.IsAwaited);
         Groups =
         [
             .. found.Where(static subscriber => subscriber.Group is not null).GroupBy(static subscriber => subscriber.Group!, StringComparer.Ordinal)
-                .Select(group => new QueueGroupRoute(group.Key, Present(group), audience))
+                .Select(group => new QueueGroupRoute(group.Key, Present(group), routing))
                 .Where(static group => group.Count > 0)
                 .OrderBy(static group => group.Name, StringComparer.Ordinal),
         ];
 
         ClusterMember[] Present(IEnumerable<Subscriber> subscribers) =>
         [
-            .. subscribers.Select(subscriber => audience.View.Find(subscriber.Node.Id) is { } member && member.Instance == subscriber.Node ? member : null)
+            .. subscribers.Select(subscriber => routing.View.Find(subscriber.Node.Id) is { } member && member.Instance == subscriber.Node ? member : null)
                 .OfType<ClusterMember>()
                 .Where(static member => member is { State: MemberState.Alive or MemberState.Suspect } or { IsLocal: true, State: MemberState.Joining })
                 .DistinctBy(static member => member.Id)
@@ -79,8 +79,8 @@ internal sealed class TopicRoute
             return false;
         }
 
-        var standing = _silos.Audience.StandingOf(result.Target);
-        return result.Outcome == SendOutcome.NoHandler ? standing.IsSilo : GroupRule.IsIgnoredFailure(standing, result.Outcome, result.Reason);
+        var state = _silos.Routing.StateOf(result.Target);
+        return result.Outcome == SendOutcome.NoHandler ? state.IsSilo : GroupRule.IsIgnoredFailure(state, result.Outcome, result.Reason);
     }
 
     private PublishResult Convert(SendResult sent) => new(
@@ -96,13 +96,13 @@ internal sealed class QueueGroupRoute
     private readonly NodeInstance[] _cordoned;
     private readonly NodeInstance[] _doubtful;
 
-    public QueueGroupRoute(string name, ClusterMember[] members, Audience audience)
+    public QueueGroupRoute(string name, ClusterMember[] members, RoutingSnapshot routing)
     {
         Name = name;
-        var ready = Array.FindAll(members, member => IsReady(member, audience));
-        _ready = [.. ready.Where(member => !audience.StandingOf(member).IsCordoned).Select(static member => member.Instance)];
-        _cordoned = [.. ready.Where(member => audience.StandingOf(member).IsCordoned).Select(static member => member.Instance)];
-        _doubtful = [.. members.Where(member => !IsReady(member, audience)).Select(static member => member.Instance)];
+        var ready = Array.FindAll(members, member => IsReady(member, routing));
+        _ready = [.. ready.Where(member => !routing.StateOf(member).IsCordoned).Select(static member => member.Instance)];
+        _cordoned = [.. ready.Where(member => routing.StateOf(member).IsCordoned).Select(static member => member.Instance)];
+        _doubtful = [.. members.Where(member => !IsReady(member, routing)).Select(static member => member.Instance)];
     }
 
     public string Name { get; }
@@ -128,5 +128,5 @@ internal sealed class QueueGroupRoute
         return others[(position - _ready.Length) % others.Length];
     }
 
-    public static bool IsReady(ClusterMember member, Audience audience) => member.State != MemberState.Suspect && audience.StandingOf(member).IsAwaited;
+    public static bool IsReady(ClusterMember member, RoutingSnapshot routing) => member.State != MemberState.Suspect && routing.StateOf(member).IsAwaited;
 }

@@ -25,7 +25,7 @@ internal static class GossipClusteringServices
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService, NodeStop>(static provider => provider.GetRequiredService<NodeStop>())); // stops last
         services.Insert(0, ServiceDescriptor.Singleton<IGeneralizedCodec, GossipExceptionCodec>()); // Orleans uses the first codec that accepts a type
         services.AddSingleton(static provider => new GossipSilos(provider.GetRequiredService<GossipNode>(), provider));
-        services.AddSingleton<CordonSight>().AddSingleton<AddressWatch>();
+        services.AddSingleton<CordonPropagation>().AddSingleton<AddressWatch>();
         ProviderSection.Clustering.Use<GossipClusteringOptions>(services, configuration, Options.DefaultName, GossipProviderBuilder.Bind);
 
         // The host's configuration of GossipOptions is applied first, so that GossipClusteringOptions can override it. Code that resolves

@@ -9,7 +9,7 @@ namespace Orleans.Clustering.Gossip;
 internal sealed class ReminderTables(IServiceProvider services, ReminderChoice choice)
 {
     /// <summary>Some providers retry their start for ever.</summary>
-    private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private Task? _databaseStart;
@@ -57,7 +57,7 @@ internal sealed class ReminderTables(IServiceProvider services, ReminderChoice c
 
         try
         {
-            await StartOnceAsync(table).WaitAsync(StartPatience, cancellationToken).ConfigureAwait(false);
+            await StartOnceAsync(table).WaitAsync(StartTimeout, cancellationToken).ConfigureAwait(false);
             return table;
         }
         catch (TimeoutException e)

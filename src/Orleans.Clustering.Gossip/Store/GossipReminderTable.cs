@@ -31,7 +31,7 @@ internal class GossipReminderTable(SiloStore store) : IReminderTable
         List<ReminderEntry> reminders = [];
         foreach (var prefix in ReminderRow.PrefixesOf(begin, end))
         {
-            var entries = await TranslateErrorsAsync(ListPatientlyAsync(prefix, cancellationToken)).ConfigureAwait(false);
+            var entries = await TranslateErrorsAsync(ListWhenAvailableAsync(prefix, cancellationToken)).ConfigureAwait(false);
             reminders.AddRange(Parse(entries).Where(reminder => ReminderRow.IsBetween(reminder.GrainId.GetUniformHashCode(), begin, end)));
         }
 
@@ -93,7 +93,7 @@ internal class GossipReminderTable(SiloStore store) : IReminderTable
     /// Waits for the store if it does not answer. Orleans repeats a silo's first read only after 30 s, and takes no new reminder meanwhile. It repeats a
     /// later one after minutes.
     /// </summary>
-    private async Task<IReadOnlyList<StoreEntry>> ListPatientlyAsync(string prefix, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<StoreEntry>> ListWhenAvailableAsync(string prefix, CancellationToken cancellationToken)
     {
         try
         {

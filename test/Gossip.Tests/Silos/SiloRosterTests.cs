@@ -89,6 +89,6 @@ public sealed class SiloRosterTests
     private List<NodeId> See(params ClusterMember[] silos)
     {
         _node.Views.Publish(new ClusterView([Client, .. silos]));
-        return [.. _roster.Audience.View.Present.Select(static member => member.Id)];
+        return [.. _roster.Routing.View.Present.Select(static member => member.Id)];
     }
 }

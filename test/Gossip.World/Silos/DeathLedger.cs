@@ -6,7 +6,7 @@ namespace Gossip.World;
 /// Plays Orleans' table and the silo ports for the provider's <see cref="SuspectWatch"/>. It knows which processes really live and whom they reach, and holds
 /// each report against that.
 /// </summary>
-internal sealed class DeathLedger(Deployment cluster, Patience patience, bool votesOnSilence)
+internal sealed class DeathLedger(Deployment cluster, DeathTimeouts timeouts, bool votesOnSilence)
 {
     private static readonly TimeSpan OfSilence = TimeSpan.FromSeconds(15), OfDeleted = TimeSpan.FromSeconds(6);
 
@@ -44,7 +44,7 @@ internal sealed class DeathLedger(Deployment cluster, Patience patience, bool vo
     private Task WatchAsync(NodeProcess reporter, ClusterMember suspect)
     {
         var silo = _votes.Keys.FirstOrDefault(silo => silo.Node.Instance == suspect.Instance);
-        var watching = silo is null ? Task.CompletedTask : new Watch(this, reporter, silo, suspect, patience).RunAsync(CancellationToken.None);
+        var watching = silo is null ? Task.CompletedTask : new Watch(this, reporter, silo, suspect, timeouts).RunAsync(CancellationToken.None);
         cluster.World.Watch(watching);
         return watching;
     }
@@ -94,8 +94,8 @@ internal sealed class DeathLedger(Deployment cluster, Patience patience, bool vo
         return reading.IsCompletedSuccessfully;
     }
 
-    private sealed class Watch(DeathLedger ledger, NodeProcess reporter, NodeProcess silo, ClusterMember suspect, Patience patience)
-        : SuspectWatch(reporter.Node, suspect, patience, reporter.Time)
+    private sealed class Watch(DeathLedger ledger, NodeProcess reporter, NodeProcess silo, ClusterMember suspect, DeathTimeouts timeouts)
+        : SuspectWatch(reporter.Node, suspect, timeouts, reporter.Time)
     {
         protected override bool IsPending => ledger.IsActive(silo) && !reporter.HasCrashed;
 

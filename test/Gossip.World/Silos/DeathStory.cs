@@ -6,7 +6,7 @@ namespace Gossip.World;
 internal sealed class DeathStory(Deployment cluster, DeathLedger ledger)
 {
     /// <summary>The rules to play: the default, and votes after 15 s of silence. The others are planted faults, which break the promise that they make.</summary>
-    public static readonly Dictionary<string, (Patience Patience, bool VotesOnSilence)> Rules = new(StringComparer.Ordinal)
+    public static readonly Dictionary<string, (DeathTimeouts Timeouts, bool VotesOnSilence)> Rules = new(StringComparer.Ordinal)
     {
         [""] = (new(OfSilence: null, TimeSpan.FromSeconds(6)), false),
         ["silence"] = (new(TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(6)), true),
@@ -35,8 +35,8 @@ internal sealed class DeathStory(Deployment cluster, DeathLedger ledger)
         var size = world.Pick(2, 3, 3, 4, 5);
         var cluster = await Deployment.StartAsync(world, world.Pick(new Layout(size, Seeds: size, Directories.All), Pods.Of(size)));
         cluster.IsIdle = true;
-        var (patience, votesOnSilence) = Rules[rule];
-        await new DeathStory(cluster, new DeathLedger(cluster, patience with { HasList = cluster.Layout.ListsAll }, votesOnSilence)).PlayAsync();
+        var (timeouts, votesOnSilence) = Rules[rule];
+        await new DeathStory(cluster, new DeathLedger(cluster, timeouts with { HasList = cluster.Layout.ListsAll }, votesOnSilence)).PlayAsync();
     }
 
     private async Task PlayAsync()

@@ -37,7 +37,7 @@ internal sealed class StoreSurvey(INodeContext node, SiloRoster silos, Func<Stor
         if (findings is null || findings.View != node.View || now >= findings.ValidUntil)
         {
             var share = readUsage()?.Shares.FirstOrDefault(static each => each.Name is "application" or "entries");
-            var readers = OlderStoreReaders.Find(node, silos.Audience.View, storesWholeValues);
+            var readers = OlderStoreReaders.Find(node, silos.Routing.View, storesWholeValues);
             _latest = findings = new(node.View, share, readers, now + Lifetime.Ticks);
         }
 

@@ -25,7 +25,7 @@ internal sealed class HandlerDispatcher
         _load = _counter.Node;
         _turns = new HandlerTurns(limits, _load);
         _slots = new SlotPool(this, run);
-        _chain = new WorkChain(threadTime, HandlerSlot.FlushAnswers) { Patience = BlockingCheck.DelayAt };
+        _chain = new WorkChain(threadTime, HandlerSlot.FlushAnswers) { WatchdogDelay = BlockingCheck.DelayAt };
     }
 
     public FlowLimits Limits => _limits;

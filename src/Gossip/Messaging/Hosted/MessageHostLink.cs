@@ -30,13 +30,13 @@ public sealed class MessageHostLink
     }
 
     /// <summary>The members whose silos have neither left nor been declared dead by Orleans. It is the same object until they change.</summary>
-    public IReadOnlyList<ClusterMember> Silos => _roster.Audience.LivingSilos;
+    public IReadOnlyList<ClusterMember> Silos => _roster.Routing.LivingSilos;
 
     /// <summary>The other members of the latest view that had any. A client that reaches none of them forgets them at once.</summary>
     public IEnumerable<ClusterMember> LatestMembers => _roster.LatestMembers;
 
-    /// <inheritdoc cref="Audience.ListUnreached"/>
-    internal IReadOnlyList<string> Unreached => _roster.Audience.ListUnreached();
+    /// <inheritdoc cref="RoutingSnapshot.ListUnreached"/>
+    internal IReadOnlyList<string> Unreached => _roster.Routing.ListUnreached();
 
     /// <summary>Gets all forms of a payload as bytes, so that a grain call can carry them. Null if the payload has only the form that it shows.</summary>
     public static byte[]? Pack(MessagePayload payload) => payload.Bundle is { } bundle ? BundleFormat.Encode(bundle).ToArray() : null;

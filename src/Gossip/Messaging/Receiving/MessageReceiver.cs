@@ -23,7 +23,7 @@ internal sealed class MessageReceiver(
             return;
         }
 
-        var origin = new MessageOrigin(header.Sender, host.TimeProvider.GetTicks(), connection, Answers: null, lanes.Audience.View.IsGone(header.Sender));
+        var origin = new MessageOrigin(header.Sender, host.TimeProvider.GetTicks(), connection, Answers: null, lanes.Routing.View.IsGone(header.Sender));
         using var postponed = new PostponedWork(runsHere: false);
         var body = packet[PacketHeader.Size..];
         var reader = new WireReader(body);

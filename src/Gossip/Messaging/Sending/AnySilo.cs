@@ -48,7 +48,7 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
             }
             catch (RequestException e) when (MayRepeat(e, mayMoveOn))
             {
-                var wasSilo = chosen.Standing.IsSilo || IsSilo(chosen.Instance, type);
+                var wasSilo = chosen.RoutingState.IsSilo || IsSilo(chosen.Instance, type);
                 var others = among.Without(chosen.Instance.Id);
                 var left = TimeLeft(deadline);
                 if (left <= TimeSpan.Zero || !wasSilo || !HasRecipient(others, type))
@@ -90,7 +90,7 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
         return false;
     }
 
-    private bool IsSilo(NodeInstance node, int type) => sender.AudienceFor(type).StandingOf(node).IsSilo;
+    private bool IsSilo(NodeInstance node, int type) => sender.RoutingFor(type).StateOf(node).IsSilo;
 
     private bool HasRecipient(Target target, int type) => sender.Resolve(target, type).Any(static recipient => recipient.IsPresent);
 

@@ -3,21 +3,21 @@ using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
-/// <summary>Applies the <see cref="Standing"/> of each recipient to a message for a group, so that no start or stop delays or fails it.</summary>
+/// <summary>Applies the <see cref="RoutingState"/> of each recipient to a message for a group, so that no start or stop delays or fails it.</summary>
 /// <remarks>This decides which recipients a result lists. <see cref="HandledRule"/> later decides whether that result is good enough.</remarks>
 internal static class GroupRule
 {
     /// <summary>Separates the recipients that the sender does not wait for. If there is no other, it does wait, so that no result is empty.</summary>
     public static ImmutableArray<Target.Recipient> Awaited(ImmutableArray<Target.Recipient> all, out ImmutableArray<Target.Recipient> notAwaited)
     {
-        var awaited = all.RemoveAll(static recipient => !recipient.Standing.IsAwaited); // usually the same array
+        var awaited = all.RemoveAll(static recipient => !recipient.RoutingState.IsAwaited); // usually the same array
         if (awaited.IsEmpty || awaited.Length == all.Length)
         {
             notAwaited = [];
             return all;
         }
 
-        notAwaited = all.RemoveAll(static recipient => recipient.Standing.IsAwaited);
+        notAwaited = all.RemoveAll(static recipient => recipient.RoutingState.IsAwaited);
         return awaited;
     }
 
@@ -29,17 +29,17 @@ internal static class GroupRule
     };
 
     /// <summary>Whether an outcome only shows that a silo has begun to stop since the message was sent. A handler's exception always counts.</summary>
-    public static bool IsIgnoredFailure(Standing standing, SendOutcome outcome, FailureReason reason) => outcome switch
+    public static bool IsIgnoredFailure(RoutingState state, SendOutcome outcome, FailureReason reason) => outcome switch
     {
         SendOutcome.Handled or SendOutcome.Sent or SendOutcome.Failed => false,
-        SendOutcome.Refused when reason == FailureReason.Stopping => standing.IsSilo, // the refusal can arrive before the notice
-        _ => standing.IgnoresFailure,
+        SendOutcome.Refused when reason == FailureReason.Stopping => state.IsSilo, // the refusal can arrive before the notice
+        _ => state.IgnoresFailure,
     };
 
     /// <summary>Leaves the ignored failures out of a failed result, unless nothing else would remain.</summary>
-    public static SendResult WithoutIgnoredFailures(SendResult result, Audience audience)
+    public static SendResult WithoutIgnoredFailures(SendResult result, RoutingSnapshot routing)
     {
-        var counted = result.Targets.RemoveAll(each => IsIgnoredFailure(audience.StandingOf(each.Target), each.Outcome, each.Reason));
+        var counted = result.Targets.RemoveAll(each => IsIgnoredFailure(routing.StateOf(each.Target), each.Outcome, each.Reason));
         return counted.IsEmpty ? result : new(counted);
     }
 }

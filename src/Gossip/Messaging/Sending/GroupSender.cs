@@ -47,9 +47,9 @@ internal sealed class GroupSender(INodeContext host, SiloRoster silos, MessageSe
             return result;
         }
 
-        var audience = silos.Audience;
-        var counted = GroupRule.WithoutIgnoredFailures(result, audience);
-        HandledRule.NoteView(counted, audience.View);
+        var routing = silos.Routing;
+        var counted = GroupRule.WithoutIgnoredFailures(result, routing);
+        HandledRule.NoteView(counted, routing.View);
         return counted;
     }
 

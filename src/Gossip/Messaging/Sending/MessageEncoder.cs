@@ -37,7 +37,7 @@ internal sealed class MessageEncoder(INodeContext host, LaneTable lanes, Payload
 
     /// <summary>Gets the uncompressed payload in the form that a node reads.</summary>
     public MessagePayload FormFor(NodeId node, in MessagePayload payload) =>
-        payload.Bundle is null ? payload : FormFor(Target.Recipient.InView(lanes.Audience.View, node).ResolveClient(host.Clients), payload);
+        payload.Bundle is null ? payload : FormFor(Target.Recipient.InView(lanes.Routing.View, node).ResolveClient(host.Clients), payload);
 
     /// <inheritdoc cref="FormFor(NodeId, in MessagePayload)"/>
     public MessagePayload FormFor(in Target.Recipient recipient, in MessagePayload payload) =>

@@ -20,7 +20,7 @@ internal sealed class MessageSender(
     public static readonly Func<SendResult, SendResult> Unchanged = static result => result;
 
     private readonly RecipientCache _targets = new();
-    private readonly RecipientCache _libraryTargets = new(); // they have another audience
+    private readonly RecipientCache _libraryTargets = new(); // they have another routing snapshot
 
     public MessageEncoder Encoder => encoder;
 
@@ -28,13 +28,13 @@ internal sealed class MessageSender(
 
     private GroupSender Groups => field ??= new(host, silos, this, bestEffort, own);
 
-    /// <inheritdoc cref="ClusterViewExtensions.AudienceFor"/>
-    public Audience AudienceFor(int type) => silos.AudienceFor(type);
+    /// <inheritdoc cref="ClusterViewExtensions.RoutingFor"/>
+    public RoutingSnapshot RoutingFor(int type) => silos.RoutingFor(type);
 
     /// <summary>Prevents an empty result while Orleans' membership cannot be read. Such a result would say that no silo matches the target.</summary>
     public void ThrowIfSilosAreUnknown(Target target, int type)
     {
-        if (silos.MembershipFailure is not { } cause || silos.Audience.HasSilos)
+        if (silos.MembershipFailure is not { } cause || silos.Routing.HasSilos)
         {
             return;
         }
@@ -47,7 +47,7 @@ internal sealed class MessageSender(
 
     /// <summary>Gets the recipients of a target. A tag or filter is evaluated once for each view.</summary>
     public ImmutableArray<Target.Recipient> Resolve(Target target, int type) =>
-        target.Resolve(host, AudienceFor(type), MessageTypeNumber.IsApplication(type) ? _targets : _libraryTargets);
+        target.Resolve(host, RoutingFor(type), MessageTypeNumber.IsApplication(type) ? _targets : _libraryTargets);
 
     /// <summary>Whether a target without recipients matches this node.</summary>
     public bool SkipsSender(Target target, int type) => Resolve(target.IncludingSelf(), type).Any(static recipient => recipient.IsLocal);
@@ -83,13 +83,13 @@ internal sealed class MessageSender(
     private ValueTask<SendResult> SendToNodeAsync(
         NodeId id, int type, in MessagePayload payload, SendOptions options, ref CallMeasurement measurement, CancellationToken cancellationToken)
     {
-        var audience = AudienceFor(type);
-        if (id == audience.View.Local.Id)
+        var routing = RoutingFor(type);
+        if (id == routing.View.Local.Id)
         {
             return new(SendResult.WithoutSender);
         }
 
-        var recipient = Target.Recipient.Of(audience, id).ResolveClient(host.Clients);
+        var recipient = Target.Recipient.Of(routing, id).ResolveClient(host.Clients);
         return SendToRecipientsAsync([recipient], type, payload, options, Unchanged, ref measurement, cancellationToken);
     }
 
@@ -226,9 +226,9 @@ internal sealed class MessageSender(
     /// <param name="isObserved">Whether middleware, a span or a histogram must see the message, so that it must take the normal path.</param>
     public bool? TryPost(NodeId to, int type, in MessagePayload payload, TimeSpan timeout, bool isObserved)
     {
-        var audience = AudienceFor(type);
-        var recipient = Target.Recipient.InView(audience.View, to).ResolveClient(host.Clients);
-        if (to == audience.View.Local.Id || !recipient.IsPresent || lanes.Find(recipient) is not { } peer)
+        var routing = RoutingFor(type);
+        var recipient = Target.Recipient.InView(routing.View, to).ResolveClient(host.Clients);
+        if (to == routing.View.Local.Id || !recipient.IsPresent || lanes.Find(recipient) is not { } peer)
         {
             return null;
         }

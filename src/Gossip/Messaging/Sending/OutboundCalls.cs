@@ -176,11 +176,11 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         return recipient.IsPresent ? recipient.ToTarget() : throw new MemberUnreachableException(recipient.Instance, recipient.Refusal?.Error);
     }
 
-    private bool IsForSilos(int type) => MessageTypeNumber.IsApplication(type) && messaging.Silos.Audience.HasSilos;
+    private bool IsForSilos(int type) => MessageTypeNumber.IsApplication(type) && messaging.Silos.Routing.HasSilos;
 
     private bool IsIgnoredFailure(NodeInstance target, GossipException? error) =>
         error is RequestRefusedException or MemberUnreachableException or RequestTimeoutException
-        && GroupRule.IsIgnoredFailure(messaging.Silos.Audience.StandingOf(target), SendOutcome.Refused, ReasonOf(error));
+        && GroupRule.IsIgnoredFailure(messaging.Silos.Routing.StateOf(target), SendOutcome.Refused, ReasonOf(error));
 
     private static FailureReason ReasonOf(GossipException error) => error is RequestRefusedException refused ? refused.Reason : FailureReason.Other;
 }

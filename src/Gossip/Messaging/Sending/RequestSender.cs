@@ -39,13 +39,13 @@ internal sealed class RequestSender(
     {
         MessageLimits.Check(payload, options.Headers, options.Timeout, maxMessage);
         cancellationToken.ThrowIfCancellationRequested();
-        var audience = silos.AudienceFor(type);
-        if (to == audience.View.Local.Id)
+        var routing = silos.RoutingFor(type);
+        if (to == routing.View.Local.Id)
         {
-            return new((audience.View.Local.Instance, new Answer(SendOutcome.Unreachable, "a node does not send to itself")));
+            return new((routing.View.Local.Instance, new Answer(SendOutcome.Unreachable, "a node does not send to itself")));
         }
 
-        var recipient = Target.Recipient.Of(audience, to).ResolveClient(host.Clients);
+        var recipient = Target.Recipient.Of(routing, to).ResolveClient(host.Clients);
         if (!recipient.IsPresent && recipient.Refusal is { } refusal)
         {
             return new((recipient.Instance, refusal));

@@ -23,10 +23,10 @@ internal sealed class OneOf(Target among, Func<ulong, int, int> choose) : Target
 
     internal override bool MayIncludeSender => among.MayIncludeSender;
 
-    internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache) =>
-        Choose(among.Resolve(host, audience, cache));
+    internal override ImmutableArray<Recipient> Resolve(INodeContext host, RoutingSnapshot routing, RecipientCache cache) =>
+        Choose(among.Resolve(host, routing, cache));
 
-    internal override IEnumerable<Recipient> Select(Audience audience) => Choose([.. among.Select(audience)]);
+    internal override IEnumerable<Recipient> Select(RoutingSnapshot routing) => Choose([.. among.Select(routing)]);
 
     internal override Target Without(NodeId id) => new OneOf(among.Without(id), choose) { _calls = _calls };
 

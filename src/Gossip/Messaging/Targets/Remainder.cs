@@ -9,8 +9,8 @@ internal sealed class Remainder(Target all, NodeId tried) : Target
 {
     internal override bool MayIncludeSender => all.MayIncludeSender;
 
-    internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache) =>
-        all.Resolve(host, audience, cache).RemoveAll(recipient => recipient.Instance.Id == tried);
+    internal override ImmutableArray<Recipient> Resolve(INodeContext host, RoutingSnapshot routing, RecipientCache cache) =>
+        all.Resolve(host, routing, cache).RemoveAll(recipient => recipient.Instance.Id == tried);
 
-    internal override IEnumerable<Recipient> Select(Audience audience) => all.Select(audience).Where(recipient => recipient.Instance.Id != tried);
+    internal override IEnumerable<Recipient> Select(RoutingSnapshot routing) => all.Select(routing).Where(recipient => recipient.Instance.Id != tried);
 }

@@ -13,7 +13,7 @@ internal sealed class SiloGroup(string? tag) : Target.Members
 
     internal override bool MayIncludeSender => true;
 
-    // The standing cannot decide this, because an Orleans client that is a member has one too.
+    // The routing state cannot decide this, because an Orleans client that is a member has one too.
     public override bool Includes(ClusterMember member) => SiloMetadata.AddressOf(member) is not null && (_tag is null || member.HasTag(_tag));
 
     // Programs create this target anew for each message, and equal targets share their cached recipients.
@@ -21,14 +21,14 @@ internal sealed class SiloGroup(string? tag) : Target.Members
 
     public override int GetHashCode() => HashCode.Combine(_tag);
 
-    internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache)
+    internal override ImmutableArray<Recipient> Resolve(INodeContext host, RoutingSnapshot routing, RecipientCache cache)
     {
-        if (!audience.MembersStandForSilos)
+        if (!routing.MembersStandForSilos)
         {
-            return base.Resolve(host, audience, cache);
+            return base.Resolve(host, routing, cache);
         }
 
         var members = _tag is null ? All : Tag(_tag);
-        return members.IncludingSelf().Resolve(host, audience, cache);
+        return members.IncludingSelf().Resolve(host, routing, cache);
     }
 }

@@ -16,20 +16,20 @@ internal sealed class SingleSilo(string address) : Target
 
     public override int GetHashCode() => StringComparer.Ordinal.GetHashCode(_address);
 
-    internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache)
+    internal override ImmutableArray<Recipient> Resolve(INodeContext host, RoutingSnapshot routing, RecipientCache cache)
     {
-        var known = cache.For(audience, changes: 0);
-        return known.TryGet(this, out var recipients) ? recipients : known.Add(this, [.. Select(audience)], recipients: 1);
+        var known = cache.For(routing, changes: 0);
+        return known.TryGet(this, out var recipients) ? recipients : known.Add(this, [.. Select(routing)], recipients: 1);
     }
 
-    internal override IEnumerable<Recipient> Select(Audience audience)
+    internal override IEnumerable<Recipient> Select(RoutingSnapshot routing)
     {
-        if (audience.View.Members.FirstOrDefault(member => SiloMetadata.AddressOf(member) == _address) is { } found)
+        if (routing.View.Members.FirstOrDefault(member => SiloMetadata.AddressOf(member) == _address) is { } found)
         {
-            return [Recipient.Of(audience, found)];
+            return [Recipient.Of(routing, found)];
         }
 
-        var isActive = audience.Unfound.Any(silo => silo.Address == _address);
+        var isActive = routing.Unfound.Any(silo => silo.Address == _address);
         return [new Recipient(new UnfoundSilo(_address, isActive))];
     }
 }

@@ -206,14 +206,14 @@ public abstract class Target
     /// Gets the recipients of a message: members, and any connected clients that the target lists by id. A target that depends only on the view keeps the
     /// result in the cache.
     /// </summary>
-    internal virtual ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache) =>
-        [.. Select(audience).Select(recipient => recipient.ResolveClient(host.Clients))];
+    internal virtual ImmutableArray<Recipient> Resolve(INodeContext host, RoutingSnapshot routing, RecipientCache cache) =>
+        [.. Select(routing).Select(recipient => recipient.ResolveClient(host.Clients))];
 
     /// <summary>Gets the same target without a node.</summary>
     internal virtual Target Without(NodeId id) => new Remainder(this, id);
 
     /// <summary>Gets the recipients. Except for the owners of a key, they are ordered by node id.</summary>
-    internal abstract IEnumerable<Recipient> Select(Audience audience);
+    internal abstract IEnumerable<Recipient> Select(RoutingSnapshot routing);
 
     private protected virtual Target AddSender() => this;
 
@@ -228,13 +228,13 @@ public abstract class Target
         public Recipient(UnfoundSilo silo)
             : this(silo.Instance, Member: null) => Unfound = silo;
 
-        public Standing Standing { get; private init; }
+        public RoutingState RoutingState { get; private init; }
 
         /// <summary>The silo that this recipient stands for, if gossip has not found its node.</summary>
         public UnfoundSilo? Unfound { get; }
 
         /// <summary>Null if the recipient is never chosen as any one of a group: it is dead, has left or is no member.</summary>
-        public Preference? Preference => Member is { IsPresent: true } ? Standing.PreferenceFor(Member) : null;
+        public Preference? Preference => Member is { IsPresent: true } ? RoutingState.PreferenceFor(Member) : null;
 
         /// <summary>The endpoint of the recipient. Valid only if <see cref="Refusal"/> is null.</summary>
         public NodeEndpoint Endpoint => IsClient ? NodeEndpoint.NotListening : Member!.Endpoint;
@@ -257,20 +257,20 @@ public abstract class Target
 
         public Target ToTarget() => IsLocal ? new SenderItself() : Node(Instance.Id);
 
-        /// <summary>Finds a node by gossip alone, so it has no <see cref="Standing"/>.</summary>
+        /// <summary>Finds a node by gossip alone, so it has no <see cref="RoutingState"/>.</summary>
         public static Recipient InView(ClusterView view, NodeId id) =>
             view.Find(id) is { } member ? new Recipient(member) : new Recipient(new NodeInstance(id, 0), null);
 
-        public static Recipient Of(Audience audience, ClusterMember member) => new(member) { Standing = audience.StandingOf(member) };
+        public static Recipient Of(RoutingSnapshot routing, ClusterMember member) => new(member) { RoutingState = routing.StateOf(member) };
 
-        public static Recipient Of(Audience audience, NodeId id)
+        public static Recipient Of(RoutingSnapshot routing, NodeId id)
         {
-            if (audience.View.Find(id) is { } member)
+            if (routing.View.Find(id) is { } member)
             {
-                return Of(audience, member);
+                return Of(routing, member);
             }
 
-            return audience.FindUnfound(id) is { } silo ? new Recipient(silo) : new Recipient(new NodeInstance(id, 0), null);
+            return routing.FindUnfound(id) is { } silo ? new Recipient(silo) : new Recipient(new NodeInstance(id, 0), null);
         }
 
         /// <summary>Looks up an unknown recipient among the connected clients, because the cluster view does not contain clients.</summary>
@@ -283,7 +283,7 @@ public abstract class Target
     {
         internal override bool MayIncludeSender => true;
 
-        internal override IEnumerable<Recipient> Select(Audience audience) => [new Recipient(audience.View.Local)];
+        internal override IEnumerable<Recipient> Select(RoutingSnapshot routing) => [new Recipient(routing.View.Local)];
     }
 
     private sealed class KeyOwner(string key, int count, string? tag) : Target
@@ -291,15 +291,15 @@ public abstract class Target
         internal override bool MayIncludeSender => true;
 
         // The owners must be those that the node's own view names.
-        internal override IEnumerable<Recipient> Select(Audience audience) =>
-            audience.ByGossip.View.GetOwners(tag).Find(key, count).Select(static owner => new Recipient(owner));
+        internal override IEnumerable<Recipient> Select(RoutingSnapshot routing) =>
+            routing.ByGossip.View.GetOwners(tag).Find(key, count).Select(static owner => new Recipient(owner));
 
-        internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache) => [.. Select(audience)];
+        internal override ImmutableArray<Recipient> Resolve(INodeContext host, RoutingSnapshot routing, RecipientCache cache) => [.. Select(routing)];
     }
 
     private sealed class AllClients : Target
     {
-        internal override IEnumerable<Recipient> Select(Audience audience) => throw new NotSupportedException(
+        internal override IEnumerable<Recipient> Select(RoutingSnapshot routing) => throw new NotSupportedException(
             "Target.Clients works only with SendAsync, and not inside another target. To reach single clients, use the ids in GossipNode.Clients.");
     }
 
@@ -307,7 +307,7 @@ public abstract class Target
     {
         internal override NodeId SingleNodeId => id;
 
-        internal override IEnumerable<Recipient> Select(Audience audience) => id == audience.View.Local.Id ? [] : [Recipient.Of(audience, id)];
+        internal override IEnumerable<Recipient> Select(RoutingSnapshot routing) => id == routing.View.Local.Id ? [] : [Recipient.Of(routing, id)];
 
         private protected override Target AddSender() => new NodeList([id], withSender: true);
     }
@@ -318,34 +318,34 @@ public abstract class Target
         /// <summary>Equal for targets that select the same members.</summary>
         public virtual object Key => this;
 
-        internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache)
+        internal override ImmutableArray<Recipient> Resolve(INodeContext host, RoutingSnapshot routing, RecipientCache cache)
         {
-            var known = cache.For(audience, changes: 0);
+            var known = cache.For(routing, changes: 0);
             if (!known.TryGet(Key, out var recipients))
             {
-                recipients = [.. Select(audience)];
+                recipients = [.. Select(routing)];
                 known.Add(Key, recipients, recipients.Length);
             }
 
             return recipients;
         }
 
-        internal override IEnumerable<Recipient> Select(Audience audience) => audience.Unfound.IsEmpty
-            ? SelectMembers(audience)
-            : SelectMembers(audience).Concat(audience.Unfound.Select(static silo => new Recipient(silo))).OrderBy(static recipient => recipient.Instance.Id);
+        internal override IEnumerable<Recipient> Select(RoutingSnapshot routing) => routing.Unfound.IsEmpty
+            ? SelectMembers(routing)
+            : SelectMembers(routing).Concat(routing.Unfound.Select(static silo => new Recipient(silo))).OrderBy(static recipient => recipient.Instance.Id);
 
         public abstract bool Includes(ClusterMember member);
 
         private protected override Target AddSender() => new WithSender(this);
 
-        private IEnumerable<Recipient> SelectMembers(Audience audience)
+        private IEnumerable<Recipient> SelectMembers(RoutingSnapshot routing)
         {
-            foreach (var member in audience.View.Members)
+            foreach (var member in routing.View.Members)
             {
-                var isSkippedSender = !MayIncludeSender && member.Id == audience.View.Local.Id;
+                var isSkippedSender = !MayIncludeSender && member.Id == routing.View.Local.Id;
                 if (member.IsPresent && !isSkippedSender && Includes(member))
                 {
-                    yield return Recipient.Of(audience, member);
+                    yield return Recipient.Of(routing, member);
                 }
             }
         }
@@ -362,8 +362,8 @@ public abstract class Target
         public override bool Includes(ClusterMember member) => others.Includes(member);
 
         // A client is in its own view, and may have the members' tags because it shares their configuration.
-        internal override ImmutableArray<Recipient> Resolve(INodeContext host, Audience audience, RecipientCache cache) =>
-            host.SpreadsMetadata ? base.Resolve(host, audience, cache) : others.Resolve(host, audience, cache);
+        internal override ImmutableArray<Recipient> Resolve(INodeContext host, RoutingSnapshot routing, RecipientCache cache) =>
+            host.SpreadsMetadata ? base.Resolve(host, routing, cache) : others.Resolve(host, routing, cache);
     }
 
     private sealed class Tagged(string tag) : Members
@@ -384,13 +384,13 @@ public abstract class Target
 
         private protected override Target AddSender() => new NodeList(ids, withSender: true);
 
-        internal override IEnumerable<Recipient> Select(Audience audience)
+        internal override IEnumerable<Recipient> Select(RoutingSnapshot routing)
         {
             foreach (var id in ids)
             {
-                if (withSender || id != audience.View.Local.Id)
+                if (withSender || id != routing.View.Local.Id)
                 {
-                    yield return Recipient.Of(audience, id);
+                    yield return Recipient.Of(routing, id);
                 }
             }
         }

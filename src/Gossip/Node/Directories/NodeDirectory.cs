@@ -61,7 +61,7 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
         try
         {
             var existing = await SharingViolation.RetryAsync(() => ReplicaDirectory.List(root), time, cancellationToken).ConfigureAwait(false);
-            var own = StoreOwner.Choose(options, root, existing);
+            var own = DirectoryRule.Choose(options, root, existing);
             existing.Remove(own);
             return new NodeDirectory(options, root, own, existing, turn);
         }
@@ -79,7 +79,7 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
         var note = own.Note ?? ReplicaNote.Assumed with { HasTable = table.IsRestored, IsVoter = table.IsRestored };
         note = note with
         {
-            Address = StoreOwner.GetFixedAddress(options),
+            Address = DirectoryRule.GetFixedAddress(options),
             Machine = place.Machine,
             Advertised = place.Advertised,
             ActiveOpening = own.ActiveOpening,

@@ -8,7 +8,7 @@ namespace Gossip.Primitives;
 /// </summary>
 internal sealed class PoolOffer : IThreadPoolWorkItem
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan WithdrawalDelay = TimeSpan.FromMilliseconds(20);
     private static readonly ConcurrentQueue<PoolOffer> Open = new();
     private static readonly WorkItem Withdrawal = new(WithdrawAll);
     private static int _isWithdrawalDue;
@@ -30,7 +30,7 @@ internal sealed class PoolOffer : IThreadPoolWorkItem
         Open.Enqueue(offer);
         if (Interlocked.Exchange(ref _isWithdrawalDue, 1) == 0)
         {
-            Watcher.SetAlarm(Withdrawal, Patience);
+            Watcher.SetAlarm(Withdrawal, WithdrawalDelay);
         }
 
         return true;

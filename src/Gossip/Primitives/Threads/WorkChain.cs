@@ -24,7 +24,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
     /// <summary>The average time of a call below which calls count as quick.</summary>
     private static readonly TimeSpan QuickCall = TimeSpan.FromMicroseconds(5);
 
-    private static readonly TimeSpan ShortPatience = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan ShortWatchdogDelay = TimeSpan.FromMilliseconds(1);
 
     private readonly ConcurrentQueue<IChainedWork> _queue = new();
     private readonly TimeProvider _time;
@@ -48,7 +48,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
     }
 
     /// <summary>Gets, from the current time, the wait until work gets another thread if a quick thread blocks. Timers on Windows take 16 ms.</summary>
-    public Func<long, TimeSpan> Patience { get; init; } = static _ => ShortPatience;
+    public Func<long, TimeSpan> WatchdogDelay { get; init; } = static _ => ShortWatchdogDelay;
 
     public bool HasWaiting => !_queue.IsEmpty;
 
@@ -94,7 +94,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
         else if (!Volatile.Read(ref _isWatched) && HasWaiting && !Interlocked.Exchange(ref _isWatched, true))
         {
             _hasMoved = false;
-            _watchdog.Change(HasSeveralThreads ? ShortPatience : Patience(_time.GetTicks()), Timeout.InfiniteTimeSpan);
+            _watchdog.Change(HasSeveralThreads ? ShortWatchdogDelay : WatchdogDelay(_time.GetTicks()), Timeout.InfiniteTimeSpan);
         }
     }
 

@@ -16,27 +16,27 @@ internal sealed class DeathNotices(NodeContext node)
 
     private uint _round;
 
-    public void SendRound(Audience audience)
+    public void SendRound(RoutingSnapshot routing)
     {
         _round++;
-        var others = audience.View.Members.Where(static member => !member.IsLocal).ToList();
-        if (IsSender(audience))
+        var others = routing.View.Members.Where(static member => !member.IsLocal).ToList();
+        if (IsSender(routing))
         {
-            foreach (var silo in TakeInTurn(others.FindAll(member => audience.StandingOf(member).IsGone && TakesNotices(member))))
+            foreach (var silo in TakeInTurn(others.FindAll(member => routing.StateOf(member).IsGone && TakesNotices(member))))
             {
                 Notify(silo);
             }
         }
 
         // This silo may be the dead one. After a long cut, gossip alone would take up to two minutes to find the others again.
-        foreach (var silo in TakeInTurn(others.FindAll(member => audience.StandingOf(member).Serves && member.State == MemberState.Suspect)))
+        foreach (var silo in TakeInTurn(others.FindAll(member => routing.StateOf(member).Serves && member.State == MemberState.Suspect)))
         {
             node.Runtime.Pump.Tell((engine, now) => engine.Contact(now, silo.Instance));
         }
     }
 
-    private static bool IsSender(Audience audience) => audience.View.Members
-        .Where(member => audience.StandingOf(member).Serves && TakesNotices(member))
+    private static bool IsSender(RoutingSnapshot routing) => routing.View.Members
+        .Where(member => routing.StateOf(member).Serves && TakesNotices(member))
         .Take(Senders)
         .Any(static member => member.IsLocal);
 

@@ -84,7 +84,7 @@ internal sealed class LifelineService(NodeContext node, SiloRoster roster, Actio
         if (IsRunningSilo(view))
         {
             _holder.Update(view);
-            _notices.SendRound(roster.Audience);
+            _notices.SendRound(roster.Routing);
         }
     }
 }

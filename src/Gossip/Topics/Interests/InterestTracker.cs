@@ -324,5 +324,5 @@ internal sealed class InterestTracker(INodeContext host, SiloRoster silos, Messa
     private bool IsMember(NodeInstance instance) => IsPresent(instance) && !_replaced.Contains(instance);
 
     private bool IsPresent(NodeInstance instance) =>
-        silos.Audience.View.Find(instance.Id) is { IsPresent: true, IsLocal: false } member && member.Instance == instance;
+        silos.Routing.View.Find(instance.Id) is { IsPresent: true, IsLocal: false } member && member.Instance == instance;
 }

@@ -18,7 +18,7 @@ internal sealed class AddressRecall(
     private const int BytesAroundId = 24;
 
     /// <summary>How long a silent silo holds up the next batch for the others.</summary>
-    private static readonly TimeSpan BatchPatience = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan BatchTimeout = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
     private readonly Queue<GrainId> _waiting = new();
@@ -47,7 +47,7 @@ internal sealed class AddressRecall(
         while (TakeBatch() is [_, ..] batch)
         {
             var sending = SendAsync(batch);
-            await sending.WaitAsync(BatchPatience, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await sending.WaitAsync(BatchTimeout, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             unanswered.RemoveAll(static earlier => earlier.IsCompleted);
             unanswered.Add(sending);
         }

@@ -7,7 +7,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>Cordons and drains this silo. The state is the node's metadata, so a restart ends it. Thread-safe.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release.")]
-internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, GrainMover mover, CordonSight sight, ILogger<SiloDrain> logger)
+internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, GrainMover mover, CordonPropagation propagation, ILogger<SiloDrain> logger)
     : ILifecycleParticipant<ISiloLifecycle>
 {
     private static readonly SiloOrder SeeCordon = new(OrderKind.SeeCordon);
@@ -91,7 +91,7 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
 
     private async Task ConfirmAsync(SiloOrder question, CancellationToken cancellationToken)
     {
-        var unaware = await sight.FindUnawareAsync(question, cancellationToken).ConfigureAwait(false);
+        var unaware = await propagation.FindUnawareAsync(question, cancellationToken).ConfigureAwait(false);
         if (question.Kind == OrderKind.SeeCordon && unaware.Count > 0)
         {
             LogUnaware(unaware);

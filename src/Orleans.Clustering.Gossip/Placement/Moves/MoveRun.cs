@@ -9,7 +9,7 @@ namespace Orleans.Clustering.Gossip;
 internal sealed class MoveRun(GrainMover mover, IEnumerable<LocalGrain> due, params StayReason[] passingReasons)
 {
     /// <summary>How long the rounds after the first go on.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
@@ -29,7 +29,7 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<LocalGrain> due, par
 
         // The report lists the same grains as the last check. One that arrives between the two would count as busy, although it was never tried.
         var left = due.ToList();
-        while (left.Exists(IsOpen) && TimeProvider.System.GetElapsedTime(since) < Patience)
+        while (left.Exists(IsOpen) && TimeProvider.System.GetElapsedTime(since) < RetryTimeout)
         {
             await Task.Delay(Pause, TimeProvider.System, cancellationToken).ConfigureAwait(false);
             await RunRoundAsync(cancellationToken).ConfigureAwait(false);

@@ -8,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Turns the calls of <see cref="GossipSilos"/> into orders, and their replies into public results and exceptions.</summary>
 internal sealed class SiloOperator(GossipNode node, IServiceProvider services)
 {
-    private CordonSight Sight => services.GetRequiredService<CordonSight>();
+    private CordonPropagation Propagation => services.GetRequiredService<CordonPropagation>();
 
     public async Task SetCordonAsync(SiloAddress silo, bool isCordoned, CancellationToken cancellationToken)
     {
@@ -22,14 +22,14 @@ internal sealed class SiloOperator(GossipNode node, IServiceProvider services)
             throw new GossipClusteringException(e.Message, e.InnerException);
         }
 
-        await Sight.WaitAsync(member.Id, isCordoned, cancellationToken).ConfigureAwait(false); // the silo waits for silos, and not for clients
+        await Propagation.WaitAsync(member.Id, isCordoned, cancellationToken).ConfigureAwait(false); // the silo waits for silos, and not for clients
     }
 
     public async Task<MigrationReport> DrainAsync(SiloAddress silo, IProgress<MigrationReport>? progress, CancellationToken cancellationToken)
     {
         var member = Find(silo);
         var result = await RunAsync(member, JobKind.Drain, reply => progress?.Report(ToReport(reply)), cancellationToken).ConfigureAwait(false);
-        await Sight.WaitAsync(member.Id, isCordoned: true, cancellationToken).ConfigureAwait(false);
+        await Propagation.WaitAsync(member.Id, isCordoned: true, cancellationToken).ConfigureAwait(false);
         progress?.Report(result);
         return result;
     }

@@ -11,7 +11,7 @@ internal sealed partial class SiloOrderDesk(
     GossipNode node,
     SiloDrain drain,
     MisplacedGrains misplaced,
-    CordonSight sight,
+    CordonPropagation propagation,
     AddressCaches caches,
     StoppingSilos stopping,
     IOptions<GossipClusteringOptions> options,
@@ -146,7 +146,7 @@ internal sealed partial class SiloOrderDesk(
     private async Task<OrderReply> SeeAsync(NodeId other, SiloOrder order, CancellationToken cancellationToken)
     {
         var isCordoned = order.Kind == OrderKind.SeeCordon;
-        if (!await sight.WaitAsync(other, isCordoned, cancellationToken).ConfigureAwait(false))
+        if (!await propagation.WaitAsync(other, isCordoned, cancellationToken).ConfigureAwait(false))
         {
             return new OrderReply("has not received the change by gossip.");
         }

@@ -15,7 +15,7 @@ internal sealed partial class DeathReporter(
     SiloNode silo, VoteWriter votes, TableInUse table, IServiceProvider services, IOptions<GossipClusteringOptions> options, ILogger<DeathReporter> logger)
     : SiloTask
 {
-    private Patience Patience => field ??= OrleansPatience.Of(options.Value, services);
+    private DeathTimeouts Timeouts => field ??= OrleansTimeouts.Of(options.Value, services);
 
     private bool MayVote =>
         options.Value.DeathVotes != DeathVotes.None && services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value.LivenessEnabled;
@@ -113,7 +113,7 @@ internal sealed partial class DeathReporter(
     private partial void LogFailed(Exception error, SiloAddress silo);
 
     private sealed class Watch(DeathReporter reporter, SiloNode silo, IClusterMembershipService membership, Member suspect, SiloAddress address)
-        : SuspectWatch(silo.Node, suspect, reporter.Patience, TimeProvider.System)
+        : SuspectWatch(silo.Node, suspect, reporter.Timeouts, TimeProvider.System)
     {
         protected override bool IsPending => membership.CurrentSnapshot.Members.TryGetValue(address, out var member) && member.Status != SiloStatus.Dead;
 

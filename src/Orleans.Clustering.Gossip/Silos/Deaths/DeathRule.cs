@@ -6,9 +6,9 @@ namespace Orleans.Clustering.Gossip;
 /// Decides when one suspected silo is reported to Orleans. Pure. Times count from this silo's turn. In each step, check the ports if the rule needs that, and
 /// then the majority. See "Dead silos" in docs/internals/silos.md.
 /// </summary>
-/// <param name="patience">The times.</param>
+/// <param name="timeouts">The times.</param>
 /// <param name="turn">The place of this silo's pair among the reporters, from 0. Later ones check less often.</param>
-internal sealed class DeathRule(Patience patience, int turn)
+internal sealed class DeathRule(DeathTimeouts timeouts, int turn)
 {
     /// <summary>The time between two steps, and the timeout of the check for a majority.</summary>
     public static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
@@ -28,7 +28,7 @@ internal sealed class DeathRule(Patience patience, int turn)
     /// <summary>The timeout after a direct proof. The check then only looks for a silo that has outlived its node. That takes a round trip.</summary>
     private static readonly TimeSpan TimeoutAfterProof = TimeSpan.FromMilliseconds(400);
 
-    private readonly SilenceClock _silence = new(patience.IgnoresPorts);
+    private readonly SilenceClock _silence = new(timeouts.IgnoresPorts);
     private PortAnswer _ports = PortAnswer.None;
     private int _steps;
 
@@ -37,7 +37,7 @@ internal sealed class DeathRule(Patience patience, int turn)
 
     private bool Accepts => _ports is PortAnswer.Accepting or PortAnswer.Mixed;
 
-    private bool ShowsLife => Accepts && !patience.IgnoresPorts;
+    private bool ShowsLife => Accepts && !timeouts.IgnoresPorts;
 
     public static TimeSpan TimeoutOfPorts(in Sighting seen) => seen.IsProofDirect ? TimeoutAfterProof : ConnectTimeout;
 
@@ -47,7 +47,7 @@ internal sealed class DeathRule(Patience patience, int turn)
         DeathFinding.EndedAndUnlisted => DeathReport.Declaration,
         DeathFinding.Ended => DeathReport.Vote,
         DeathFinding.SilentAndUnlisted => DeathReport.Declaration,
-        DeathFinding.Silent when patience.NeedsNoVotes => DeathReport.Declaration,
+        DeathFinding.Silent when timeouts.NeedsNoVotes => DeathReport.Declaration,
         DeathFinding.Silent => DeathReport.Vote,
         _ => DeathReport.None,
     };
@@ -80,7 +80,7 @@ internal sealed class DeathRule(Patience patience, int turn)
             return DeathFinding.Unconfirmed;
         }
 
-        var allowed = seen.IsUnlisted ? patience.OfUnlisted : patience.OfSilence;
+        var allowed = seen.IsUnlisted ? timeouts.OfUnlisted : timeouts.OfSilence;
         if (allowed is null || _silence.Total < allowed)
         {
             return DeathFinding.Waiting;
@@ -113,7 +113,7 @@ internal sealed class DeathRule(Patience patience, int turn)
             return false;
         }
 
-        var isSilent = patience.IgnoresPorts ? seen.IsDead : !Accepts;
+        var isSilent = timeouts.IgnoresPorts ? seen.IsDead : !Accepts;
         return isSilent && !ReporterMayBeCutOff(seen);
     }
 
@@ -145,7 +145,7 @@ internal sealed class DeathRule(Patience patience, int turn)
 
     private bool WatchesSilence(in Sighting seen)
     {
-        var canLeadToReport = patience.OfSilence is not null || patience.HasList || seen.IsUnlisted;
+        var canLeadToReport = timeouts.OfSilence is not null || timeouts.HasList || seen.IsUnlisted;
         return canLeadToReport && seen.MayReportSilence;
     }
 
@@ -156,6 +156,6 @@ internal sealed class DeathRule(Patience patience, int turn)
             return false; // the platform's list holds on both sides of a cut
         }
 
-        return patience.IgnoresPorts ? _silence.StepsWithoutMajority >= MaxStepsWithoutMajority : !seen.HearsOthers;
+        return timeouts.IgnoresPorts ? _silence.StepsWithoutMajority >= MaxStepsWithoutMajority : !seen.HearsOthers;
     }
 }

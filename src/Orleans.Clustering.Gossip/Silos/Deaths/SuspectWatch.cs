@@ -4,7 +4,7 @@ using Member = Gossip.ClusterMember;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Runs the <see cref="DeathRule"/> for one suspected silo. It names nothing of Orleans, so that simulations run it too.</summary>
-internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience patience, TimeProvider time)
+internal abstract class SuspectWatch(GossipNode node, Member suspect, DeathTimeouts timeouts, TimeProvider time)
 {
     /// <summary>Two votes are enough, so silos begin to report two at a time.</summary>
     private const int ReportersAtOnce = 2;
@@ -72,7 +72,7 @@ internal abstract class SuspectWatch(GossipNode node, Member suspect, Patience p
         var turn = CountEarlierReporters() / ReportersAtOnce;
         await Task.Delay(DelayPerPair * turn, time, cancellationToken).ConfigureAwait(false);
         _startedAt = time.GetTimestamp();
-        var rule = new DeathRule(patience, turn);
+        var rule = new DeathRule(timeouts, turn);
         var reportPause = FirstReportPause;
         var reportIsDue = Task.CompletedTask;
         while (Look() is { } seen)

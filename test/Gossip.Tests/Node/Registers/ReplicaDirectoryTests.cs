@@ -99,8 +99,8 @@ public sealed class ReplicaDirectoryTests : IAsyncDisposable
         var earlier = new ReplicaDirectory("root", 1, Identity: identity);
         var standby = new ReplicaDirectory("root/replica-2", 2, Identity: identity, Note: new ReplicaNote("", HasTable: true, 0, Epoch: 1, IsVoter: false, ""));
 
-        Assert.Same(earlier, StoreOwner.Choose(new GossipOptions(), "root", [earlier, standby]));
-        var error = Assert.Throws<TableStoreException>(() => StoreOwner.Choose(new GossipOptions(), "root", [earlier with { IsInUse = true }]));
+        Assert.Same(earlier, DirectoryRule.Choose(new GossipOptions(), "root", [earlier, standby]));
+        var error = Assert.Throws<TableStoreException>(() => DirectoryRule.Choose(new GossipOptions(), "root", [earlier with { IsInUse = true }]));
         Assert.Equal(TableStoreFailure.InUse, error.Failure);
     }
 

@@ -11,9 +11,9 @@ namespace Orleans.Clustering.Gossip.Tests;
 /// <summary>Tests after how many steps of a second a silo is reported, and by which word.</summary>
 public sealed class DeathRuleTests
 {
-    private static readonly Patience OnProof = new(OfSilence: null, TimeSpan.FromSeconds(6));
-    private static readonly Patience AfterSilence = new(TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(6));
-    private static readonly Patience Earlier = new(TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(6)) { IgnoresPorts = true };
+    private static readonly DeathTimeouts OnProof = new(OfSilence: null, TimeSpan.FromSeconds(6));
+    private static readonly DeathTimeouts AfterSilence = new(TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(6));
+    private static readonly DeathTimeouts Earlier = new(TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(6)) { IgnoresPorts = true };
     private static readonly Sighting Silent = new(MemberVerdict.Silent, IsDead: true, MayReportSilence: true, HearsOthers: true);
 
     /// <summary>Each case also meets the conditions of later rows where it can, so that the order counts.</summary>
@@ -152,7 +152,7 @@ public sealed class DeathRuleTests
     [InlineData("DeathVotes=15s Distributed=true RangeLeaseDuration=00:00:00", 15, 6)]
     [InlineData("ProbeTimeout=00:00:30 ReportDeathsAfter=00:00:09", 9, 9)]
     [InlineData("ReportDeaths=true", 6, 6)]
-    public void Patience_follows_the_times_of_Orleans(string settings, int? ofSilence, int ofUnlisted)
+    public void Timeouts_follow_the_times_of_Orleans(string settings, int? ofSilence, int ofUnlisted)
     {
         var section = new ConfigurationBuilder().AddCommandLine(settings.Split(' ')).Build();
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -163,10 +163,10 @@ public sealed class DeathRuleTests
 #pragma warning restore ORLEANSEXP003
         using var services = builder.Services.BuildServiceProvider();
 
-        var patience = OrleansPatience.Of(services.GetRequiredService<Microsoft.Extensions.Options.IOptions<GossipClusteringOptions>>().Value, services);
+        var timeouts = OrleansTimeouts.Of(services.GetRequiredService<Microsoft.Extensions.Options.IOptions<GossipClusteringOptions>>().Value, services);
 
-        Assert.Equal((ofSilence, ofUnlisted), (patience.OfSilence?.TotalSeconds, patience.OfUnlisted.TotalSeconds));
-        Assert.Equal(settings.Contains("ReportDeaths", StringComparison.Ordinal), patience.IgnoresPorts);
+        Assert.Equal((ofSilence, ofUnlisted), (timeouts.OfSilence?.TotalSeconds, timeouts.OfUnlisted.TotalSeconds));
+        Assert.Equal(settings.Contains("ReportDeaths", StringComparison.Ordinal), timeouts.IgnoresPorts);
     }
 
     [Theory]
@@ -196,9 +196,9 @@ public sealed class DeathRuleTests
         Assert.True(new GossipClusteringOptions { WebOnly = true, ReportDeaths = true }.ReportDeaths);
     }
 
-    private static string Judge(Patience patience, Sighting seen, PortAnswer ports, int seconds)
+    private static string Judge(DeathTimeouts timeouts, Sighting seen, PortAnswer ports, int seconds)
     {
-        var rule = new DeathRule(patience, turn: 0);
+        var rule = new DeathRule(timeouts, turn: 0);
         for (var second = 1; second <= seconds; second++)
         {
             rule.OnPorts(ports);
@@ -209,14 +209,14 @@ public sealed class DeathRuleTests
         return $"`{rule.Judge(now, seen)}` {rule.Decide(now, seen)}";
     }
 
-    /// <param name="patience">The times.</param>
+    /// <param name="timeouts">The times.</param>
     /// <param name="seen">The suspect.</param>
     /// <param name="ports">The initial of the ports' answer in each step. The last one stays.</param>
     /// <param name="failures">The number of first steps without a majority.</param>
     /// <param name="pause">The seconds for which the reporting silo stands still in its second step.</param>
-    private static string Play(Patience patience, Sighting seen, string ports, int failures = 0, int pause = 0)
+    private static string Play(DeathTimeouts timeouts, Sighting seen, string ports, int failures = 0, int pause = 0)
     {
-        var rule = new DeathRule(patience, turn: 0);
+        var rule = new DeathRule(timeouts, turn: 0);
         for (var step = 0; step < 200; step++)
         {
             var second = step + 1 + (step > 0 ? pause : 0);

@@ -51,8 +51,8 @@ internal sealed partial class DeliveryAlarm(LaneTable table, NodeInstance target
 
     private ClusterMember? FindSilo()
     {
-        var audience = table.Audience;
-        return audience.StandingOf(target).Serves && audience.View.Find(target.Id) is { IsPresent: true } silo ? silo : null;
+        var routing = table.Routing;
+        return routing.StateOf(target).Serves && routing.View.Find(target.Id) is { IsPresent: true } silo ? silo : null;
     }
 
     private string? FindProblem()

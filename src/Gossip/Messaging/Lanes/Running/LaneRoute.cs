@@ -68,7 +68,7 @@ internal sealed class LaneRoute(LaneTable table, NodeInstance target)
     /// <summary>Queues a packet for the member's endpoint. Returns null when the other node is not in the cluster view.</summary>
     private bool? TryQueueForMember(ReadOnlySpan<byte> packet)
     {
-        if (table.Audience.View.Find(target.Id) is not { } member)
+        if (table.Routing.View.Find(target.Id) is not { } member)
         {
             return null;
         }

@@ -30,14 +30,14 @@ internal sealed class LaneTable(
 
     public INodeContext Host => host;
 
-    public Audience Audience => silos.Audience;
+    public RoutingSnapshot Routing => silos.Routing;
 
     public Relay Relay => relay;
 
     /// <summary>The sender for the recipients that have no lane.</summary>
     public IFallbackSender? Fallback { get; init; }
 
-    public LaneContext Context { get; } = new(limits, counters) { Describe = node => silos.Audience.Describe(node) };
+    public LaneContext Context { get; } = new(limits, counters) { Describe = node => silos.Routing.Describe(node) };
 
     /// <summary>Limits the warnings about dropped replies.</summary>
     public Throttle ReplyWarnings { get; } = new(host.TimeProvider, TimeSpan.FromMinutes(1));
@@ -45,7 +45,7 @@ internal sealed class LaneTable(
     public BackgroundWorkTracker BackgroundWork => backgroundWork;
 
     /// <summary>Resumes the callers whose calls have ended.</summary>
-    public WorkChain Callers { get; } = new(host.ThreadTime) { Patience = BlockingCheck.DelayAt };
+    public WorkChain Callers { get; } = new(host.ThreadTime) { WatchdogDelay = BlockingCheck.DelayAt };
 
     public ScheduledCallers Scheduled { get; } =
         new(host.ThreadTime, static marker => ThreadPool.UnsafeQueueUserWorkItem(marker, preferLocal: true), host.Defer);

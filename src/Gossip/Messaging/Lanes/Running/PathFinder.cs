@@ -17,7 +17,7 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
     public DeliveryAlarm Alarm { get; } = new(table, target, lane.Engine);
 
     /// <summary>Whether a frame holds up the direct connection. That link is slow and not cut, and a relay would only add copies to its load.</summary>
-    private bool IsDirectPathBusy => table.Audience.View.Find(target.Id) is { } member && table.Host.Transport.IsReceivingFrom(member.Endpoint);
+    private bool IsDirectPathBusy => table.Routing.View.Find(target.Id) is { } member && table.Host.Transport.IsReceivingFrom(member.Endpoint);
 
     public void OnPacketSent()
     {
@@ -86,7 +86,7 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
     private void ProbeDirectPath()
     {
         _directProbeAt = table.Now + DirectProbeInterval.Ticks;
-        if (table.Audience.View.Find(target.Id) is { IsPresent: true } member && member.Instance == target)
+        if (table.Routing.View.Find(target.Id) is { IsPresent: true } member && member.Instance == target)
         {
             // An older peer may know no probes. Its acknowledgement shows that the direct path works.
             _ = table.Host.Transport.TrySendFrame(member.Endpoint, Write(PathProbe.Challenge, isAckRequested: true));

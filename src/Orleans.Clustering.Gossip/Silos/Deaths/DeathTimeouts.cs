@@ -3,7 +3,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>How long a silo may stay silent before it is reported.</summary>
 /// <param name="OfSilence">The time without further evidence, or null if such silence is left to Orleans.</param>
 /// <param name="OfUnlisted">The time if the platform has deleted the silo. It may still run, and must have time to stop.</param>
-internal sealed record Patience(TimeSpan? OfSilence, TimeSpan OfUnlisted)
+internal sealed record DeathTimeouts(TimeSpan? OfSilence, TimeSpan OfUnlisted)
 {
     /// <summary>Whether the application has set its own time, which counts while gossip calls the silo dead, whatever its ports do.</summary>
     public bool IgnoresPorts { get; init; }

@@ -4,13 +4,13 @@ using Orleans.Configuration;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Derives the <see cref="Patience"/> from the times that the application has given Orleans.</summary>
-internal static class OrleansPatience
+/// <summary>Derives the <see cref="DeathTimeouts"/> from the times that the application has given Orleans.</summary>
+internal static class OrleansTimeouts
 {
     private static readonly TimeSpan Longest = TimeSpan.FromDays(365);
     private static readonly TimeSpan TimeToStop = TimeSpan.FromSeconds(GossipClusteringOptions.DefaultReportSeconds);
 
-    public static Patience Of(GossipClusteringOptions options, IServiceProvider services)
+    public static DeathTimeouts Of(GossipClusteringOptions options, IServiceProvider services)
     {
         if (options.ConfiguredReportDeaths is not null || options.ConfiguredReportDeathsAfter is not null)
         {

@@ -4,19 +4,19 @@ using Gossip.Primitives;
 namespace Gossip.Silos;
 
 /// <summary>Says which members get a message, and whose answer counts. Immutable.</summary>
-internal sealed class Audience
+internal sealed class RoutingSnapshot
 {
-    private readonly Dictionary<NodeId, Standing>? _silos;
+    private readonly Dictionary<NodeId, RoutingState>? _silos;
 
-    /// <summary>Creates the audience of a cluster without silos: the members that gossip knows, whose answers all count.</summary>
-    public Audience(ClusterView view)
+    /// <summary>Creates the routing snapshot of a cluster without silos: the members that gossip knows, whose answers all count.</summary>
+    public RoutingSnapshot(ClusterView view)
     {
         View = view;
         ByGossip = this;
         Unfound = [];
     }
 
-    public Audience(ClusterView view, Audience byGossip, Dictionary<NodeId, Standing> silos, ImmutableArray<UnfoundSilo> unfound)
+    public RoutingSnapshot(ClusterView view, RoutingSnapshot byGossip, Dictionary<NodeId, RoutingState> silos, ImmutableArray<UnfoundSilo> unfound)
     {
         View = view;
         ByGossip = byGossip;
@@ -28,8 +28,8 @@ internal sealed class Audience
     /// <summary>The members. Only Orleans declares a serving silo dead, so one that gossip calls dead or has forgotten is merely suspected here.</summary>
     public ClusterView View { get; }
 
-    /// <summary>The audience as gossip alone sees it.</summary>
-    public Audience ByGossip { get; }
+    /// <summary>The routing snapshot as gossip alone sees it.</summary>
+    public RoutingSnapshot ByGossip { get; }
 
     /// <summary>The active silos without a known node, ordered by id. Each may have any tag, so no send to a group succeeds.</summary>
     public ImmutableArray<UnfoundSilo> Unfound { get; }
@@ -40,12 +40,12 @@ internal sealed class Audience
     public bool MembersStandForSilos { get; init; }
 
     /// <summary>The members whose silos have neither left nor been declared dead.</summary>
-    public IReadOnlyList<ClusterMember> LivingSilos => field ??= [.. View.Present.Where(member => StandingOf(member) is { IsSilo: true, IsGone: false })];
+    public IReadOnlyList<ClusterMember> LivingSilos => field ??= [.. View.Present.Where(member => StateOf(member) is { IsSilo: true, IsGone: false })];
 
-    /// <summary>Gets the standing of a member of <see cref="View"/>.</summary>
-    public Standing StandingOf(ClusterMember member) => _silos is not null && _silos.TryGetValue(member.Id, out var standing) ? standing : default;
+    /// <summary>Gets the routing state of a member of <see cref="View"/>.</summary>
+    public RoutingState StateOf(ClusterMember member) => _silos is not null && _silos.TryGetValue(member.Id, out var state) ? state : default;
 
-    public Standing StandingOf(NodeInstance node) => View.Find(node.Id) is { } member && member.Instance == node ? StandingOf(member) : default;
+    public RoutingState StateOf(NodeInstance node) => View.Find(node.Id) is { } member && member.Instance == node ? StateOf(member) : default;
 
     public UnfoundSilo? FindUnfound(NodeId id)
     {
@@ -63,7 +63,7 @@ internal sealed class Audience
     /// <summary>Gets the addresses of the silos that senders wait for, although gossip calls them dead or has not found them.</summary>
     public IReadOnlyList<string> ListUnreached()
     {
-        var silent = View.Present.Where(member => StandingOf(member).Serves && ByGossip.View.Find(member.Id) is not { IsPresent: true });
+        var silent = View.Present.Where(member => StateOf(member).Serves && ByGossip.View.Find(member.Id) is not { IsPresent: true });
         return [.. silent.Select(static silo => SiloMetadata.AddressOf(silo) ?? silo.Name), .. Unfound.Select(static silo => silo.Address)];
     }
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Options;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Waits until gossip has spread a cordon or its end, so that the next placement after an order obeys it.</summary>
-internal sealed class CordonSight(GossipNode node, IOptions<GossipPlacementOptions> options)
+internal sealed class CordonPropagation(GossipNode node, IOptions<GossipPlacementOptions> options)
 {
     private TimeSpan Limit => options.Value.ConfirmationTimeout;
 

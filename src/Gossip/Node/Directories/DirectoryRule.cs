@@ -7,7 +7,7 @@ namespace Gossip.Node;
 /// Decides which data directory a node takes. The node's identity stays with the directory, because the address can change. For example, a pod gets a new
 /// address at each restart. Pure (no I/O or clocks).
 /// </summary>
-internal static class StoreOwner
+internal static class DirectoryRule
 {
     /// <summary>Chooses the node's own directory, or else the free one that the cluster needs most, or else a new one.</summary>
     /// <param name="options">The options of the node.</param>

@@ -5,7 +5,7 @@ namespace Gossip.Tests.Node.Registers;
 
 /// <summary>A data directory belongs to one node, which keeps its identity and its table at any address.</summary>
 [Real]
-public sealed class StoreOwnerTests : IDisposable
+public sealed class DirectoryRuleTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("gossip-owner-").FullName;
 

@@ -19,7 +19,7 @@ internal enum Preference
 }
 
 /// <summary>What the state of a member's silo means to a sender. The default value is that of a member without a silo.</summary>
-internal readonly struct Standing(SiloState? state, bool isCordoned)
+internal readonly struct RoutingState(SiloState? state, bool isCordoned)
 {
     /// <summary>Also true for an Orleans client that is a member, because its handlers open and close as those of a silo do.</summary>
     public bool IsSilo => state is not null;
@@ -37,7 +37,7 @@ internal readonly struct Standing(SiloState? state, bool isCordoned)
 
     public bool IsGone => state == SiloState.Gone;
 
-    /// <summary>Gets the preference for a present member with this standing.</summary>
+    /// <summary>Gets the preference for a present member with this routing state.</summary>
     public Preference PreferenceFor(ClusterMember member)
     {
         if (state is SiloState.Stopping or SiloState.Gone)
