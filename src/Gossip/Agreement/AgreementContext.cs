@@ -11,10 +11,10 @@ internal sealed record AgreementContext(
     public VoterSelection Selection { get; } = new(Setup);
 
     /// <summary>The bootstrap of the first register.</summary>
-    public Bootstrap Bootstrap { get; } = new(Setup);
+    public BootstrapVote FirstVote { get; } = new(Setup);
 
     /// <summary>The platform's list of all nodes, if the node's way has one.</summary>
-    public Listing? Listing => field ??= Setup.Bootstrap.Way.Proof == LossProof.Unlisted ? new(this) : null;
+    public Listing? Listing => field ??= Setup.Bootstrap.Mode.Proof == LossProof.Unlisted ? new(this) : null;
 
     /// <summary>When this node learned of the current voters.</summary>
     public long EpochKnownSince { get; set; }
@@ -37,7 +37,7 @@ internal sealed record AgreementContext(
 
     public bool HasStoreFailed => Selection.HasStoreFailed;
 
-    public bool IsBarred => Selection.Standing == ListStanding.Barred;
+    public bool IsBarred => Selection.ListingState == ListingState.Barred;
 
     /// <summary>Whether the voters include a store that this node had before its current one.</summary>
     public bool HasLostVoterStore => !IsVoter && Configuration?.HasVoterOn(Setup.Acceptor.Node) == true;
@@ -84,7 +84,7 @@ internal sealed record AgreementContext(
     public AgreementNotice? NoticeOf(AcceptorId voter) =>
         Peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Notice: { } notice } && notice.Store == voter.Store ? notice : null;
 
-    public Guid SuccessorListId(Guid parent) => Bootstrap.ListOf(Setup, parent)?.Id ?? Guid.Empty;
+    public Guid SuccessorListId(Guid parent) => BootstrapVote.ListOf(Setup, parent)?.Id ?? Guid.Empty;
 
     public void CheckBy(long time) => NextCheck = Math.Min(NextCheck, time);
 

@@ -21,16 +21,16 @@ internal sealed class AgreementEngine
     private readonly StoreObserver _storeObserver = new();
     private readonly TurnQueue _turnQueue;
     private readonly PendingTurns _pendingTurns;
-    private readonly VoterUpkeep _upkeep;
+    private readonly VoterMonitor _monitor;
     private readonly EpochFollower _follower;
     private readonly LocalCopy _localCopy;
     private readonly CopyRescue _rescue;
-    private readonly Creation _creation;
+    private readonly Bootstrapper _bootstrapper;
     private readonly CopySurvey _survey;
-    private readonly Leaving _leaving;
+    private readonly VoterHandover _handover;
     private readonly StateTransfer _transfer;
     private readonly AcceptorGate _gate;
-    private readonly OwnNotice _notice;
+    private readonly LocalNotice _notice;
     private readonly Diagnosis _diagnosis;
 
     /// <param name="setup">The setup of the node.</param>
@@ -49,17 +49,17 @@ internal sealed class AgreementEngine
         _standby = new Standby(_context);
         _turnQueue = new TurnQueue(outbox);
         _pendingTurns = new PendingTurns(setup.Self, outbox);
-        _upkeep = new VoterUpkeep(_context);
-        _follower = new EpochFollower(_context, _upkeep, OnSwitching);
+        _monitor = new VoterMonitor(_context);
+        _follower = new EpochFollower(_context, _monitor, OnSwitching);
         _localCopy = new LocalCopy(_context);
         _rescue = new CopyRescue(_context, _localCopy);
-        _creation = new Creation(_context, _follower, _localCopy);
+        _bootstrapper = new Bootstrapper(_context, _follower, _localCopy);
         _survey = new CopySurvey(_context, _localCopy);
-        _leaving = new Leaving(_context, _rescue);
+        _handover = new VoterHandover(_context, _rescue);
         _transfer = new StateTransfer(_context);
-        _gate = new AcceptorGate(_context, _follower, _leaving, _transfer, _handle);
-        _notice = new OwnNotice(_context, _creation, _storeObserver, _leaving);
-        _diagnosis = new Diagnosis(_context, _creation);
+        _gate = new AcceptorGate(_context, _follower, _handover, _transfer, _handle);
+        _notice = new LocalNotice(_context, _bootstrapper, _storeObserver, _handover);
+        _diagnosis = new Diagnosis(_context, _bootstrapper);
     }
 
     public Lineage Lineage => _context.Lineage;
@@ -84,7 +84,7 @@ internal sealed class AgreementEngine
     /// <summary>Whether this node has a seat, but cannot vote until it has received a copy of the register.</summary>
     public bool AwaitsCopy => _context.HasLostVoterStore && _context.Selection.OffersVote;
 
-    public bool MayStop => _leaving.MayStop;
+    public bool MayStop => _handover.MayStop;
 
     /// <inheritdoc cref="CopyRescue.HoldsUpStop"/>
     public bool MayHaveLastCopy => _rescue.HoldsUpStop;
@@ -101,7 +101,7 @@ internal sealed class AgreementEngine
     public int WaitingCount => _context.Client.WaitingCount;
 
     /// <summary>Describes what the bootstrap is waiting for.</summary>
-    public string WaitReason => _creation.ActiveBootstrap.WaitReason;
+    public string WaitReason => _bootstrapper.ActiveVote.WaitReason;
 
     public long NextDeadline => Math.Min(
         Math.Min(Math.Min(Proposer.NextDeadline, _context.Client.NextDeadline), Math.Min(_context.NextCheck, _standby.NextDeadline)),
@@ -109,7 +109,7 @@ internal sealed class AgreementEngine
 
     /// <summary>Whether the node needs the periodic check in <see cref="CheckRegister"/>.</summary>
     private bool NeedsPeriodicCheck =>
-        IsVoter || IsLeading || (_leaving.HasBegun && !MayStop) || _creation.NeedsChecks || _survey.Search is not null || _rescue.IsActive;
+        IsVoter || IsLeading || (_handover.HasBegun && !MayStop) || _bootstrapper.NeedsChecks || _survey.Search is not null || _rescue.IsActive;
 
     /// <summary>Starts the engine from the state that was restored from the store.</summary>
     public void Start(long now)
@@ -117,7 +117,7 @@ internal sealed class AgreementEngine
         _context.NextCheck = now;
         _diagnosis.OnStarting(now);
         _follower.FollowAcceptor(now);
-        _leaving.OnStarted(now);
+        _handover.OnStarted(now);
         _follower.JoinOrigin(now, _handle);
         ProcessOutput(now);
     }
@@ -151,13 +151,13 @@ internal sealed class AgreementEngine
             }
         }
 
-        _creation.CheckForLoss(now);
-        if (Configuration is null || _creation.NeedsSuccessor || _rescue.MustBegin || _leaving.HasVoterToReplace)
+        _bootstrapper.CheckForLoss(now);
+        if (Configuration is null || _bootstrapper.NeedsSuccessor || _rescue.MustBegin || _handover.HasVoterToReplace)
         {
             _context.CheckBy(now);
         }
 
-        _upkeep.PruneResponses();
+        _monitor.PruneResponses();
         _pendingTurns.OnPeers(_context.IsPresent);
         ProcessOutput(now);
     }
@@ -167,12 +167,12 @@ internal sealed class AgreementEngine
     {
         if (request is RegisterCopyRequest copyRequest)
         {
-            _localCopy.OnRequest(now, from, copyRequest, _leaving.HasBegun);
+            _localCopy.OnRequest(now, from, copyRequest, _handover.HasBegun);
             ProcessOutput(now);
         }
         else if (request is RemoveVoter removal)
         {
-            _upkeep.OnRemoveVoter(now, removal);
+            _monitor.OnRemoveVoter(now, removal);
         }
         else if (request is FetchChunk fetch)
         {
@@ -238,7 +238,7 @@ internal sealed class AgreementEngine
         Proposer.OnUnreachable(now, node);
         _context.Client.OnUnreachable(now, node);
         _pendingTurns.OnUnreachable(now, node);
-        _upkeep.ReplaceCoordinator(now, node);
+        _monitor.ReplaceCoordinator(now, node);
         ProcessOutput(now);
     }
 
@@ -249,8 +249,8 @@ internal sealed class AgreementEngine
         ProcessOutput(now);
     }
 
-    /// <inheritdoc cref="Bootstrap.OnCalled"/>
-    public void OnCalled(long now, in NodeEndpoint from) => _context.Bootstrap.OnCalled(now, from);
+    /// <inheritdoc cref="BootstrapVote.OnCalled"/>
+    public void OnCalled(long now, in NodeEndpoint from) => _context.FirstVote.OnCalled(now, from);
 
     /// <summary>Asks the first voter that is present for a turn to read and then write (see <see cref="TurnQueue"/>).</summary>
     /// <remarks>All nodes must ask the same voter. They cannot ask the coordinator, because a node learns of it only from its first write.</remarks>
@@ -312,14 +312,14 @@ internal sealed class AgreementEngine
     /// <summary>Begins the shutdown. <see cref="MayStop"/> becomes true when the node may stop.</summary>
     public void BeginShutdown(long now)
     {
-        _leaving.Begin(now);
+        _handover.Begin(now);
         ProcessOutput(now);
     }
 
     /// <summary>Cancels the shutdown, and offers to vote again.</summary>
     public void CancelShutdown(long now)
     {
-        _leaving.Cancel();
+        _handover.Cancel();
         OfferVote(now, offers: true);
     }
 
@@ -347,11 +347,11 @@ internal sealed class AgreementEngine
     /// </remarks>
     public void Recover(long now, long ticket)
     {
-        _creation.Order(now, ticket);
+        _bootstrapper.Order(now, ticket);
         ProcessOutput(now);
     }
 
-    public bool RequestRemoval(NodeId node) => _upkeep.RequestRemoval(node);
+    public bool RequestRemoval(NodeId node) => _monitor.RequestRemoval(node);
 
     public string DescribeUnavailability(long now) => _diagnosis.DescribeUnavailability(now);
 
@@ -415,7 +415,7 @@ internal sealed class AgreementEngine
         }
         else
         {
-            _leaving.OnReply(now, reply);
+            _handover.OnReply(now, reply);
             Proposer.OnReply(now, reply);
         }
     }
@@ -427,7 +427,7 @@ internal sealed class AgreementEngine
             return;
         }
 
-        _creation.Search?.OnProgress(now);
+        _bootstrapper.Search?.OnProgress(now);
         _survey.Search?.OnProgress(now);
         _rescue.Search?.OnProgress(now);
         foreach (var (sender, message) in completed)
@@ -450,14 +450,14 @@ internal sealed class AgreementEngine
     private void OnSwitching()
     {
         var reason = $"a successor replaced the {_context.Setup.Name} in the meantime, so try again";
-        _creation.Reset(reason);
+        _bootstrapper.Reset(reason);
         _survey.End(reason);
     }
 
     private void OnRegisterCopy(long now, RegisterCopy copy)
     {
         _context.Listing?.Consent.OnReply(copy);
-        foreach (var search in new[] { _creation.Search, _survey.Search, _rescue.Search })
+        foreach (var search in new[] { _bootstrapper.Search, _survey.Search, _rescue.Search })
         {
             if (search?.OnReply(copy) == true && search.Incarnation == Lineage.Incarnation && copy.Configuration is { } configuration)
             {
@@ -484,16 +484,16 @@ internal sealed class AgreementEngine
     private void CheckRegister(long now)
     {
         var hasRegister = Configuration is not null;
-        _context.Selection.Standing = _context.Listing?.Standing ?? ListStanding.Listed;
-        _creation.CheckForLoss(now);
+        _context.Selection.ListingState = _context.Listing?.ListingState ?? ListingState.Listed;
+        _bootstrapper.CheckForLoss(now);
         _survey.Check(now);
-        _rescue.Check(now, _leaving.HasBegun);
+        _rescue.Check(now, _handover.HasBegun);
         _standby.ChooseVoter();
         _context.NextCheck = NeedsPeriodicCheck ? now + _context.Setup.VoterTiming.Period.Ticks : long.MaxValue;
-        _creation.Check(now);
-        if (hasRegister && (IsVoter || IsLeading) && !_creation.NeedsSuccessor) // the coordinator keeps checking even after it has been replaced as a voter
+        _bootstrapper.Check(now);
+        if (hasRegister && (IsVoter || IsLeading) && !_bootstrapper.NeedsSuccessor) // the coordinator keeps checking even after it has been replaced as a voter
         {
-            _upkeep.CheckVoters(now, Configuration!, Notice);
+            _monitor.CheckVoters(now, Configuration!, Notice);
         }
     }
 
@@ -537,13 +537,13 @@ internal sealed class AgreementEngine
         }
 
         _context.Outbox.Proposals.AddRange(_context.IsBarred ? [] : _clientOutbox.Proposals);
-        _context.Outbox.Results.AddRange(_clientOutbox.Results.Where(result => result.Ticket != VoterUpkeep.InternalTicket));
+        _context.Outbox.Results.AddRange(_clientOutbox.Results.Where(result => result.Ticket != VoterMonitor.InternalTicket));
         _clientOutbox.Clear();
         _context.Client.TrimKnown(IsStandby);
         _localCopy.Update(now);
         _follower.RecordRegister();
-        _standby.Update(now, mayCopy: !_creation.IsRecovering);
-        _leaving.Update(now);
+        _standby.Update(now, mayCopy: !_bootstrapper.IsRecovering);
+        _handover.Update(now);
         _transfer.Update(now);
         if (NeedsPeriodicCheck)
         {
@@ -553,7 +553,7 @@ internal sealed class AgreementEngine
 
     private void SendRequest(AcceptorRequest request)
     {
-        var node = request.Register.Epoch == 0 && request is not Stage ? _creation.NodeOf(request.To) : request.To.Node;
+        var node = request.Register.Epoch == 0 && request is not Stage ? _bootstrapper.NodeOf(request.To) : request.To.Node;
         if (!node.IsNone)
         {
             _context.Outbox.Requests.Add((node, request));
@@ -561,5 +561,5 @@ internal sealed class AgreementEngine
     }
 
     /// <summary>Whether a node may answer as an acceptor: for its own store, or for a slot in the bootstrap list that is assigned to that node.</summary>
-    private bool IsFrom(NodeId node, AcceptorId acceptor) => !node.IsNone && (acceptor.Node == node || _creation.NodeOf(acceptor) == node);
+    private bool IsFrom(NodeId node, AcceptorId acceptor) => !node.IsNone && (acceptor.Node == node || _bootstrapper.NodeOf(acceptor) == node);
 }

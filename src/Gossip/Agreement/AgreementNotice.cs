@@ -51,7 +51,7 @@ internal sealed partial record AgreementNotice
 
     /// <summary>
     /// The identity of the list of bootstrap nodes that the node inferred by adding itself to its seeds. Empty if it inferred no list. See
-    /// <see cref="CreationWay.Inferred"/>.
+    /// <see cref="BootstrapMode.Inferred"/>.
     /// </summary>
     [Field(16, IsOptional = true)]
     public Guid InferredBootstrapList { get; init; }

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Gossip.Agreement;
 
 /// <summary>Explains why changes cannot be decided, for exception messages and status reports.</summary>
-internal sealed class Diagnosis(AgreementContext context, Creation creation)
+internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrapper)
 {
     public const string WhyEmpty = "because its voters were lost, and no member had a copy. Restore a backup of the store with `gossip store import FILE`. "
         + "With Table.DataDirectory on a volume, the data outlives the processes";
@@ -47,7 +47,7 @@ internal sealed class Diagnosis(AgreementContext context, Creation creation)
     {
         if (context.Configuration is not { } configuration)
         {
-            return $"This node knows no {context.Setup.Name} yet: {creation.ActiveBootstrap.WaitReason}.";
+            return $"This node knows no {context.Setup.Name} yet: {bootstrapper.ActiveVote.WaitReason}.";
         }
 
         if (context.IsBarred)
@@ -55,13 +55,13 @@ internal sealed class Diagnosis(AgreementContext context, Creation creation)
             return DescribeOwnTrouble();
         }
 
-        if (creation.NeedsSuccessor)
+        if (bootstrapper.NeedsSuccessor)
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
                 $"A majority of the {context.Setup.Name}'s voters ({string.Join(", ", configuration.Acceptors.Select(Describe))}) is lost for good, "
                 + $"and a successor must be created: ")
-                + $"{creation.WaitReason}.";
+                + $"{bootstrapper.WaitReason}.";
         }
 
         var voters = configuration.Acceptors.Select(voter => DiagnoseVoter(voter, now)).ToList();
@@ -78,9 +78,9 @@ internal sealed class Diagnosis(AgreementContext context, Creation creation)
     /// <summary>Describes a problem that this node can have while all voters serve. Empty if there is none.</summary>
     public string DescribeOwnTrouble() => context switch
     {
-        { Selection.Standing: not ListStanding.Listed } => $"This node stops voting and writing, because {DescribeUnlisted(context.Setup)}.",
+        { Selection.ListingState: not ListingState.Listed } => $"This node stops voting and writing, because {DescribeUnlisted(context.Setup)}.",
         { IsStandby: true, HasStoreFailed: true } => $"This node cannot keep the second copy of the {context.Setup.Name}: {StoreTrouble}.",
-        _ when creation.HasBegunEmpty => $"The {context.Setup.Name} has begun anew without its data, {WhyEmpty}. This node says so until it is restarted.",
+        _ when bootstrapper.HasBegunEmpty => $"The {context.Setup.Name} has begun anew without its data, {WhyEmpty}. This node says so until it is restarted.",
         { Listing.Problem: { } problem } => $"Lost voters could not be given up at present. The list of all nodes cannot be used, because {problem}.",
         _ => "",
     };

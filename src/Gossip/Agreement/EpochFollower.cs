@@ -5,9 +5,9 @@ namespace Gossip.Agreement;
 /// applies. To follow an epoch is to make it the one that this node's proposer and client use. Pure (no I/O or clocks).
 /// </summary>
 /// <param name="context">The engine's shared state.</param>
-/// <param name="upkeep">The upkeep of the voters, which starts anew in each epoch.</param>
+/// <param name="monitor">The upkeep of the voters, which starts anew in each epoch.</param>
 /// <param name="switching">Called before the node switches to another register.</param>
-internal sealed class EpochFollower(AgreementContext context, VoterUpkeep upkeep, Action switching)
+internal sealed class EpochFollower(AgreementContext context, VoterMonitor monitor, Action switching)
 {
     private readonly HashSet<Guid> _reportedRivals = [];
     private RegisterId _followedEpoch;
@@ -185,7 +185,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterUpkeep upkeep
         (_followedEpoch, context.EpochKnownSince) = (register, now);
         context.Proposer.Follow(now, register, configuration, null);
         context.Client.Follow(now, register, configuration);
-        upkeep.OnEpochChanged();
+        monitor.OnEpochChanged();
         context.Report(AgreementEventKind.EpochChanged, AcceptorId.Describe(configuration.Acceptors));
     }
 

@@ -40,7 +40,7 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, Port
                 _list = before.WithFailure(e.Message);
             }
 
-            if (before.Standing == ListStanding.Listed && _list.Standing != ListStanding.Listed)
+            if (before.ListingState == ListingState.Listed && _list.ListingState != ListingState.Listed)
             {
                 AgreementLog.Unlisted(node.Logger, node.Endpoint.ToString());
             }

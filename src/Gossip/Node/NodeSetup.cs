@@ -81,14 +81,14 @@ internal static class NodeSetup
             options.HasSeedProviders,
             advertised,
             usesDevelopmentDefaults: !options.WebOnly && options.BindAddress is null && options.GuessesSeeds());
-        return plan.Way.Proof == LossProof.FreePort && options.AdvertiseAddress is null
+        return plan.Mode.Proof == LossProof.FreePort && options.AdvertiseAddress is null
             ? plan with { Loopback = options.Machine?.Loopback ?? new MachineLoopback() }
             : plan;
     }
 
     /// <summary>Plans with the platform's list. A list cannot show that volumes with a table are still to come, so directories also wait for a count.</summary>
     public static BootstrapPlan CreateBootstrapPlan(TableOptions table, NodeListReader list) =>
-        new(CreationWay.Platform, [], MaxNodes: table.DataDirectory is null ? 0 : table.InitialNodes) { ReadList = list.Read };
+        new(BootstrapMode.Platform, [], MaxNodes: table.DataDirectory is null ? 0 : table.InitialNodes) { ReadList = list.Read };
 
     /// <summary>Whether the node may be an instance of a StatefulSet. See <see cref="StopOrder"/>.</summary>
     public static bool StopsInOrder(GossipOptions options) => options is { Client: false, Table: { Votes: true, DataDirectory: not null } }

@@ -31,7 +31,7 @@ internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
     public static async Task<NodeTable> OpenAsync(
         INodeContext node, TableOptions options, RegisterSettings settings, BootstrapPlan bootstrap, SeededRandom random, CancellationToken cancellationToken)
     {
-        var id = bootstrap.Way.Proof == LossProof.Unlisted && settings.DataDirectory is null ? UnlistedVoters.Mark(random.NextGuid()) : random.NextGuid();
+        var id = bootstrap.Mode.Proof == LossProof.Unlisted && settings.DataDirectory is null ? UnlistedVoters.Mark(random.NextGuid()) : random.NextGuid();
         var store = await settings.OpenStoreAsync(node, Role, settings.DataDirectory, id, id, TableFormat.Instance, cancellationToken).ConfigureAwait(false);
         var stored = store.Recovered?.CreateCheckpoint();
         var setup = settings.CreateSetup(node, store, TableFormat.Instance, bootstrap, random.NextUInt64());

@@ -17,12 +17,12 @@ internal static class TableBootstrap
         table.GetEffectiveFounding(advertised.IsLoopback, seeds.Length > 0 || hasSeedProviders) switch
         {
             TableFounding.Single => new BootstrapPlan(
-                usesDevelopmentDefaults && table.Founding != TableFounding.Single ? CreationWay.Developer : CreationWay.Alone, [])
+                usesDevelopmentDefaults && table.Founding != TableFounding.Single ? BootstrapMode.Developer : BootstrapMode.Alone, [])
             {
                 Seeds = [.. seeds.Select(seed => EndpointOf(GossipAddress.Parse(seed)) is { } endpoint ? endpoint.ToString() : seed)],
             },
-            TableFounding.Expect when table.InitialNodes > 0 => new BootstrapPlan(CreationWay.Expected, [], table.InitialNodes, table.InitialNodes),
-            TableFounding.Expect => new BootstrapPlan(CreationWay.Expected, [], table.Expect, table.ExpectOf),
+            TableFounding.Expect when table.InitialNodes > 0 => new BootstrapPlan(BootstrapMode.Expected, [], table.InitialNodes, table.InitialNodes),
+            TableFounding.Expect => new BootstrapPlan(BootstrapMode.Expected, [], table.Expect, table.ExpectOf),
             TableFounding.Seeds =>
                 CreatePlanFromSeeds([.. seeds.Select(seed => EndpointOf(GossipAddress.Parse(seed))!.Value)], advertised, table.Votes),
             _ => BootstrapPlan.Never,
@@ -38,8 +38,8 @@ internal static class TableBootstrap
             || seeds.Any(seed => seed.SharesAddressWith(advertised));
         var self = advertised.HasSocket && seeds.Any(seed => seed.HasSocket) ? advertised.SocketPart : advertised.Web is null ? advertised : advertised.WebPart;
         return useSeedsAsGiven
-            ? new BootstrapPlan(CreationWay.Listed, seeds)
-            : new BootstrapPlan(CreationWay.Inferred, [.. seeds, self]);
+            ? new BootstrapPlan(BootstrapMode.Listed, seeds)
+            : new BootstrapPlan(BootstrapMode.Inferred, [.. seeds, self]);
     }
 
     /// <summary>Gets the endpoint of an address, or null if the address is a name that would have to be resolved.</summary>

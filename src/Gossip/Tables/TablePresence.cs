@@ -96,7 +96,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     /// <remarks>Nodes without options need no call, because they find each other at the default ports. Nor do nodes on a list of all.</remarks>
     private IEnumerable<NodeEndpoint> FindLoneFounders(AgreementEngine engine, ClusterView view, HashSet<Guid> runningLists) =>
         from peer in engine.Peers.Values
-        where _table.Setup.Bootstrap.Way.Listening != Listening.None && peer.Notice is { BootstrapIndex: >= 0, Expect: 0 } notice
+        where _table.Setup.Bootstrap.Mode.Listening != Listening.None && peer.Notice is { BootstrapIndex: >= 0, Expect: 0 } notice
             && !runningLists.Contains(notice.BootstrapList) && !_runtime.Seeds.IsAlive(view, peer.Address)
         select peer.Address;
 

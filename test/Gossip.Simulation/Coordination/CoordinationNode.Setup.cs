@@ -38,7 +38,7 @@ internal sealed partial class CoordinationNode
         Format = world.States,
         Maintenance = world.Plant.Keeper(Counts),
         Answerer = new PlantedAnswerer(world.Plant),
-        Bootstrap = new BootstrapPlan(CreationWay.Listed, world.Nodes.Take(Math.Min(3, world.Nodes.Count)).Select(node => node.Address).ToImmutableArray()),
+        Bootstrap = new BootstrapPlan(BootstrapMode.Listed, world.Nodes.Take(Math.Min(3, world.Nodes.Count)).Select(node => node.Address).ToImmutableArray()),
         IsDurable = world.Setup.IsDurable,
         OpenCount = Life,
         RandomSeed = world.Random.NextUInt64(),

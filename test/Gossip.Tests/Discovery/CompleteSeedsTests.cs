@@ -53,11 +53,11 @@ public sealed class CompleteSeedsTests
     {
         var barred = Read(new NodeList(), 0, 40, Other);
 
-        Assert.Equal(ListStanding.Listed, Read(new NodeList(), 0, 100).Standing);
-        Assert.Equal(ListStanding.Listed, Read(new NodeList(), 0, 34, Other).Standing);
-        Assert.Equal(ListStanding.Withdrawn, Read(new NodeList(), 0, 35, Other).Standing);
-        Assert.Equal(ListStanding.Barred, barred.WithFailure("down").Standing);
-        Assert.Equal(ListStanding.Listed, Read(barred, 41, 41, Self).Standing);
+        Assert.Equal(ListingState.Listed, Read(new NodeList(), 0, 100).ListingState);
+        Assert.Equal(ListingState.Listed, Read(new NodeList(), 0, 34, Other).ListingState);
+        Assert.Equal(ListingState.Withdrawn, Read(new NodeList(), 0, 35, Other).ListingState);
+        Assert.Equal(ListingState.Barred, barred.WithFailure("down").ListingState);
+        Assert.Equal(ListingState.Listed, Read(barred, 41, 41, Self).ListingState);
     }
 
     private static NodeList Read(NodeList list, int from, int to, params NodeEndpoint[] nodes) =>

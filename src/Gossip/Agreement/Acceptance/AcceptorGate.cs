@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>Decides which requests reach this node's acceptor, and passes on its replies. Pure (no I/O or clocks).</summary>
-internal sealed class AcceptorGate(AgreementContext context, EpochFollower follower, Leaving leaving, StateTransfer transfer, AcceptorHandler handle)
+internal sealed class AcceptorGate(AgreementContext context, EpochFollower follower, VoterHandover handover, StateTransfer transfer, AcceptorHandler handle)
 {
     private readonly RoundNoteKeeper _notes = new();
 
@@ -25,7 +25,7 @@ internal sealed class AcceptorGate(AgreementContext context, EpochFollower follo
             return false;
         }
 
-        if (request is Stage && leaving.HasBegun)
+        if (request is Stage && handover.HasBegun)
         {
             return false; // this node is stopping, so it would be gone before the next epoch opens
         }
@@ -38,12 +38,12 @@ internal sealed class AcceptorGate(AgreementContext context, EpochFollower follo
         }
 
         reply = _notes.OnReply(now, request, reply);
-        reply = reply is Report report && (leaving.HasBegun || transfer.IsFetching)
-            ? report with { IsLeaving = leaving.HasBegun, IsCatchingUp = transfer.IsFetching }
+        reply = reply is Report report && (handover.HasBegun || transfer.IsFetching)
+            ? report with { IsLeaving = handover.HasBegun, IsCatchingUp = transfer.IsFetching }
             : reply;
         if (reply is Staged && request is Stage stage)
         {
-            leaving.OnStaged(now, stage.Value.Configuration.Epoch);
+            handover.OnStaged(now, stage.Value.Configuration.Epoch);
         }
 
         // A refused install gets no reply, because the proposer would react to Absent by sending another install at once.

@@ -17,7 +17,7 @@ namespace Gossip.Agreement;
 /// <param name="isSuccession">Whether the list creates the successor of a lost register.</param>
 internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList list, int ownIndex, Guid inferred, bool isSuccession)
 {
-    private readonly bool _isByNumber = setup.Bootstrap.Way.Founders == Founders.Counted;
+    private readonly bool _isByNumber = setup.Bootstrap.Mode.Quorum == BootstrapQuorum.Counted;
     private readonly Dictionary<AcceptorId, int> _slots = new() { [setup.Acceptor] = ownIndex };
     private readonly SortedDictionary<int, AcceptorId> _present = [];
 

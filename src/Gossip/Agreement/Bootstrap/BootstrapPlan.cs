@@ -4,23 +4,23 @@ using Gossip.Primitives;
 namespace Gossip.Agreement;
 
 /// <summary>A node's way to create a register, with the values that this way needs.</summary>
-/// <param name="Way">The way.</param>
+/// <param name="Mode">The way.</param>
 /// <param name="Nodes">The addresses of the bootstrap nodes, if the seeds name them.</param>
-/// <param name="Expected">The number of nodes that must be present, for <see cref="CreationWay.Expected"/>.</param>
-/// <param name="MaxNodes">The maximum number of nodes that may take part, for <see cref="CreationWay.Expected"/>.</param>
-internal sealed record BootstrapPlan(CreationWay Way, ImmutableArray<NodeEndpoint> Nodes, int Expected = 0, int MaxNodes = 0)
+/// <param name="Expected">The number of nodes that must be present, for <see cref="BootstrapMode.Expected"/>.</param>
+/// <param name="MaxNodes">The maximum number of nodes that may take part, for <see cref="BootstrapMode.Expected"/>.</param>
+internal sealed record BootstrapPlan(BootstrapMode Mode, ImmutableArray<NodeEndpoint> Nodes, int Expected = 0, int MaxNodes = 0)
 {
-    public static BootstrapPlan Never { get; } = new(CreationWay.Never, []);
+    public static BootstrapPlan Never { get; } = new(BootstrapMode.Never, []);
 
-    /// <summary>For <see cref="CreationWay.Alone"/>: addresses or names of nodes that may know a register, and are therefore asked first.</summary>
+    /// <summary>For <see cref="BootstrapMode.Alone"/>: addresses or names of nodes that may know a register, and are therefore asked first.</summary>
     public ImmutableArray<string> Seeds { get; init; } = [];
 
     /// <summary>For <see cref="LossProof.FreePort"/>: the interface on which the node itself has bound its advertised address. Otherwise null.</summary>
     public ILoopback? Loopback { get; init; }
 
-    /// <summary>For <see cref="CreationWay.Platform"/>: gets the list of all nodes. A first register needs <see cref="MaxNodes"/> on it.</summary>
+    /// <summary>For <see cref="BootstrapMode.Platform"/>: gets the list of all nodes. A first register needs <see cref="MaxNodes"/> on it.</summary>
     public Func<NodeList> ReadList { get; init; } = static () => new();
 
-    /// <summary>For <see cref="CreationWay.ByHand"/>: a new name for each recovery, so that earlier votes of the store cannot block it.</summary>
+    /// <summary>For <see cref="BootstrapMode.Manual"/>: a new name for each recovery, so that earlier votes of the store cannot block it.</summary>
     public string? SlotName { get; init; }
 }

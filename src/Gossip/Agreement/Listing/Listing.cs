@@ -7,7 +7,7 @@ internal sealed class Listing(AgreementContext context)
 {
     public ListConsent Consent { get; } = new(context);
 
-    public ListStanding Standing => Read().Standing;
+    public ListingState ListingState => Read().ListingState;
 
     /// <inheritdoc cref="NodeList.Problem"/>
     public string? Problem => Read().Problem;

@@ -35,11 +35,11 @@ internal sealed record NodeList
     public TimeSpan StableFor { get; private init; }
 
     /// <summary>What this node may do. A failed lookup does not change it.</summary>
-    public ListStanding Standing => (ReadAt - OffSince) switch
+    public ListingState ListingState => (ReadAt - OffSince) switch
     {
-        { } time when time >= BarTime => ListStanding.Barred,
-        { } time when time >= WithdrawalTime => ListStanding.Withdrawn,
-        _ => ListStanding.Listed,
+        { } time when time >= BarTime => ListingState.Barred,
+        { } time when time >= WithdrawalTime => ListingState.Withdrawn,
+        _ => ListingState.Listed,
     };
 
     private TimeSpan ReadAt { get; init; }
@@ -64,7 +64,7 @@ internal sealed record NodeList
 }
 
 /// <summary>What follows for a node from its own place on the list.</summary>
-internal enum ListStanding
+internal enum ListingState
 {
     /// <summary>The node is on the list, or does not know better.</summary>
     Listed,

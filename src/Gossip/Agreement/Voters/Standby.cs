@@ -10,7 +10,7 @@ namespace Gossip.Agreement;
 /// </remarks>
 internal sealed class Standby(AgreementContext context)
 {
-    /// <summary>The tag of the standby's queries. It lies above the proposer's tags, and below those of <see cref="VoterShutdown"/> and of reads.</summary>
+    /// <summary>The tag of the standby's queries. It lies above the proposer's tags, and below those of <see cref="ShutdownQuorumCheck"/> and of reads.</summary>
     public const ulong Tag = ClientReads.FirstTag / 4;
 
     private (RegisterId Register, AcceptorId Voter)? _source, _oneOfSeveral;

@@ -18,12 +18,12 @@ internal sealed class VoterSelection(AgreementSetup setup)
     /// <summary>Whether the store of this node failed, so that it does not vote.</summary>
     public bool HasStoreFailed { get; set; }
 
-    public ListStanding Standing { get; set; }
+    public ListingState ListingState { get; set; }
 
     /// <summary>Whether this node does not vote by intent, and not because of a failure.</summary>
-    public bool HasWithdrawn => IsLeaving || !setup.OffersVote || Standing == ListStanding.Withdrawn;
+    public bool HasWithdrawn => IsLeaving || !setup.OffersVote || ListingState == ListingState.Withdrawn;
 
-    public bool OffersVote => !HasWithdrawn && !HasStoreFailed && Standing != ListStanding.Barred;
+    public bool OffersVote => !HasWithdrawn && !HasStoreFailed && ListingState != ListingState.Barred;
 
     /// <summary>Handles an acceptor whose store was replaced by another one.</summary>
     public void OnLost(AcceptorId voter) => _health.SetLost(voter);

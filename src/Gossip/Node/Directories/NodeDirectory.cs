@@ -109,6 +109,6 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
 
     public void Dispose() => turn.Dispose();
 
-    private static bool CreatesTableAlone(AgreementSetup setup) => setup.BootstrapObstacle is null && setup.Bootstrap.Way != CreationWay.Developer
-        && new Bootstrap(setup) is { OwnIndex: 0, List.Entries.Length: 1 };
+    private static bool CreatesTableAlone(AgreementSetup setup) => setup.BootstrapObstacle is null && setup.Bootstrap.Mode != BootstrapMode.Developer
+        && new BootstrapVote(setup) is { OwnIndex: 0, List.Entries.Length: 1 };
 }

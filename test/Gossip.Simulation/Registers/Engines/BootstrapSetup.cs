@@ -22,11 +22,11 @@ internal static class BootstrapSetup
     /// <summary>A node with a store of its own: no two nodes share one.</summary>
     public static AcceptorId Acceptor(int node, int store = 1) => new(new NodeId((ulong)node + 1), new Guid((node * StoresOfNode) + store, 0, 0, new byte[8]));
 
-    public static BootstrapPlan Listed(int count) => new(CreationWay.Listed, Endpoints[..count]);
+    public static BootstrapPlan Listed(int count) => new(BootstrapMode.Listed, Endpoints[..count]);
 
-    public static BootstrapPlan Expected(int expected, int of) => new(CreationWay.Expected, [], expected, of);
+    public static BootstrapPlan Expected(int expected, int of) => new(BootstrapMode.Expected, [], expected, of);
 
-    public static BootstrapPlan Plan(CreationWay way) => new(way, []);
+    public static BootstrapPlan Plan(BootstrapMode way) => new(way, []);
 
     public static AgreementSetup Founder(int node, BootstrapPlan plan, bool isDurable = true, bool offersSeat = true, NodeEndpoint? at = null, int store = 1) => new()
     {
@@ -44,7 +44,7 @@ internal static class BootstrapSetup
     /// <summary>The notice of such a node before it knows a cluster.</summary>
     public static AgreementPeer Peer(AgreementSetup setup, PeerPresence presence = PeerPresence.Present)
     {
-        var foundation = new Bootstrap(setup);
+        var foundation = new BootstrapVote(setup);
         return new AgreementPeer(setup.Self.Id, setup.Address, presence, new AgreementNotice
         {
             Store = setup.Acceptor.Store,

@@ -35,8 +35,8 @@ internal sealed partial class RegisterNode
             Cluster = "simulated",
             Format = world.Setup.Format,
             Bootstrap = !mayFound ? BootstrapPlan.Never
-                : world.Setup.IsByNumber ? new BootstrapPlan(CreationWay.Expected, [], (Founders.Length / 2) + 1, Founders.Length)
-                : new BootstrapPlan(CreationWay.Listed, Founders),
+                : world.Setup.IsByNumber ? new BootstrapPlan(BootstrapMode.Expected, [], (Founders.Length / 2) + 1, Founders.Length)
+                : new BootstrapPlan(BootstrapMode.Listed, Founders),
             IsDurable = IsDurable,
             Zone = $"{(char)('a' + (Index % Zones))}",
             OpenCount = Life,

@@ -95,12 +95,12 @@ public sealed class BootstrapByNumberTests
 
     private static AgreementPeer[] Peers(BootstrapPlan plan, params int[] nodes) => [.. nodes.Select(node => Peer(node, plan))];
 
-    private static Bootstrap Of(AgreementSetup setup) => new(setup);
+    private static BootstrapVote Of(AgreementSetup setup) => new(setup);
 
     /// <summary>The place in the list of each present node.</summary>
-    private static Dictionary<NodeId, AcceptorId> SeatsOf(Bootstrap founding) => founding.List!.Configuration.Acceptors
+    private static Dictionary<NodeId, AcceptorId> SeatsOf(BootstrapVote founding) => founding.List!.Configuration.Acceptors
         .Where(seat => !founding.NodeOf(seat).IsNone)
         .ToDictionary(founding.NodeOf);
 
-    private BootstrapStep Look(Bootstrap founding, AgreementPeer[] peers) => founding.Decide(_now, peers, isBound: false);
+    private BootstrapStep Look(BootstrapVote founding, AgreementPeer[] peers) => founding.Decide(_now, peers, isBound: false);
 }

@@ -158,7 +158,7 @@ public sealed class BootstrapTests
     [Fact]
     public void Single_bootstrap_node_starts_at_once_unless_a_peer_knows_a_table()
     {
-        var founding = Of(Founder(0, Plan(CreationWay.Alone), isDurable: false));
+        var founding = Of(Founder(0, Plan(BootstrapMode.Alone), isDurable: false));
 
         Assert.Equal(BootstrapStep.Bind, Look(founding));
         Assert.Equal(BootstrapStep.Create, Look(founding, isBound: true));
@@ -168,7 +168,7 @@ public sealed class BootstrapTests
     [Fact]
     public void Developer_node_at_the_lowest_port_bootstraps_the_table()
     {
-        var plan = Plan(CreationWay.Developer);
+        var plan = Plan(BootstrapMode.Developer);
         var second = Of(Founder(1, plan));
 
         Assert.Equal(BootstrapStep.Wait, Look(second, isBound: false, Peer(0, plan)));
@@ -181,9 +181,9 @@ public sealed class BootstrapTests
         Assert.Equal(BootstrapStep.Bind, Look(Of(Founder(0, plan, at: at))));
     }
 
-    private static Bootstrap Of(AgreementSetup setup) => new(setup);
+    private static BootstrapVote Of(AgreementSetup setup) => new(setup);
 
-    private BootstrapStep Look(Bootstrap founding) => Look(founding, isBound: false);
+    private BootstrapStep Look(BootstrapVote founding) => Look(founding, isBound: false);
 
-    private BootstrapStep Look(Bootstrap founding, bool isBound, params AgreementPeer[] peers) => founding.Decide(_now, peers, isBound);
+    private BootstrapStep Look(BootstrapVote founding, bool isBound, params AgreementPeer[] peers) => founding.Decide(_now, peers, isBound);
 }

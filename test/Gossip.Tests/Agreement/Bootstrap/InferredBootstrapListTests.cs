@@ -51,7 +51,7 @@ public sealed class InferredBootstrapListTests
         Assert.Equal(BootstrapStep.Wait, Look(added, Peer(0, 1, 2), Peer(1, 0, 2), Peer(2, 0, 1)));
         Assert.Contains("the bootstrap nodes 127.0.0.1:7000, 127.0.0.1:7001, 127.0.0.1:7002 have not created the table yet", added.WaitReason, StringComparison.Ordinal);
 
-        var founding = new Bootstrap(Founder(0, Listed(3)));
+        var founding = new BootstrapVote(Founder(0, Listed(3)));
         Assert.Equal(BootstrapStep.Bind, Look(founding, BootstrapSetup.Peer(1, Listed(3)), BootstrapSetup.Peer(2, Listed(3)), Peer(3, 0, 1, 2)));
     }
 
@@ -59,7 +59,7 @@ public sealed class InferredBootstrapListTests
     public void Node_of_an_earlier_version_does_not_count_for_bootstrap()
     {
         var founding = Of(0, 1, 2);
-        var earlier = BootstrapSetup.Peer(2, new BootstrapPlan(CreationWay.Listed, [Endpoint(0), Endpoint(1)]));
+        var earlier = BootstrapSetup.Peer(2, new BootstrapPlan(BootstrapMode.Listed, [Endpoint(0), Endpoint(1)]));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peer(1, 0, 2), earlier));
         Assert.Contains("127.0.0.1:7002", founding.WaitReason, StringComparison.Ordinal);
@@ -74,11 +74,11 @@ public sealed class InferredBootstrapListTests
         Assert.Equal(notice, AgreementNotice.Read(notice.Encode()));
     }
 
-    private static BootstrapPlan Naming(int node, int[] others) => new(CreationWay.Inferred, [.. others.Append(node).Select(Endpoint)]);
+    private static BootstrapPlan Naming(int node, int[] others) => new(BootstrapMode.Inferred, [.. others.Append(node).Select(Endpoint)]);
 
-    private static Bootstrap Of(int node, params int[] others) => new(Founder(node, Naming(node, others)));
+    private static BootstrapVote Of(int node, params int[] others) => new(Founder(node, Naming(node, others)));
 
     private static AgreementPeer Peer(int node, params int[] others) => BootstrapSetup.Peer(node, Naming(node, others));
 
-    private BootstrapStep Look(Bootstrap founding, params AgreementPeer[] peers) => founding.Decide(_now, peers, isBound: false);
+    private BootstrapStep Look(BootstrapVote founding, params AgreementPeer[] peers) => founding.Decide(_now, peers, isBound: false);
 }

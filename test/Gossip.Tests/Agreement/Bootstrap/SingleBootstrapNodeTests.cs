@@ -86,7 +86,7 @@ public sealed class SingleBootstrapNodeTests
                 Address = NodeEndpoint.From(IPAddress.Loopback, 1),
                 Cluster = "single",
                 Format = TableFormat.Instance,
-                Bootstrap = new BootstrapPlan(CreationWay.Alone, []) { Seeds = [.. seeds] },
+                Bootstrap = new BootstrapPlan(BootstrapMode.Alone, []) { Seeds = [.. seeds] },
                 IsDurable = isDurable,
                 RandomSeed = 1,
             },

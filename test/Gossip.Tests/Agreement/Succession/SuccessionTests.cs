@@ -42,13 +42,13 @@ public sealed class SuccessionTests
     public void Nonvoter_saves_its_own_write_when_the_only_voter_restarts(ulong seed)
     {
         _cluster = new EngineCluster(seed);
-        _cluster.Start(0, Plan(CreationWay.Developer));
-        _cluster.Start(1, Plan(CreationWay.Developer));
+        _cluster.Start(0, Plan(BootstrapMode.Developer));
+        _cluster.Start(1, Plan(BootstrapMode.Developer));
         _cluster.Run(10);
         Assert.Equal((true, false), (_cluster[0].Engine.IsVoter, _cluster[1].Engine.IsVoter));
         Assert.True(_cluster.Insert(1, "a"));
 
-        _cluster.Start(0, Plan(CreationWay.Developer));
+        _cluster.Start(0, Plan(BootstrapMode.Developer));
         _cluster.Run(20);
 
         Assert.Equal(("a", "a"), (_cluster.Keys(0), _cluster.Keys(1)));

@@ -100,7 +100,7 @@ public sealed class SuccessorVoteTests
             cluster[0].Log.Add(new PromiseRecord(Vote));
         }
 
-        var corrected = new BootstrapPlan(CreationWay.Listed, [Endpoints[0], Endpoints[2]]);
+        var corrected = new BootstrapPlan(BootstrapMode.Listed, [Endpoints[0], Endpoints[2]]);
         cluster.Start(0, corrected, isDurable: true);
         cluster.Start(2, corrected, isDurable: true);
         cluster.Run(15);

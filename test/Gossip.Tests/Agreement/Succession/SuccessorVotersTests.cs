@@ -17,7 +17,7 @@ public sealed class SuccessorVotersTests
     public void Nodes_with_two_bootstrap_lists_create_no_successor_and_say_why()
     {
         var cluster = new EngineCluster(31);
-        var other = new BootstrapPlan(CreationWay.Listed, [Endpoints[0], Endpoints[1], Endpoints[3]]);
+        var other = new BootstrapPlan(BootstrapMode.Listed, [Endpoints[0], Endpoints[1], Endpoints[3]]);
         for (var node = 0; node < 3; node++)
         {
             cluster.Start(node, Listed(3));
@@ -56,7 +56,7 @@ public sealed class SuccessorVotersTests
     [Fact]
     public void Member_unaware_of_the_loss_only_delays_the_successor()
     {
-        var foundation = new Bootstrap(Founder(0, Listed(3)), LonelyEngine.Lineage);
+        var foundation = new BootstrapVote(Founder(0, Listed(3)), LonelyEngine.Lineage);
         var voter = Peer(1, Listed(3));
         voter = voter with { Notice = voter.Notice! with { BootstrapList = foundation.List!.Id } };
         Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.Lineage)], isBound: false));
@@ -69,7 +69,7 @@ public sealed class SuccessorVotersTests
     [Fact]
     public void No_successor_is_created_if_more_nodes_are_known_than_expected()
     {
-        var foundation = new Bootstrap(Founder(0, Expected(2, 3)), LonelyEngine.Lineage);
+        var foundation = new BootstrapVote(Founder(0, Expected(2, 3)), LonelyEngine.Lineage);
         var here = new[] { 1, 2 }.Select(node => Peer(node, Expected(2, 3))).Select(peer => peer with { Notice = peer.Notice! with { BootstrapList = foundation.List!.Id } }).ToList();
         Assert.Equal(BootstrapStep.Bind, foundation.Decide(_now, here, isBound: false));
 

@@ -89,7 +89,7 @@ public sealed class StateTransferTests
     public void Stopping_voter_waits_for_one_that_is_catching_up()
     {
         var (timing, register) = (new VoterTiming(), new RegisterId(Guid.NewGuid(), 1));
-        var (shutdown, other) = (new VoterShutdown(timing), Earlier.Configuration.Acceptors[0]);
+        var (shutdown, other) = (new ShutdownQuorumCheck(timing), Earlier.Configuration.Acceptors[0]);
         var caughtUpAt = 10 * timing.CatchUpTimeout.Ticks;
         List<(NodeId To, AcceptorRequest Request)> requests = [];
 

@@ -108,7 +108,7 @@ public sealed class StandbyTests
 
     private void Start(bool isDurable, bool votes = true)
     {
-        _cluster.Start(0, Plan(CreationWay.Alone), isDurable);
+        _cluster.Start(0, Plan(BootstrapMode.Alone), isDurable);
         _cluster.Start(1, BootstrapPlan.Never, isDurable, votes);
         _cluster.Run(10);
         Assert.Equal([Acceptor(0)], _cluster[1].Engine.Configuration!.Acceptors);

@@ -105,7 +105,7 @@ internal sealed class BootstrapWorld
                 FoundingAdvice.TheOthers => Inferred(node, Enumerable.Range(0, founders).Where(other => other != node)),
                 FoundingAdvice.SomeOthers => Inferred(node, groups.OrderBy(group => group.Contains(node) ? 0 : 1).First().Where(other => other != node)),
                 FoundingAdvice.OneList => Listed(founders),
-                FoundingAdvice.NoOptions => Plan(CreationWay.Developer),
+                FoundingAdvice.NoOptions => Plan(BootstrapMode.Developer),
                 _ => Expected(founders, founders),
             })];
 
@@ -119,7 +119,7 @@ internal sealed class BootstrapWorld
 
     /// <summary>The lists that all nodes on them name.</summary>
     private static IEnumerable<string> Agreed(BootstrapPlan[] plans) =>
-        plans.Where(plan => plan.Way == CreationWay.Inferred && plans.Count(other => other.Way == CreationWay.Inferred && other.Nodes.SequenceEqual(plan.Nodes)) == plan.Nodes.Length).Select(plan => string.Join(' ', plan.Nodes));
+        plans.Where(plan => plan.Mode == BootstrapMode.Inferred && plans.Count(other => other.Mode == BootstrapMode.Inferred && other.Nodes.SequenceEqual(plan.Nodes)) == plan.Nodes.Length).Select(plan => string.Join(' ', plan.Nodes));
 
     private int[] Some(int count)
     {
@@ -136,7 +136,7 @@ internal sealed class BootstrapWorld
     private BootstrapPlan Inferred(int node, IEnumerable<int> others)
     {
         var isEarlier = _hasEarlierNodes && _random.Next(3) == 0;
-        return new BootstrapPlan(isEarlier ? CreationWay.Listed : CreationWay.Inferred, [.. (isEarlier ? others : others.Append(node)).Order().Select(Endpoint)]);
+        return new BootstrapPlan(isEarlier ? BootstrapMode.Listed : BootstrapMode.Inferred, [.. (isEarlier ? others : others.Append(node)).Order().Select(Endpoint)]);
     }
 
     private void Play()

@@ -32,7 +32,7 @@ public sealed class BootstrapWorldTests
     {
         Assert.Contains(PlayAll(FoundingAdvice.NoOptions), world => world.Forgotten > 0);
         Assert.Contains(
-            Enumerable.Range(1, Seeds).Select(seed => BootstrapWorld.Play((ulong)seed, plan => plan with { Way = CreationWay.Alone }, FoundingAdvice.NoOptions)),
+            Enumerable.Range(1, Seeds).Select(seed => BootstrapWorld.Play((ulong)seed, plan => plan with { Mode = BootstrapMode.Alone }, FoundingAdvice.NoOptions)),
             world => world.Violation?.StartsWith("two first tables are known", StringComparison.Ordinal) == true);
     }
 
@@ -60,6 +60,6 @@ public sealed class BootstrapWorldTests
         return worlds.Values;
     }
 
-    private static BootstrapPlan Weaken(BootstrapPlan plan) => plan.Way == CreationWay.Expected ? plan with { Expected = (plan.MaxNodes / 2) + 1 }
-        : plan.Way == CreationWay.Inferred ? plan with { Way = CreationWay.Listed } : plan;
+    private static BootstrapPlan Weaken(BootstrapPlan plan) => plan.Mode == BootstrapMode.Expected ? plan with { Expected = (plan.MaxNodes / 2) + 1 }
+        : plan.Mode == BootstrapMode.Inferred ? plan with { Mode = BootstrapMode.Listed } : plan;
 }

@@ -223,5 +223,5 @@ internal sealed class ScaleWorld
 
     private void Say(string what) => _order.Add(string.Create(CultureInfo.InvariantCulture, $"{Seconds - 3600:F2} {what}"));
 
-    private void Break(string rule) => Violation ??= $"{rule} (at {Seconds - 3600:F1}, {_plan.Way.Founders}); before that: {string.Join("; ", _order)}";
+    private void Break(string rule) => Violation ??= $"{rule} (at {Seconds - 3600:F1}, {_plan.Mode.Quorum}); before that: {string.Join("; ", _order)}";
 }

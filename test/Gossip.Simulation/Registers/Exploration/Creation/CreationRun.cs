@@ -116,10 +116,10 @@ internal sealed class CreationRun
 
     private void Start(int node)
     {
-        var (way, startedAt, list, readAt) = (_scene.Way, _cluster.Now, new NodeList(), -1L);
-        var count = way.Founders == Founders.Counted ? Places : 0;
+        var (way, startedAt, list, readAt) = (_scene.Mode, _cluster.Now, new NodeList(), -1L);
+        var count = way.Quorum == BootstrapQuorum.Counted ? Places : 0;
         var plan = new BootstrapPlan(way, [.. Enumerable.Range(0, Places).Select(DefaultEndpoint)], count, count) { ReadList = ReadList };
-        _cluster.Start(node, way == CreationWay.Alone && node > 0 ? BootstrapPlan.Never : plan, at: DefaultEndpoint(node));
+        _cluster.Start(node, way == BootstrapMode.Alone && node > 0 ? BootstrapPlan.Never : plan, at: DefaultEndpoint(node));
 
         NodeList ReadList()
         {
@@ -133,7 +133,7 @@ internal sealed class CreationRun
     private AgreementSetup Configure(AgreementSetup setup) => setup with
     {
         Self = new NodeInstance(setup.Self.Id, (ulong)_cluster.Now),
-        Acceptor = _scene.Way.Proof != LossProof.Unlisted ? setup.Acceptor
+        Acceptor = _scene.Mode.Proof != LossProof.Unlisted ? setup.Acceptor
             : setup.Acceptor with { Store = UnlistedVoters.Mark(new Guid([.. Enumerable.Reverse(setup.Acceptor.Store.ToByteArray())])) },
     };
 
@@ -170,7 +170,7 @@ internal sealed class CreationRun
             return;
         }
 
-        var mayIgnoreOthers = _wasCut && _scene.Way.Founders == Founders.MostAddresses;
+        var mayIgnoreOthers = _wasCut && _scene.Mode.Quorum == BootstrapQuorum.MostAddresses;
         var passed = States.Count;
         var rows = _nodes.Select(_cluster.Keys).ToList();
         States.RemoveRange(passed, States.Count - passed);

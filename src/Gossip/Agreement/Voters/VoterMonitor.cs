@@ -4,7 +4,7 @@ namespace Gossip.Agreement;
 /// Keeps the register supplied with working voters and a coordinator. It probes doubtful voters, applies the choice of <see cref="VoterSelection"/>, and
 /// makes a voter take over when a coordinator is needed. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class VoterUpkeep(AgreementContext context)
+internal sealed class VoterMonitor(AgreementContext context)
 {
     /// <summary>The ticket of the requests for a round. No caller waits for their results.</summary>
     public const long InternalTicket = -1;
@@ -66,7 +66,7 @@ internal sealed class VoterUpkeep(AgreementContext context)
             }
         }
 
-        if (context.Selection.Choose(now, configuration, ownNotice, context.Peers, context.Bootstrap.PreferredVoters, context.Proposer.Responses)
+        if (context.Selection.Choose(now, configuration, ownNotice, context.Peers, context.FirstVote.PreferredVoters, context.Proposer.Responses)
             is not { } voters)
         {
             context.Proposer.CancelReconfiguration();

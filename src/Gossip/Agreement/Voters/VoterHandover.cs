@@ -1,9 +1,9 @@
 namespace Gossip.Agreement;
 
 /// <summary>Shuts the node down without leaving the register short of a majority of its voters, or of its last copy. Pure (no I/O or clocks).</summary>
-internal sealed class Leaving(AgreementContext context, CopyRescue rescue)
+internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
 {
-    private VoterShutdown? _shutdown;
+    private ShutdownQuorumCheck? _shutdown;
     private (long Epoch, long Until) _staged;
     private long _shutdownDeadline;
     private long _votersExpectedUntil;
@@ -25,7 +25,7 @@ internal sealed class Leaving(AgreementContext context, CopyRescue rescue)
 
     public void Begin(long now)
     {
-        _shutdown ??= new VoterShutdown(context.Setup.VoterTiming);
+        _shutdown ??= new ShutdownQuorumCheck(context.Setup.VoterTiming);
         _shutdownDeadline = now + context.Setup.VoterTiming.ShutdownTimeout.Ticks;
         context.CheckBy(rescue.HoldsUpStop ? now : long.MaxValue);
     }
@@ -68,6 +68,6 @@ internal sealed class Leaving(AgreementContext context, CopyRescue rescue)
     /// Whether another node that is not leaving could vote. While the answer is unknown, returns true for a short time. A node that has just joined may not
     /// have reported yet whether it votes. Voters that restarted together may not have found each other yet.
     /// </summary>
-    private bool HasOtherCandidate(long now, VoterShutdown shutdown) => now < _votersExpectedUntil || context.Peers.Values.Any(peer => peer.IsPresent
+    private bool HasOtherCandidate(long now, ShutdownQuorumCheck shutdown) => now < _votersExpectedUntil || context.Peers.Values.Any(peer => peer.IsPresent
         && (peer.Notice is { } notice ? notice.OffersVote && !shutdown.IsLeaving(new AcceptorId(peer.Id, notice.Store)) : now < _shutdownDeadline));
 }

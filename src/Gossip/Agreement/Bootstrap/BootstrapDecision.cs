@@ -1,23 +1,23 @@
 namespace Gossip.Agreement;
 
-/// <summary>The result of <see cref="CreationRule.Decide"/>: a reason, and what the node does for that reason.</summary>
-internal readonly record struct CreationDecision(CreationReason Reason)
+/// <summary>The result of <see cref="BootstrapRule.Decide"/>: a reason, and what the node does for that reason.</summary>
+internal readonly record struct BootstrapDecision(BootstrapReason Reason)
 {
     public BootstrapStep Step => Reason switch
     {
-        CreationReason.ReadyToBind => BootstrapStep.Bind,
-        CreationReason.ReadyToCreate => BootstrapStep.Create,
+        BootstrapReason.ReadyToBind => BootstrapStep.Bind,
+        BootstrapReason.ReadyToCreate => BootstrapStep.Create,
         _ => BootstrapStep.Wait,
     };
 
     /// <summary>What a waiting node does meanwhile.</summary>
     public Awaits Awaits => Reason switch
     {
-        CreationReason.FoundersMissing => Awaits.Founders,
-        CreationReason.OlderNode => Awaits.Creator,
-        CreationReason.ConsentMissing => Awaits.Consent,
-        CreationReason.ListUnusableWhileBound or CreationReason.Proposing or CreationReason.NotItsTurn => Awaits.Turn,
-        CreationReason.Searching or CreationReason.CopyAwaited => Awaits.Copy,
+        BootstrapReason.NodesMissing => Awaits.Nodes,
+        BootstrapReason.OlderNode => Awaits.Creator,
+        BootstrapReason.ConsentMissing => Awaits.Consent,
+        BootstrapReason.ListUnusableWhileBound or BootstrapReason.Proposing or BootstrapReason.NotItsTurn => Awaits.Turn,
+        BootstrapReason.Searching or BootstrapReason.CopyAwaited => Awaits.Copy,
         _ => Awaits.Change,
     };
 
@@ -44,7 +44,7 @@ internal enum Awaits
     Change,
 
     /// <summary>Missing bootstrap nodes, for which this node counts the time.</summary>
-    Founders,
+    Nodes,
 
     /// <summary>The oldest listed node, to whose plan this node consents.</summary>
     Creator,

@@ -1,9 +1,9 @@
 namespace Gossip.Agreement;
 
 /// <summary>Why a node waits, binds or creates a register. docs/internals/agreement.md has the same rows, in the order in which they are checked.</summary>
-internal enum CreationReason
+internal enum BootstrapReason
 {
-    // DoubtOperator
+    // CheckManualRecovery
     NothingToRecover,
     CannotRecoverHere,
     MajorityPresent,
@@ -28,7 +28,7 @@ internal enum CreationReason
     MemberUnannounced,
 
     // SameInferredList
-    SeedsAreFounders,
+    SeedsHaveOwnList,
     SeedsDiffer,
     SeedsMissing,
 
@@ -39,8 +39,8 @@ internal enum CreationReason
     // NoSurplus
     Surplus,
 
-    // EnoughFounders
-    FoundersMissing,
+    // EnoughNodes
+    NodesMissing,
 
     // SeedsHaveAnswered
     SeedsSilent,
@@ -59,7 +59,7 @@ internal enum CreationReason
     ConsentMissing,
     CannotConsent,
 
-    // CopyAtHand
+    // HasLatestCopy
     SearchStalled,
     Searching,
     NoCopy,

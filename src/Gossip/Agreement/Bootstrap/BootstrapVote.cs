@@ -3,8 +3,8 @@ using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
-/// <summary>This node's part in one vote on a new register. It keeps the slots and the times that <see cref="CreationRule"/> judges. Pure.</summary>
-internal sealed class Bootstrap
+/// <summary>This node's part in one vote on a new register. It keeps the slots and the times that <see cref="BootstrapRule"/> judges. Pure.</summary>
+internal sealed class BootstrapVote
 {
     private readonly AgreementSetup _setup;
     private readonly Lineage _parent;
@@ -17,14 +17,14 @@ internal sealed class Bootstrap
 
     /// <param name="setup">The setup of the node.</param>
     /// <param name="parent">The lost register to create a successor for. None for a first register.</param>
-    public Bootstrap(AgreementSetup setup, Lineage parent = default)
+    public BootstrapVote(AgreementSetup setup, Lineage parent = default)
     {
         (_setup, _parent, List) = (setup, parent, ListOf(setup, parent.Incarnation));
         _firstListId = ListOf(setup, Guid.Empty)?.Id ?? Guid.Empty;
-        _isListAgreed = Founders != Founders.AllAddresses;
-        var slot = List is null || !setup.OffersVote ? -1 : Founders is Founders.Self or Founders.Counted ? 0 : List.IndexOf(setup.Address);
+        _isListAgreed = Quorum != BootstrapQuorum.AllAddresses;
+        var slot = List is null || !setup.OffersVote ? -1 : Quorum is BootstrapQuorum.Self or BootstrapQuorum.Counted ? 0 : List.IndexOf(setup.Address);
         _assignment = slot < 0 ? null : new BootstrapAssignment(setup, List!, slot, InferredId, isSuccession: !parent.IsNone);
-        WaitReason = CreationText.DescribeFounders(Describe(now: 0, []));
+        WaitReason = BootstrapText.DescribeBootstrapNodes(Describe(now: 0, []));
     }
 
     /// <summary>The list of bootstrap nodes, with one slot for each. Null if this node only waits for an existing register.</summary>
@@ -37,7 +37,7 @@ internal sealed class Bootstrap
     public int OwnIndex => _isListAgreed && _assignment is not null ? _assignment.OwnIndex : -1;
 
     /// <summary>The identity of the list if this node inferred it by adding itself to its seeds. Empty if the list was configured.</summary>
-    public Guid InferredId => Founders == Founders.AllAddresses && _setup.OffersVote ? _firstListId : Guid.Empty;
+    public Guid InferredId => Quorum == BootstrapQuorum.AllAddresses && _setup.OffersVote ? _firstListId : Guid.Empty;
 
     /// <summary>
     /// The bootstrap nodes, which are preferred as voters. For an inferred list, this node is left out until all nodes in the list report the same list.
@@ -55,21 +55,21 @@ internal sealed class Bootstrap
     /// The identity under which this node votes, normally its slot in the list. If only the number of nodes is configured, the node uses its own acceptor
     /// identity, and answers for any slot.
     /// </summary>
-    public AcceptorId OwnVoterId => Founders == Founders.Counted ? _setup.Acceptor : List!.VoterAt(_assignment!.OwnIndex);
+    public AcceptorId OwnVoterId => Quorum == BootstrapQuorum.Counted ? _setup.Acceptor : List!.VoterAt(_assignment!.OwnIndex);
 
     /// <summary>The number of bootstrap nodes that must be present and agree.</summary>
-    public int RequiredCount => Founders == Founders.AllAddresses ? List!.Entries.Length : Math.Max(List!.Configuration.Majority, _setup.Bootstrap.Expected);
+    public int RequiredCount => Quorum == BootstrapQuorum.AllAddresses ? List!.Entries.Length : Math.Max(List!.Configuration.Majority, _setup.Bootstrap.Expected);
 
-    private Founders Founders => _setup.Bootstrap.Way.Founders;
+    private BootstrapQuorum Quorum => _setup.Bootstrap.Mode.Quorum;
 
     /// <summary>Gets the configured list of bootstrap nodes.</summary>
     /// <param name="setup">The setup of the node.</param>
     /// <param name="parent">The incarnation of the lost register to create a successor for. Empty for a first register.</param>
-    public static BootstrapList? ListOf(AgreementSetup setup, Guid parent) => setup.Bootstrap.Way.Founders switch
+    public static BootstrapList? ListOf(AgreementSetup setup, Guid parent) => setup.Bootstrap.Mode.Quorum switch
     {
-        Founders.None => null,
-        Founders.Self => new BootstrapList(setup.Cluster, [setup.Bootstrap.SlotName ?? $"{setup.Acceptor.Node}"], parent),
-        Founders.Counted => BootstrapList.ForNodeCount(setup.Cluster, setup.Bootstrap.Expected, setup.Bootstrap.MaxNodes, parent),
+        BootstrapQuorum.None => null,
+        BootstrapQuorum.Self => new BootstrapList(setup.Cluster, [setup.Bootstrap.SlotName ?? $"{setup.Acceptor.Node}"], parent),
+        BootstrapQuorum.Counted => BootstrapList.ForNodeCount(setup.Cluster, setup.Bootstrap.Expected, setup.Bootstrap.MaxNodes, parent),
         _ => BootstrapList.Of(setup.Cluster, setup.Bootstrap.Nodes, parent),
     };
 
@@ -83,7 +83,7 @@ internal sealed class Bootstrap
     /// <param name="now">The time.</param>
     /// <param name="peers">The other members.</param>
     /// <param name="isProposing">Whether this node is already proposing the new register.</param>
-    public CreationFacts Observe(long now, IReadOnlyCollection<AgreementPeer> peers, bool isProposing)
+    public BootstrapFacts Observe(long now, IReadOnlyCollection<AgreementPeer> peers, bool isProposing)
     {
         _assignment?.Update(peers, isProposing);
         _isListAgreed |= _assignment is { IsComplete: true };
@@ -100,9 +100,9 @@ internal sealed class Bootstrap
         };
     }
 
-    public void OnDecided(long now, CreationDecision decision, CreationFacts facts)
+    public void OnDecided(long now, BootstrapDecision decision, BootstrapFacts facts)
     {
-        WaitReason = CreationText.Describe(decision.Reason, facts);
+        WaitReason = BootstrapText.Describe(decision.Reason, facts);
         _ready.Update(now, decision.IsReady);
 
         // The wait for missing nodes begins only when nothing else stands in the way.
@@ -120,7 +120,7 @@ internal sealed class Bootstrap
         return VoterPolicy.ChooseFirst([.. candidates]) ?? [_setup.Acceptor];
     }
 
-    private CreationFacts Describe(long now, IReadOnlyCollection<AgreementPeer> peers)
+    private BootstrapFacts Describe(long now, IReadOnlyCollection<AgreementPeer> peers)
     {
         var slots = _assignment is null ? null : new SlotFacts(List!, _firstListId, _assignment.Present.Count, RequiredCount, _assignment.MissingDescription)
         {
@@ -129,6 +129,6 @@ internal sealed class Bootstrap
             Rank = _assignment.Rank,
             Surplus = _assignment.SurplusNode,
         };
-        return new CreationFacts(_setup, _parent, peers, slots) { KnownFounders = PreferredVoters };
+        return new BootstrapFacts(_setup, _parent, peers, slots) { KnownBootstrapNodes = PreferredVoters };
     }
 }

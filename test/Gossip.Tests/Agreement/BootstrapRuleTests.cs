@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Agreement;
 
-public sealed class CreationRuleTests
+public sealed class BootstrapRuleTests
 {
     public static TheoryData<string> Scenes => [.. CreationScene.All.Keys];
 
@@ -25,19 +25,19 @@ public sealed class CreationRuleTests
 
     [Fact]
     public void Manual_lists_the_reasons_in_their_order() =>
-        Assert.Equal(Enum.GetNames<CreationReason>(), ReadTable("| Check | Reason | Applies if |").Select(static cells => cells[2]));
+        Assert.Equal(Enum.GetNames<BootstrapReason>(), ReadTable("| Check | Reason | Applies if |").Select(static cells => cells[2]));
 
     [Fact]
     public void Manual_lists_each_way_with_its_conditions()
     {
-        var ways = typeof(CreationWay).GetProperties(BindingFlags.Public | BindingFlags.Static);
-        var rows = ReadTable("| Way | Conditions |");
+        var ways = typeof(BootstrapMode).GetProperties(BindingFlags.Public | BindingFlags.Static);
+        var rows = ReadTable("| Mode | Conditions |");
 
         Assert.Equal(ways.Select(static way => way.Name), rows.Select(static cells => cells[1]));
         Assert.Equal(ways.Select(NameConditions), rows.Select(static cells => cells[2]));
 
         static string NameConditions(PropertyInfo way) =>
-            string.Join(", ", ((CreationWay)way.GetValue(null)!).Conditions.Select(static condition => condition.Method.Name));
+            string.Join(", ", ((BootstrapMode)way.GetValue(null)!).Conditions.Select(static condition => condition.Method.Name));
     }
 
     private static List<string[]> ReadTable(string header)

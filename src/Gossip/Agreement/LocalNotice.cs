@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>Keeps the notice that this node announces by gossip. Pure (no I/O or clocks).</summary>
-internal sealed class OwnNotice(AgreementContext context, Creation creation, StoreObserver storeObserver, Leaving leaving)
+internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstrapper, StoreObserver storeObserver, VoterHandover handover)
 {
     private AgreementNotice? _notice;
 
@@ -13,30 +13,30 @@ internal sealed class OwnNotice(AgreementContext context, Creation creation, Sto
     {
         get
         {
-            var configuration = context.IsVoter || creation.Loss.IsSuspected || AreAllVotersAway ? context.Configuration : null;
-            var bootstrapList = creation.ActiveBootstrap.OwnIndex >= 0 ? creation.ActiveBootstrap.List!.Id : Guid.Empty;
-            var offersVote = context.Selection.OffersVote && !(context.HasLeftRegister && !creation.IsLost);
+            var configuration = context.IsVoter || bootstrapper.Loss.IsSuspected || AreAllVotersAway ? context.Configuration : null;
+            var bootstrapList = bootstrapper.ActiveVote.OwnIndex >= 0 ? bootstrapper.ActiveVote.List!.Id : Guid.Empty;
+            var offersVote = context.Selection.OffersVote && !(context.HasLeftRegister && !bootstrapper.IsLost);
             var hasFailed = !offersVote && !context.Selection.HasWithdrawn;
             var lostStoreEpoch = context.HasLostVoterStore && !context.IsDamaged ? context.Configuration!.Epoch : 0;
-            var goneEarlier = creation.Loss.IsSuspected ? creation.Evidence.Earlier.Witnessed : [];
+            var goneEarlier = bootstrapper.Loss.IsSuspected ? bootstrapper.Evidence.Earlier.Witnessed : [];
             var isUnchanged = _notice is { } reported && reported.Lineage == context.Lineage && ReferenceEquals(reported.Configuration, configuration)
                 && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStoreEpoch == lostStoreEpoch
                 && reported.HasFailed == hasFailed && reported.IsDamaged == context.IsDamaged && reported.StoreObservations == storeObserver.Observations
-                && reported.GoneEarlier == goneEarlier && reported.IsStopping == leaving.HasBegun;
+                && reported.GoneEarlier == goneEarlier && reported.IsStopping == handover.HasBegun;
             return isUnchanged ? _notice! : _notice = new AgreementNotice
             {
                 Store = context.Setup.Acceptor.Store,
                 IsDurable = context.Setup.IsDurable,
                 OffersVote = offersVote,
-                IsStopping = leaving.HasBegun,
+                IsStopping = handover.HasBegun,
                 HasFailed = hasFailed,
                 IsDamaged = context.IsDamaged,
                 IsObserver = !context.Setup.OffersVote,
                 Loopback = context.Setup.Bootstrap.Loopback?.Id ?? Guid.Empty,
                 Zone = context.Setup.Zone,
                 BootstrapList = bootstrapList,
-                InferredBootstrapList = context.Bootstrap.InferredId,
-                BootstrapIndex = creation.ActiveBootstrap.OwnIndex,
+                InferredBootstrapList = context.FirstVote.InferredId,
+                BootstrapIndex = bootstrapper.ActiveVote.OwnIndex,
                 Expect = context.Setup.Bootstrap.Expected,
                 ExpectOf = context.Setup.Bootstrap.MaxNodes,
                 Lineage = context.Lineage,

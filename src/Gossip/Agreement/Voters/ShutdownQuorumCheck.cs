@@ -8,7 +8,7 @@ namespace Gossip.Agreement;
 /// or gets no answer. Enough acceptors must answer twice in a row that they are staying. The second query is needed because a new voter list that depends on
 /// this node may be about to take effect.
 /// </remarks>
-internal sealed class VoterShutdown(VoterTiming timing)
+internal sealed class ShutdownQuorumCheck(VoterTiming timing)
 {
     /// <summary>
     /// The first tag (the number that matches a reply to its request) of this class's queries. It lies above the proposer's tags and below the tags of reads,

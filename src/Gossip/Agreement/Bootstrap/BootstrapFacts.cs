@@ -3,18 +3,18 @@ using Gossip.Primitives;
 namespace Gossip.Agreement;
 
 /// <summary>All that a node knows when it decides whether to create a register.</summary>
-/// <param name="Setup">The setup of the node, which names its <see cref="CreationWay"/>.</param>
+/// <param name="Setup">The setup of the node, which names its <see cref="BootstrapMode"/>.</param>
 /// <param name="Parent">The register to replace. None for a first register.</param>
 /// <param name="Peers">The other members.</param>
 /// <param name="Slots">The vote in which this node has a slot, or null.</param>
-internal sealed record CreationFacts(AgreementSetup Setup, Lineage Parent, IReadOnlyCollection<AgreementPeer> Peers, SlotFacts? Slots)
+internal sealed record BootstrapFacts(AgreementSetup Setup, Lineage Parent, IReadOnlyCollection<AgreementPeer> Peers, SlotFacts? Slots)
 {
     public BootstrapPlan Plan => Setup.Bootstrap;
 
     public BootstrapTiming Timing => Setup.BootstrapTiming;
 
-    /// <inheritdoc cref="Bootstrap.PreferredVoters"/>
-    public BootstrapList? KnownFounders { get; init; }
+    /// <inheritdoc cref="BootstrapVote.PreferredVoters"/>
+    public BootstrapList? KnownBootstrapNodes { get; init; }
 
     /// <summary>The time since the first decision about this register.</summary>
     public TimeSpan Age { get; init; }
@@ -62,7 +62,7 @@ internal sealed record CreationFacts(AgreementSetup Setup, Lineage Parent, IRead
     /// <summary>A member that reports a register other than <see cref="Parent"/> and its ancestors. It is an observer only if all such are.</summary>
     public AgreementPeer? Witness => Peers.Where(ReportsOtherRegister).MinBy(static peer => peer.Notice!.IsObserver);
 
-    public bool IsByHand => Plan.Way.Proof == LossProof.Operator;
+    public bool IsManual => Plan.Mode.Proof == LossProof.Operator;
 
     /// <summary>For a recovery by hand: a present member whose store may have a copy, and is not open yet.</summary>
     public AgreementPeer? UnopenedHolder => Voters is null ? null : Peers.FirstOrDefault(peer => peer.IsPresent && peer.MayHaveUnopenedCopy(Voters));
@@ -71,7 +71,7 @@ internal sealed record CreationFacts(AgreementSetup Setup, Lineage Parent, IRead
     public TimeSpan RecoveryDelayLeft => Setup.SuccessionTiming.RecoveryDelay - Loss.ProvenFor;
 
     /// <summary>For an inferred list: whether a seed reports a list of just this node's seeds.</summary>
-    public bool SeedsHaveOwnList => PresentSeeds.Any(peer => HasList(peer.Notice!, KnownFounders!.Id));
+    public bool SeedsHaveOwnList => PresentSeeds.Any(peer => HasList(peer.Notice!, KnownBootstrapNodes!.Id));
 
     /// <summary>For an inferred list: a seed that does not report this node's list.</summary>
     public AgreementPeer? DifferingSeed => Slots is null ? null : PresentSeeds.FirstOrDefault(peer => !HasList(peer.Notice!, Slots.FirstListId));
@@ -90,7 +90,7 @@ internal sealed record CreationFacts(AgreementSetup Setup, Lineage Parent, IRead
     public AgreementPeer? CandidateAtLowerPort => Candidates.FirstOrDefault(peer => peer.Address.Port < Setup.Address.Port);
 
     /// <inheritdoc cref="Listening"/>
-    public TimeSpan ListeningTime => Plan.Way.Listening switch
+    public TimeSpan ListeningTime => Plan.Mode.Listening switch
     {
         Listening.None => TimeSpan.Zero,
         Listening.Long when !Setup.IsDurable => Timing.VolatileStartDelay,
@@ -100,7 +100,7 @@ internal sealed record CreationFacts(AgreementSetup Setup, Lineage Parent, IRead
     private IEnumerable<AgreementPeer> Candidates => Peers.Where(static peer => peer is { IsPresent: true, Notice.OffersVote: true });
 
     private IEnumerable<AgreementPeer> PresentSeeds =>
-        Peers.Where(peer => peer is { IsPresent: true, Notice: not null } && KnownFounders?.IndexOf(peer.Address) >= 0);
+        Peers.Where(peer => peer is { IsPresent: true, Notice: not null } && KnownBootstrapNodes?.IndexOf(peer.Address) >= 0);
 
     private IEnumerable<string> PresentAddresses =>
         Peers.Where(static peer => peer.IsPresent).Select(static peer => $"{peer.Address}").Append($"{Setup.Address}");

@@ -1,47 +1,47 @@
-using static Gossip.Agreement.CreationConditions;
+using static Gossip.Agreement.BootstrapConditions;
 
 namespace Gossip.Agreement;
 
-/// <summary>A way to create a register: one row of the table that <see cref="CreationRule"/> applies. docs/internals/agreement.md has it in words.</summary>
-/// <param name="Founders">The nodes that vote on the new register.</param>
+/// <summary>A way to create a register: one row of the table that <see cref="BootstrapRule"/> applies. docs/internals/agreement.md has it in words.</summary>
+/// <param name="Quorum">The nodes that vote on the new register.</param>
 /// <param name="Proof">What proves that the voters of the old register are lost.</param>
 /// <param name="Listening">How long a new node listens for members that remember a register.</param>
 /// <param name="Conditions">What else must hold, in the order in which an operator should learn of it.</param>
-internal sealed record CreationWay(Founders Founders, LossProof Proof, Listening Listening, params CreationCondition[] Conditions)
+internal sealed record BootstrapMode(BootstrapQuorum Quorum, LossProof Proof, Listening Listening, params BootstrapCondition[] Conditions)
 {
     /// <summary>The seeds are the same addresses on all nodes.</summary>
-    public static CreationWay Listed { get; } =
-        new(Founders.MostAddresses, LossProof.Announced, Listening.Long, NoOtherRegister, NoRivalList, EnoughFounders);
+    public static BootstrapMode Listed { get; } =
+        new(BootstrapQuorum.MostAddresses, LossProof.Announced, Listening.Long, NoOtherRegister, NoRivalList, EnoughNodes);
 
     /// <summary>The seeds name only other nodes, so each node has added itself. The others may have arrived at different lists.</summary>
-    public static CreationWay Inferred { get; } =
-        new(Founders.AllAddresses, LossProof.Announced, Listening.Long, NoOtherRegister, SameInferredList, NoRivalList, EnoughFounders);
+    public static BootstrapMode Inferred { get; } =
+        new(BootstrapQuorum.AllAddresses, LossProof.Announced, Listening.Long, NoOtherRegister, SameInferredList, NoRivalList, EnoughNodes);
 
     /// <summary>The nodes discover each other, and only their number is configured.</summary>
-    public static CreationWay Expected { get; } =
-        new(Founders.Counted, LossProof.Announced, Listening.Long, NoOtherRegister, NoRivalList, NoSurplus, EnoughFounders);
+    public static BootstrapMode Expected { get; } =
+        new(BootstrapQuorum.Counted, LossProof.Announced, Listening.Long, NoOtherRegister, NoRivalList, NoSurplus, EnoughNodes);
 
     /// <summary>The options say that this node decides alone.</summary>
-    public static CreationWay Alone { get; } = new(Founders.Self, LossProof.Announced, Listening.Brief, NoOtherRegister, SeedsHaveAnswered);
+    public static BootstrapMode Alone { get; } = new(BootstrapQuorum.Self, LossProof.Announced, Listening.Brief, NoOtherRegister, SeedsHaveAnswered);
 
     /// <summary>The nodes run on one machine without options.</summary>
-    public static CreationWay Developer { get; } = new(Founders.Self, LossProof.FreePort, Listening.None, NoOtherRegister, LowestPort);
+    public static BootstrapMode Developer { get; } = new(BootstrapQuorum.Self, LossProof.FreePort, Listening.None, NoOtherRegister, LowestPort);
 
     /// <summary>The platform lists all nodes.</summary>
-    public static CreationWay Platform { get; } = new(Founders.Self, LossProof.Unlisted, Listening.None, NoOtherRegister, ListedNodesConsent);
+    public static BootstrapMode Platform { get; } = new(BootstrapQuorum.Self, LossProof.Unlisted, Listening.None, NoOtherRegister, ListedNodesConsent);
 
     /// <summary>An operator recovers the register on this node.</summary>
-    public static CreationWay ByHand { get; } = new(Founders.Self, LossProof.Operator, Listening.None, CopyAtHand);
+    public static BootstrapMode Manual { get; } = new(BootstrapQuorum.Self, LossProof.Operator, Listening.None, HasLatestCopy);
 
     /// <summary>This node waits for a register that others create.</summary>
-    public static CreationWay Never { get; } = new(Founders.None, LossProof.Announced, Listening.Brief);
+    public static BootstrapMode Never { get; } = new(BootstrapQuorum.None, LossProof.Announced, Listening.Brief);
 }
 
 /// <summary>Gets the reason to wait, or null if the condition holds. Pure.</summary>
-internal delegate CreationReason? CreationCondition(CreationFacts facts);
+internal delegate BootstrapReason? BootstrapCondition(BootstrapFacts facts);
 
 /// <summary>The nodes that have a slot in a <see cref="BootstrapList"/>, and how many of them must vote.</summary>
-internal enum Founders
+internal enum BootstrapQuorum
 {
     None,
 

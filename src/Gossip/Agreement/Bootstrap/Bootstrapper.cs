@@ -1,13 +1,13 @@
 namespace Gossip.Agreement;
 
-/// <summary>Gathers the facts for <see cref="CreationRule"/>, and carries out its decisions. Pure (no I/O or clocks).</summary>
+/// <summary>Gathers the facts for <see cref="BootstrapRule"/>, and carries out its decisions. Pure (no I/O or clocks).</summary>
 /// <remarks>The node pursues one vote at a time. An operator's order comes first, then a recovery that has begun, then the node's own way.</remarks>
-internal sealed class Creation(AgreementContext context, EpochFollower follower, LocalCopy localCopy)
+internal sealed class Bootstrapper(AgreementContext context, EpochFollower follower, LocalCopy localCopy)
 {
     private readonly HashSet<Lineage> _emptySuccessors = [];
-    private (Bootstrap Vote, long Ticket)? _order;
-    private (Bootstrap Vote, Successor Successor)? _recovery;
-    private Bootstrap? _succession;
+    private (BootstrapVote Vote, long Ticket)? _order;
+    private (BootstrapVote Vote, Successor Successor)? _recovery;
+    private BootstrapVote? _succession;
 
     public LossEvidence Evidence { get; } = new(context);
 
@@ -22,7 +22,7 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
     public bool IsRecovering => _recovery is not null;
 
     /// <summary>Whether a decision can change without any news.</summary>
-    public bool NeedsChecks => IsCreating || IsByHand || WatchesForLoss;
+    public bool NeedsChecks => IsCreating || IsManual || WatchesForLoss;
 
     /// <summary>Whether this node has created its register as a successor, without any copy of the lost one.</summary>
     public bool HasBegunEmpty => _emptySuccessors.Contains(context.Lineage);
@@ -31,25 +31,25 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
     public RegisterCopySearch? Search => (_order?.Vote ?? _succession)?.Search;
 
     /// <summary>The vote of the node's own way, on either the first register or a successor.</summary>
-    public Bootstrap ActiveBootstrap => _succession ?? context.Bootstrap;
+    public BootstrapVote ActiveVote => _succession ?? context.FirstVote;
 
     /// <summary>Describes what the creation of a successor is waiting for.</summary>
     public string WaitReason
     {
         get
         {
-            if (CreationRule.AwaitProof(Loss, context.Setup.SuccessionTiming) is { } reason)
+            if (BootstrapRule.AwaitProof(Loss, context.Setup.SuccessionTiming) is { } reason)
             {
-                return CreationText.DescribeProof(reason, Loss, context.Setup.Name);
+                return BootstrapText.DescribeProof(reason, Loss, context.Setup.Name);
             }
 
-            return context.Listing?.Trouble ?? ActiveBootstrap.WaitReason;
+            return context.Listing?.Trouble ?? ActiveVote.WaitReason;
         }
     }
 
     private bool IsCreating => context.Configuration is null || NeedsSuccessor;
 
-    private bool IsByHand => _order is not null || IsRecovering;
+    private bool IsManual => _order is not null || IsRecovering;
 
     private bool WatchesForLoss => Evidence.Ended.IsWatching || context.Listing is not null;
 
@@ -61,11 +61,11 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
 
     private bool HasNoPromiseToList => context.Acceptor.Value is null || context.Acceptor.Register.Epoch > 0 || context.Acceptor.PromisedBallot == Ballot.None;
 
-    private bool IsOnFinishedList => context.Acceptor.Register.Id == context.Bootstrap.List?.Id
+    private bool IsOnFinishedList => context.Acceptor.Register.Id == context.FirstVote.List?.Id
         || (context.Lineage.Parent != Guid.Empty && context.Acceptor.Register.Id == context.SuccessorListId(context.Lineage.Parent));
 
     /// <summary>Gets the node that has a slot in a running vote.</summary>
-    public NodeId NodeOf(AcceptorId slot) => _recovery?.Vote.NodeOf(slot) is { IsNone: false } self ? self : ActiveBootstrap.NodeOf(slot);
+    public NodeId NodeOf(AcceptorId slot) => _recovery?.Vote.NodeOf(slot) is { IsNone: false } self ? self : ActiveVote.NodeOf(slot);
 
     /// <summary>Forgets the loss, because the node switches to another register.</summary>
     public void Reset(string reason)
@@ -87,14 +87,14 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
         }
 
         Loss = Evidence.Assess(now, voters);
-        if (CreationRule.AwaitProof(Loss, context.Setup.SuccessionTiming) is not null)
+        if (BootstrapRule.AwaitProof(Loss, context.Setup.SuccessionTiming) is not null)
         {
             _succession = null;
         }
         else if (_succession is null)
         {
             context.Report(AgreementEventKind.Lost, $"{context.Lineage}, {voters}, lost stores {string.Join(", ", Loss.Lost)}");
-            _succession = new Bootstrap(context.Setup, context.Lineage);
+            _succession = new BootstrapVote(context.Setup, context.Lineage);
         }
     }
 
@@ -107,8 +107,8 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
             return;
         }
 
-        var plan = new BootstrapPlan(CreationWay.ByHand, []) { SlotName = $"recovered by {context.Setup.Acceptor}, {context.Random.NextGuid():N}" };
-        _order = (new Bootstrap(context.Setup with { Bootstrap = plan }, context.Lineage), ticket);
+        var plan = new BootstrapPlan(BootstrapMode.Manual, []) { SlotName = $"recovered by {context.Setup.Acceptor}, {context.Random.NextGuid():N}" };
+        _order = (new BootstrapVote(context.Setup with { Bootstrap = plan }, context.Lineage), ticket);
         Pursue(now, _order.Value.Vote);
     }
 
@@ -119,26 +119,26 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
             _recovery = null;
         }
 
-        var byHand = _order?.Vote ?? _recovery?.Vote;
-        var automatic = context.Configuration is null ? context.Bootstrap : _succession;
-        if ((byHand ?? automatic) is { } vote)
+        var manual = _order?.Vote ?? _recovery?.Vote;
+        var automatic = context.Configuration is null ? context.FirstVote : _succession;
+        if ((manual ?? automatic) is { } vote)
         {
             Pursue(now, vote);
         }
     }
 
-    private bool IsBound(Bootstrap vote) => vote.List is { } list && context.Acceptor.Register == new RegisterId(list.Id, 0);
+    private bool IsBound(BootstrapVote vote) => vote.List is { } list && context.Acceptor.Register == new RegisterId(list.Id, 0);
 
-    private void Pursue(long now, Bootstrap vote)
+    private void Pursue(long now, BootstrapVote vote)
     {
         var facts = Gather(now, vote);
-        var decision = CreationRule.Decide(facts);
+        var decision = BootstrapRule.Decide(facts);
         if (decision.Awaits == Awaits.Copy)
         {
             var search = vote.Search ??= localCopy.BeginSearch(now);
             var copy = search.Update(now, context.Peers.Values, context.Outbox.Requests, fetch: true);
             facts = facts with { Copy = copy, AwaitedHolder = search.Awaited, IsSearchStalled = search.Awaited is null || search.IsStalled(now) };
-            decision = CreationRule.Decide(facts);
+            decision = BootstrapRule.Decide(facts);
         }
 
         vote.OnDecided(now, decision, facts);
@@ -168,7 +168,7 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
         }
     }
 
-    private CreationFacts Gather(long now, Bootstrap vote)
+    private BootstrapFacts Gather(long now, BootstrapVote vote)
     {
         var peers = context.Peers.Values.Where(peer => vote != _succession || !Evidence.Earlier.Contains(peer)).ToList();
         return vote.Observe(now, peers, context.Proposer.IsReconfiguring) with
@@ -185,12 +185,12 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
         };
     }
 
-    private void Bind(long now, Bootstrap vote, CreationFacts facts)
+    private void Bind(long now, BootstrapVote vote, BootstrapFacts facts)
     {
         if ((vote == _succession && !MayLeaveList) || !follower.TryBind(now, vote.List!, vote.OwnVoterId, facts.Parent))
         {
-            vote.WaitReason = CreationText.DescribeFailedBind(facts);
-            AnswerOrder(CreationText.DescribeFailedBindByHand(facts));
+            vote.WaitReason = BootstrapText.DescribeFailedBind(facts);
+            AnswerOrder(BootstrapText.DescribeFailedManualBind(facts));
         }
         else if (_order is not null)
         {
@@ -201,7 +201,7 @@ internal sealed class Creation(AgreementContext context, EpochFollower follower,
         }
     }
 
-    private void Create(long now, Bootstrap vote, RegisterCopy? source)
+    private void Create(long now, BootstrapVote vote, RegisterCopy? source)
     {
         Successor? successor = null;
         if (source is not null)

@@ -1,0 +1,134 @@
+using System.Diagnostics;
+using System.Globalization;
+using Gossip.Primitives;
+
+namespace Gossip.Agreement;
+
+/// <summary>Words a <see cref="BootstrapReason"/> for the health check and for errors.</summary>
+internal static class BootstrapText
+{
+    private const string Seeds = nameof(GossipOptions.Seeds);
+    private const string InitialNodes = $"{nameof(GossipOptions.Table)}.{nameof(TableOptions.InitialNodes)}";
+    private const string Expect = $"{nameof(TableOptions.Expect)} and {nameof(TableOptions.ExpectOf)}";
+    private const string Agreeing = "the bootstrap nodes are about to agree; a majority of them must answer";
+    private const string SeedsRemedy =
+        $"list the same nodes in {Seeds} on every node, or set {InitialNodes} to the number of nodes that the cluster starts with";
+
+    /// <summary>Words a reason with the facts from which it was decided.</summary>
+    public static string Describe(BootstrapReason reason, BootstrapFacts facts) => reason switch
+    {
+        BootstrapReason.NothingToRecover => $"this node does not know of any {facts.Setup.Name} to recover",
+        BootstrapReason.CannotRecoverHere => $"this node does not vote, or its store failed: recover the {facts.Setup.Name} on a node that votes",
+        BootstrapReason.MajorityPresent => "a majority of the voters is present, so there is nothing to recover",
+        BootstrapReason.CopyUnopened => RegisterCopySearch.DescribeAwaited(facts.UnopenedHolder!, facts.Setup.Name),
+        BootstrapReason.SuccessorDue => DescribeDueSuccessor(facts),
+        BootstrapReason.LossUnproven or BootstrapReason.HolderOpening or BootstrapReason.HolderUnreachable or BootstrapReason.ProofTooNew =>
+            DescribeProof(reason, facts.Loss, facts.Setup.Name),
+        BootstrapReason.NoSlot => DescribeBootstrapNodes(facts),
+        BootstrapReason.OtherRegister =>
+            $"{facts.Witness} knows an existing table ({facts.Witness!.Notice!.Lineage}), so no new one is created; this node must reach that table's voters",
+        BootstrapReason.ObserverRemembers => $"the observer {facts.Witness} remembers a table; this node waits a little longer in case that table still exists",
+        BootstrapReason.OwnCopyDamaged =>
+            $"this node's copy was damaged (see its log), so no new {facts.Setup.Name} is created: start a node that has the data, "
+            + $"or move this node's data directory away to begin anew. {DataLoss.OfDirectory}",
+        BootstrapReason.Called => $"the node at {facts.Caller} has a table, so no new one is created: this node must be able to join that node",
+        BootstrapReason.Obstacle => facts.Setup.BootstrapObstacle!,
+        BootstrapReason.MemberUnannounced => $"{facts.Unannounced} has not reported yet whether it knows a table",
+        BootstrapReason.SeedsHaveOwnList => DescribeBootstrapNodes(facts),
+        BootstrapReason.SeedsDiffer => $"{facts.DifferingSeed} has different {Seeds} than this node, or never creates a table, "
+            + $"so it is unclear which nodes create the first table: {SeedsRemedy}",
+        BootstrapReason.SeedsMissing =>
+            $"the first table needs all nodes listed in {Seeds}, and {facts.Slots!.Missing} cannot be reached yet: start them, or {SeedsRemedy}",
+        BootstrapReason.RivalCount => DescribeRivalCount(facts.Rival!, facts.Plan),
+        BootstrapReason.RivalList => $"{facts.Rival} has different bootstrap nodes than this node ({facts.Slots!.List}), "
+            + "so two tables could be created: set the same Seeds on all nodes",
+        BootstrapReason.Surplus => DescribeSurplus(facts, facts.Slots!),
+        BootstrapReason.NodesMissing => DescribeAttendance(facts, facts.Slots!),
+        BootstrapReason.SeedsSilent => DescribeSilentSeeds(facts),
+        BootstrapReason.LowerPort => $"{facts.CandidateAtLowerPort} is creating the table",
+        BootstrapReason.SeekingDefaultPort => "this node is looking for the node at the default port",
+        BootstrapReason.OtherMayCreate => $"{facts.OtherCandidate} may be creating the table",
+        BootstrapReason.ListUnusableWhileBound or BootstrapReason.ListUnusable => facts.Listing!.Trouble!,
+        BootstrapReason.OlderNode => $"{facts.Listing!.OlderNode} creates it once all listed nodes agree; see its health check if that lasts",
+        BootstrapReason.NoListedVoter => "no listed node can vote; see their logs",
+        BootstrapReason.ListMayBeStale => "the list of nodes may be older than the missing voters, so this node waits a little longer",
+        BootstrapReason.ConsentMissing => $"{string.Join(", ", facts.Listing!.Unconsenting)} must agree, "
+            + $"which needs a table, the same seeds and {nameof(GossipOptions.SeedsListAllNodes)} there",
+        BootstrapReason.CannotConsent => "this node has just agreed to another node's plan",
+        BootstrapReason.SearchStalled or BootstrapReason.Searching => DescribeSearch(facts) ?? "the member with the latest copy has gone, so try again",
+        BootstrapReason.NoCopy => $"no reachable member has a copy of the {facts.Setup.Name}, so a recovery would create an empty one: "
+            + "start the members that have a copy, or stop all nodes and start a new cluster, in which all of this data is lost",
+        BootstrapReason.Listening => DescribeListening(facts),
+        BootstrapReason.NotVoting => "this node does not vote at present; see its log",
+        BootstrapReason.ReadyToBind or BootstrapReason.Proposing or BootstrapReason.NotItsTurn => Agreeing,
+        BootstrapReason.CopyAwaited => DescribeSearch(facts) ?? Agreeing,
+        BootstrapReason.ReadyToCreate => Agreeing,
+        _ => throw new UnreachableException(),
+    };
+
+    /// <summary>Words a result of <see cref="BootstrapRule.AwaitProof(QuorumLoss, SuccessionTiming)"/>.</summary>
+    public static string DescribeProof(BootstrapReason reason, QuorumLoss loss, string register) => reason switch
+    {
+        BootstrapReason.LossUnproven => "most voters may still return",
+        BootstrapReason.HolderOpening => RegisterCopySearch.DescribeAwaited(loss.Opening!, register),
+        BootstrapReason.HolderUnreachable =>
+            $"{string.Join(", ", loss.Unreachable)} cannot be reached and may know a newer list of voters, so this node waits a little longer",
+        BootstrapReason.ProofTooNew => "this node is waiting in case another member knows a newer list of voters",
+        _ => throw new UnreachableException(),
+    };
+
+    /// <summary>Says which nodes must create the register.</summary>
+    public static string DescribeBootstrapNodes(BootstrapFacts facts) => facts switch
+    {
+        { Parent.IsNone: false } => $"the bootstrap nodes must create a successor{(facts.KnownBootstrapNodes is { } known ? $" ({known})" : "")}; "
+            + $"if they are lost for good, {RecoveryAdvice.ForBootstrapNodes(facts)}",
+        { Plan.Nodes.IsEmpty: false } =>
+            $"the bootstrap nodes {facts.KnownBootstrapNodes} have not created the table yet, or cannot be reached: start them, or see their health checks",
+        { Slots: null } => "no table was found, and this node does not create one: set Seeds to nodes of an existing cluster",
+        _ => "this node is looking for the bootstrap nodes",
+    };
+
+    /// <summary>Says why the store could not take its slot.</summary>
+    public static string DescribeFailedBind(BootstrapFacts facts) =>
+        "this node's store cannot take part, because it has already voted on another list of bootstrap nodes"
+        + (facts.Parent.IsNone ? "" : ", whose successor may still be created")
+        + $": continue without this node, or remove its data directory. {DataLoss.OfDirectory}";
+
+    public static string DescribeFailedManualBind(BootstrapFacts facts) =>
+        $"this node's store belongs to a different {facts.Setup.Name}: run the recovery on another node";
+
+    private static string DescribeDueSuccessor(BootstrapFacts facts) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"a recovery could create a second successor, because the bootstrap nodes are about to create one ({facts.AutomaticWait}); "
+        + $"try again in {facts.RecoveryDelayLeft.TotalSeconds:0} s");
+
+    private static string DescribeRivalCount(AgreementPeer rival, BootstrapPlan plan) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{rival} expects {rival.Notice!.Expect} of {rival.Notice.ExpectOf} nodes, but this node expects {plan.Expected} of {plan.MaxNodes}, "
+        + $"so two tables could be created: set the same {InitialNodes} on all nodes, or the same {Expect}");
+
+    private static string DescribeSurplus(BootstrapFacts facts, SlotFacts slots) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"more than {slots.List.Entries.Length} nodes {(facts.Parent.IsNone ? "are present" : "are known")} as bootstrap nodes, {slots.Surplus} among them, "
+        + $"so two groups could each create a table: raise {InitialNodes} (or {Expect}) on all nodes{OrRecover(facts)}");
+
+    private static string DescribeAttendance(BootstrapFacts facts, SlotFacts slots) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{slots.Present} of {slots.List.Entries.Length} bootstrap nodes are present, {slots.Required} are needed; missing: {slots.Missing}; "
+        + $"start the missing nodes{OrRecover(facts)}");
+
+    private static string DescribeSilentSeeds(BootstrapFacts facts) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"the seeds {string.Join(", ", facts.MissingSeeds)} cannot be reached, and may know a table; "
+        + $"this node creates one alone if they do not answer within {facts.Timing.MissingNodesTimeout.TotalSeconds:0.#} s");
+
+    private static string DescribeListening(BootstrapFacts facts) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"this node has {(facts.Setup.IsDurable ? "an empty" : "no")} data directory, so it first waits "
+        + $"{facts.ListeningTime.TotalSeconds:0.#} s in case other members know a table from before its restart");
+
+    private static string? DescribeSearch(BootstrapFacts facts) =>
+        facts.AwaitedHolder is { } holder ? RegisterCopySearch.DescribeAwaited(holder, facts.Setup.Name) : null;
+
+    private static string OrRecover(BootstrapFacts facts) => RecoveryAdvice.ForBootstrapNodes(facts) is { } advice ? $", or {advice}" : "";
+}
