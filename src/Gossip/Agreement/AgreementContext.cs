@@ -23,7 +23,7 @@ internal sealed record AgreementContext(
     public long NextCheck { get; set; }
 
     /// <summary>The identity of the register that this node uses. None until the node knows a register. Only <see cref="EpochFollower"/> sets it.</summary>
-    public Lineage Lineage { get; set; }
+    public HistoryId HistoryId { get; set; }
 
     /// <summary>The current voters. Null until the node knows a register.</summary>
     public Configuration? Configuration => Client.Configuration;
@@ -35,21 +35,21 @@ internal sealed record AgreementContext(
 
     public bool IsVoter => Configuration?.Contains(Setup.Acceptor) == true;
 
-    public bool HasStoreFailed => Selection.HasStoreFailed;
+    public bool HasStorageFailed => Selection.HasStorageFailed;
 
     public bool IsBarred => Selection.ListingState == ListingState.Barred;
 
     /// <summary>Whether the voters include a store that this node had before its current one.</summary>
-    public bool HasLostVoterStore => !IsVoter && Configuration?.HasVoterOn(Setup.Acceptor.Node) == true;
+    public bool HasLostVoterStorage => !IsVoter && Configuration?.HasVoterOn(Setup.Acceptor.Node) == true;
 
     /// <inheritdoc cref="AgreementNotice.IsDamaged"/>
-    public bool IsDamaged => Setup.ReplacesDamagedStore && HasLostVoterStore;
+    public bool IsDamaged => Setup.ReplacesDamagedStorage && HasLostVoterStorage;
 
     /// <summary>Whether this node should keep a copy of the register, because another node is its only voter.</summary>
     public bool IsStandby => Setup.OffersVote && Client.Register.Epoch > 0 && Configuration is { Acceptors: [var voter] } && voter.Node != Setup.Self.Id;
 
     /// <summary>Whether the copies in the memory of processes are at risk: there is no majority, or the platform's list can give the voters up.</summary>
-    public bool NeedsSpareCopies => Setup.OffersVote && Client.Register.Epoch > 0 && !Lineage.IsNone
+    public bool NeedsSpareCopies => Setup.OffersVote && Client.Register.Epoch > 0 && !HistoryId.IsNone
         && (Configuration!.Acceptors.Any(UnlistedVoters.MayBeGivenUp) || (!IsMajorityPresent && HasVolatileCandidate));
 
     /// <summary>Whether most voters are present, which suffices to replace a voter. Unlike <see cref="IsQuorate"/>, it counts those that are leaving.</summary>
@@ -62,18 +62,18 @@ internal sealed record AgreementContext(
 
     /// <summary>Whether this node's store votes for a successor of the node's register.</summary>
     public bool VotesForSuccessor =>
-        Acceptor.Value?.Configuration.Epoch == 0 && !Lineage.IsNone && Acceptor.Register.Id == SuccessorListId(Lineage.Incarnation);
+        Acceptor.Value?.Configuration.Epoch == 0 && !HistoryId.IsNone && Acceptor.Register.Id == SuccessorListId(HistoryId.Incarnation);
 
     /// <summary>
     /// Whether this node's store has stopped voting in the node's register, because it votes to create a successor, or already belongs to one.
     /// </summary>
-    public bool HasLeftRegister => VotesForSuccessor || (!Lineage.IsNone && Acceptor.Value is { } held
-        && (held.Configuration.Epoch == 0 ? Acceptor.PreviousValue?.Lineage.Incarnation == Lineage.Incarnation : held.Lineage.Succeeds(Lineage)));
+    public bool HasLeftRegister => VotesForSuccessor || (!HistoryId.IsNone && Acceptor.Value is { } held
+        && (held.Configuration.Epoch == 0 ? Acceptor.PreviousValue?.HistoryId.Incarnation == HistoryId.Incarnation : held.HistoryId.Succeeds(HistoryId)));
 
     /// <summary>Whether a majority of the voters is present and serves this node's register.</summary>
     public bool IsQuorate =>
-        Configuration is { } configuration && !Lineage.IsNone
-            && QuorumLoss.IsQuorate(configuration, Lineage, HasStoreFailed || IsBarred || HasLeftRegister ? default : Setup.Acceptor, Peers);
+        Configuration is { } configuration && !HistoryId.IsNone
+            && QuorumLoss.IsQuorate(configuration, HistoryId, HasStorageFailed || IsBarred || HasLeftRegister ? default : Setup.Acceptor, Peers);
 
     private bool HasVolatileCandidate =>
         !Setup.IsDurable || Peers.Values.Any(static peer => peer is { IsPresent: true, Notice: { IsDurable: false, IsObserver: false } });
@@ -82,7 +82,7 @@ internal sealed record AgreementContext(
 
     /// <summary>Gets the notice that a voter's node announces by gossip. Returns null if the node is absent or has a different store.</summary>
     public AgreementNotice? NoticeOf(AcceptorId voter) =>
-        Peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Notice: { } notice } && notice.Store == voter.Store ? notice : null;
+        Peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Notice: { } notice } && notice.ReplicaId == voter.ReplicaId ? notice : null;
 
     public Guid SuccessorListId(Guid parent) => BootstrapVote.ListOf(Setup, parent)?.Id ?? Guid.Empty;
 
@@ -91,10 +91,11 @@ internal sealed record AgreementContext(
     public void Report(AgreementEventKind kind, string text) => Outbox.Events.Add(new AgreementEvent(kind, text));
 
     /// <summary>Writes a record of the acceptor that no request has caused.</summary>
-    public void Store(AcceptorRecord? record) => Outbox.Replies.Add(new GatedReply(default, null, record, record is null ? null : Acceptor.CreateCheckpoint()));
+    public void Persist(AcceptorRecord? record) =>
+        Outbox.Replies.Add(new GatedReply(default, null, record, record is null ? null : Acceptor.CreateCheckpoint()));
 
     private static RegisterValue? Later(RegisterValue? one, RegisterValue? other) =>
-        one is null || (other is not null && (other.Lineage.Ordinal, other.Position.Revision).CompareTo((one.Lineage.Ordinal, one.Position.Revision)) > 0)
+        one is null || (other is not null && (other.HistoryId.Ordinal, other.Position.Revision).CompareTo((one.HistoryId.Ordinal, one.Position.Revision)) > 0)
             ? other
             : one;
 }

@@ -18,7 +18,7 @@ internal sealed class AgreementEngine
     private readonly AcceptorHandler _handle;
     private readonly ProposalHandler _proposalHandler;
     private readonly Standby _standby;
-    private readonly StoreObserver _storeObserver = new();
+    private readonly ReplicaObserver _replicaObserver = new();
     private readonly TurnQueue _turnQueue;
     private readonly PendingTurns _pendingTurns;
     private readonly VoterMonitor _monitor;
@@ -58,11 +58,11 @@ internal sealed class AgreementEngine
         _handover = new VoterHandover(_context, _rescue);
         _transfer = new StateTransfer(_context);
         _gate = new AcceptorGate(_context, _follower, _handover, _transfer, _handle);
-        _notice = new LocalNotice(_context, _bootstrapper, _storeObserver, _handover);
+        _notice = new LocalNotice(_context, _bootstrapper, _replicaObserver, _handover);
         _diagnosis = new Diagnosis(_context, _bootstrapper);
     }
 
-    public Lineage Lineage => _context.Lineage;
+    public HistoryId HistoryId => _context.HistoryId;
 
     public Configuration? Configuration => _context.Configuration;
 
@@ -77,12 +77,12 @@ internal sealed class AgreementEngine
 
     public bool IsStandby => _context.IsStandby;
 
-    public bool HasStoreFailed => _context.HasStoreFailed;
+    public bool HasStorageFailed => _context.HasStorageFailed;
 
     public bool IsQuorate => _context.IsQuorate;
 
     /// <summary>Whether this node has a seat, but cannot vote until it has received a copy of the register.</summary>
-    public bool AwaitsCopy => _context.HasLostVoterStore && _context.Selection.OffersVote;
+    public bool AwaitsCopy => _context.HasLostVoterStorage && _context.Selection.OffersVote;
 
     public bool MayStop => _handover.MayStop;
 
@@ -131,7 +131,7 @@ internal sealed class AgreementEngine
             // Requests that a node missed while it was away must not make it look silent when it returns.
             if (peer is { IsPresent: true, Notice: { } notice } && _context.Peers.GetValueOrDefault(peer.Id) is not { IsPresent: true, Notice: not null })
             {
-                Proposer.Responses.OnReply(new AcceptorId(peer.Id, notice.Store));
+                Proposer.Responses.OnReply(new AcceptorId(peer.Id, notice.ReplicaId));
             }
         }
 
@@ -142,12 +142,12 @@ internal sealed class AgreementEngine
             _localCopy.OnHeight(peer.Height);
         }
 
-        CheckStores(now);
+        CheckReplicas(now);
         foreach (var peer in _context.Peers.Values.OrderByDescending(static peer => peer.IsPresent)) // absent members come last: their register may be gone
         {
             if (peer.Notice is { Configuration: { } configuration } notice)
             {
-                _follower.Follow(now, notice.Lineage, configuration, peer);
+                _follower.Follow(now, notice.HistoryId, configuration, peer);
             }
         }
 
@@ -178,7 +178,7 @@ internal sealed class AgreementEngine
         {
             if (_transfer.OnFetch(now, from, fetch) && _context.Peers.GetValueOrDefault(from.Id)?.Notice is { } notice)
             {
-                Proposer.OnFetching(now, new AcceptorId(from.Id, notice.Store));
+                Proposer.OnFetching(now, new AcceptorId(from.Id, notice.ReplicaId));
             }
 
             ProcessOutput(now);
@@ -282,20 +282,20 @@ internal sealed class AgreementEngine
     /// </summary>
     /// <param name="now">The time.</param>
     /// <param name="trouble">The cause and the remedy, as text.</param>
-    public void OnStoreFailed(long now, string trouble = "this node's own store failed")
+    public void OnStorageFailed(long now, string trouble = "this node's own store failed")
     {
-        _context.Selection.HasStoreFailed = true;
-        _diagnosis.StoreTrouble = trouble;
+        _context.Selection.HasStorageFailed = true;
+        _diagnosis.StorageTrouble = trouble;
         _context.NextCheck = now;
         ProcessOutput(now);
     }
 
     /// <summary>Handles the recovery of the store: it is writable again, and contains the acceptor's complete state.</summary>
-    public void OnStoreRecovered(long now)
+    public void OnStorageRecovered(long now)
     {
-        _context.Selection.HasStoreFailed = false;
+        _context.Selection.HasStorageFailed = false;
         _context.NextCheck = now;
-        CheckStores(now);
+        CheckReplicas(now);
         ProcessOutput(now);
     }
 
@@ -343,7 +343,7 @@ internal sealed class AgreementEngine
     /// operator can know that the unreachable members will not continue with the old register.
     /// </summary>
     /// <remarks>
-    /// The result is added to <see cref="AgreementOutbox.Surveys"/>. The recovery is complete once <see cref="Lineage"/> refers to the successor.
+    /// The result is added to <see cref="AgreementOutbox.Surveys"/>. The recovery is complete once <see cref="HistoryId"/> refers to the successor.
     /// </remarks>
     public void Recover(long now, long ticket)
     {
@@ -459,22 +459,22 @@ internal sealed class AgreementEngine
         _context.Listing?.Consent.OnReply(copy);
         foreach (var search in new[] { _bootstrapper.Search, _survey.Search, _rescue.Search })
         {
-            if (search?.OnReply(copy) == true && search.Incarnation == Lineage.Incarnation && copy.Configuration is { } configuration)
+            if (search?.OnReply(copy) == true && search.Incarnation == HistoryId.Incarnation && copy.Configuration is { } configuration)
             {
-                _follower.Follow(now, Lineage, configuration, _context.Peers.GetValueOrDefault(copy.From.Node)); // a later epoch may still have its majority
+                _follower.Follow(now, HistoryId, configuration, _context.Peers.GetValueOrDefault(copy.From.Node)); // a later epoch may still have its majority
             }
         }
 
         _context.CheckBy(now);
     }
 
-    private void CheckStores(long now)
+    private void CheckReplicas(long now)
     {
-        _storeObserver.Update(_context.Peers, Configuration);
-        if (!_context.HasStoreFailed && StoreObserver.FindWitness(_context.Peers.Values, _context.Setup) is { } witness)
+        _replicaObserver.Update(_context.Peers, Configuration);
+        if (!_context.HasStorageFailed && ReplicaObserver.FindWitness(_context.Peers.Values, _context.Setup) is { } witness)
         {
             _context.Report(AgreementEventKind.StoreSuperseded, $"{witness}");
-            OnStoreFailed(
+            OnStorageFailed(
                 now,
                 "another copy of this node's data directory has been in use: move this node's directory away, and restart the node with an empty one. "
                 + DataLoss.OfDirectory);

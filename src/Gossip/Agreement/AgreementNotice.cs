@@ -14,7 +14,7 @@ internal sealed partial record AgreementNotice
 
     /// <summary>The identity of the node's store.</summary>
     [Field(1, IsRequired = true)]
-    public required Guid Store { get; init; }
+    public required Guid ReplicaId { get; init; }
 
     /// <summary>Whether the store outlives the process.</summary>
     [Field(2)]
@@ -69,16 +69,16 @@ internal sealed partial record AgreementNotice
 
     /// <summary>The register that the node knows. None before the bootstrap.</summary>
     [Field(8, IsOptional = true)]
-    public Lineage Lineage { get; init; }
+    public HistoryId HistoryId { get; init; }
 
     /// <summary>The current voters, or null. A voter always announces them. Other nodes do so if none is present, or the majority may be lost.</summary>
     [Field(9)]
     public Configuration? Configuration { get; init; }
 
     /// <summary>The current epoch, if its voters still include a store that this node has lost, and 0 otherwise. That store will never vote again.</summary>
-    public long LostStoreEpoch { get; init; }
+    public long LostStorageEpoch { get; init; }
 
-    /// <summary>Whether the voters include a store of this node that is damaged. See <see cref="AgreementSetup.ReplacesDamagedStore"/>.</summary>
+    /// <summary>Whether the voters include a store of this node that is damaged. See <see cref="AgreementSetup.ReplacesDamagedStorage"/>.</summary>
     [Field(40)]
     public bool IsDamaged { get; init; }
 
@@ -99,16 +99,16 @@ internal sealed partial record AgreementNotice
 
     /// <summary>What the node has seen of the voters' stores. This lets a voter find out if its own store is an outdated copy.</summary>
     [Field(14, MaxCount = Configuration.MaxAcceptors)]
-    public ImmutableArray<StoreObservation> StoreObservations { get; init; } = [];
+    public ImmutableArray<ReplicaObservation> ReplicaObservations { get; init; } = [];
 
     [Field(7)]
     private int BootstrapIndexPlusOne { get => BootstrapIndex + 1; init => BootstrapIndex = value - 1; }
 
     [Field(10)]
-    private ulong StoreOpenCount { get => (ulong)OpenCount; init => OpenCount = long.CreateSaturating(value); }
+    private ulong StorageOpenCount { get => (ulong)OpenCount; init => OpenCount = long.CreateSaturating(value); }
 
     [Field(15)]
-    private ulong EpochWithLostStore { get => (ulong)LostStoreEpoch; init => LostStoreEpoch = long.CreateSaturating(value); }
+    private ulong EpochWithLostStorage { get => (ulong)LostStorageEpoch; init => LostStorageEpoch = long.CreateSaturating(value); }
 
     public byte[] Encode() => WireEncoding.Encode(this, Write);
 

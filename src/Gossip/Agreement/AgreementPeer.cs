@@ -17,7 +17,7 @@ internal sealed record AgreementPeer(NodeId Id, NodeEndpoint Address, PeerPresen
 
     /// <summary>
     /// The member's notice about the table, while it has none about the lock store. A node opens the table first, and its first lock store has the same
-    /// <see cref="AgreementNotice.Store"/>.
+    /// <see cref="AgreementNotice.ReplicaId"/>.
     /// </summary>
     public AgreementNotice? TableNotice { get; init; }
 
@@ -31,7 +31,7 @@ internal sealed record AgreementPeer(NodeId Id, NodeEndpoint Address, PeerPresen
     /// may be those of an old epoch.
     /// </summary>
     public bool MayHaveUnopenedCopy(Configuration voters) => Notice is null && (TableNotice is { } table
-        ? table is { OpenCount: > 1, IsObserver: false } || voters.Contains(new AcceptorId(Id, table.Store))
+        ? table is { OpenCount: > 1, IsObserver: false } || voters.Contains(new AcceptorId(Id, table.ReplicaId))
         : voters.HasVoterOn(Id));
 
     /// <summary>
@@ -45,16 +45,16 @@ internal sealed record AgreementPeer(NodeId Id, NodeEndpoint Address, PeerPresen
     /// <param name="acceptor">The acceptor.</param>
     /// <param name="incarnation">The register.</param>
     /// <param name="epoch">The epoch in which the acceptor is a voter.</param>
-    public bool HasLost(AcceptorId acceptor, Guid incarnation, long epoch) => Notice is { } notice && (notice.Store == acceptor.Store
+    public bool HasLost(AcceptorId acceptor, Guid incarnation, long epoch) => Notice is { } notice && (notice.ReplicaId == acceptor.ReplicaId
         ? Presence == PeerPresence.Left && !notice.IsDurable
-        : notice.Lineage.Incarnation == incarnation && notice.LostStoreEpoch >= epoch);
+        : notice.HistoryId.Incarnation == incarnation && notice.LostStorageEpoch >= epoch);
 
     /// <summary>
     /// Whether an acceptor of this member may be lost, even if that is not proven yet. A node with a new store can report the loss only after it has learned
     /// that its previous store was a voter.
     /// </summary>
     public bool MayHaveLost(AcceptorId acceptor) =>
-        Notice is { } notice && (notice.Store != acceptor.Store || (Presence == PeerPresence.Left && !notice.IsDurable));
+        Notice is { } notice && (notice.ReplicaId != acceptor.ReplicaId || (Presence == PeerPresence.Left && !notice.IsDurable));
 }
 
 /// <summary>The presence of a member.</summary>

@@ -52,7 +52,7 @@ internal sealed record AgreementSetup
     /// Whether the store has taken the place of a damaged one. The damaged files may hold the only copy of some writes, so only an operator gives them up. The
     /// node therefore creates no first register, and there is no automatic succession while the damaged store is a voter.
     /// </summary>
-    public bool ReplacesDamagedStore { get; init; }
+    public bool ReplacesDamagedStorage { get; init; }
 
     /// <summary>Whether the store outlives the process.</summary>
     public bool IsDurable { get; init; }

@@ -11,7 +11,7 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
     private long _newUntil = long.MinValue;
 
     /// <summary>The cause and the remedy of the last failure of this node's store.</summary>
-    public string StoreTrouble { get; set; } = "";
+    public string StorageTrouble { get; set; } = "";
 
     public static string DescribeUnlisted(AgreementSetup setup) =>
         $"the seeds must list all nodes, but lack this one ({setup.Address}): stop it, or have the platform list it even while it is not ready "
@@ -25,7 +25,7 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
     {
         null => new(TableVoterState.Missing, $"{voter.Node.DisplayName} is not running or cut off"),
         { IsPresent: true, Notice.IsDamaged: true } => new(TableVoterState.Lost, $"the store of {peer} was damaged; see its log"),
-        { Notice: { } notice } when notice.Store != voter.Store => new(TableVoterState.Lost, $"{peer} restarted with a different store"),
+        { Notice: { } notice } when notice.ReplicaId != voter.ReplicaId => new(TableVoterState.Lost, $"{peer} restarted with a different store"),
         { Presence: PeerPresence.Left } => new(peer.Notice is { IsDurable: false } ? TableVoterState.Lost : TableVoterState.Missing, $"{peer} has left"),
         { Presence: PeerPresence.Dead } => new(TableVoterState.Missing, $"{peer} is dead or cut off"),
         { Notice: null } when !isNew => new(TableVoterState.Missing, $"{peer} has not opened its store yet; see its log if that lasts") { HasOwnRemedy = true },
@@ -36,7 +36,7 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
     /// <summary>Call it before the engine joins a register.</summary>
     public void OnStarting(long now)
     {
-        if (context.Setup is { Origin.HasInitialVoters: true, ReplacesDamagedStore: false } && !context.Acceptor.KnowsRegister)
+        if (context.Setup is { Origin.HasInitialVoters: true, ReplacesDamagedStorage: false } && !context.Acceptor.KnowsRegister)
         {
             _newUntil = now + context.Setup.BootstrapTiming.NoticeTimeout.Ticks;
         }
@@ -79,7 +79,7 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
     public string DescribeOwnTrouble() => context switch
     {
         { Selection.ListingState: not ListingState.Listed } => $"This node stops voting and writing, because {DescribeUnlisted(context.Setup)}.",
-        { IsStandby: true, HasStoreFailed: true } => $"This node cannot keep the second copy of the {context.Setup.Name}: {StoreTrouble}.",
+        { IsStandby: true, HasStorageFailed: true } => $"This node cannot keep the second copy of the {context.Setup.Name}: {StorageTrouble}.",
         _ when bootstrapper.HasBegunEmpty => $"The {context.Setup.Name} has begun anew without its data, {WhyEmpty}. This node says so until it is restarted.",
         { Listing.Problem: { } problem } => $"Lost voters could not be given up at present. The list of all nodes cannot be used, because {problem}.",
         _ => "",
@@ -90,7 +90,7 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
     /// </summary>
     public string? DescribeSupersedingRegister()
     {
-        if (context.Lineage.IsNone || context.IsQuorate)
+        if (context.HistoryId.IsNone || context.IsQuorate)
         {
             return null;
         }
@@ -98,8 +98,8 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
         var other = context.Peers.Values.FirstOrDefault(HasSupersedingRegister);
         return other is null
             ? null
-            : $"{other} and others use the {context.Setup.Name} {other.Notice!.Lineage}, which has its majority. "
-                + $"This node has {context.Lineage}, which has none.";
+            : $"{other} and others use the {context.Setup.Name} {other.Notice!.HistoryId}, which has its majority. "
+                + $"This node has {context.HistoryId}, which has none.";
     }
 
     /// <summary>Gets the state of a voter as this node sees it, and a description of its problem, if any.</summary>
@@ -112,7 +112,7 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
 
         if (voter.Node == context.Setup.Self.Id)
         {
-            return new(TableVoterState.Lost, context.Setup.ReplacesDamagedStore
+            return new(TableVoterState.Lost, context.Setup.ReplacesDamagedStorage
                 ? "this node's own store was damaged, so it needs a new copy from a majority; see its log"
                 : "this node restarted with a different store");
         }
@@ -129,7 +129,7 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
 
     private VoterDiagnosis DiagnoseSelf(long now) => context switch
     {
-        { HasStoreFailed: true } => new(TableVoterState.Lost, StoreTrouble) { HasOwnRemedy = true },
+        { HasStorageFailed: true } => new(TableVoterState.Lost, StorageTrouble) { HasOwnRemedy = true },
         { IsBarred: true } => new(TableVoterState.Lost, DescribeUnlisted(context.Setup)),
         { HasLeftRegister: true } => new(TableVoterState.Lost, "this node's own store votes for a successor that does not exist yet"),
         _ when IsSilent(context.Setup.Acceptor, now) => new(TableVoterState.Silent, "this node's own disk does not answer"),
@@ -141,13 +141,13 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
 
     private bool HasSupersedingRegister(AgreementPeer peer)
     {
-        if (peer is not { IsPresent: true, Notice: { Configuration: { } configuration, Lineage: var lineage } })
+        if (peer is not { IsPresent: true, Notice: { Configuration: { } configuration, HistoryId: var historyId } })
         {
             return false;
         }
 
-        var isRival = lineage.Incarnation != context.Lineage.Incarnation && lineage.Ordinal >= context.Lineage.Ordinal;
-        return isRival && QuorumLoss.IsQuorate(configuration, lineage, self: default, context.Peers);
+        var isRival = historyId.Incarnation != context.HistoryId.Incarnation && historyId.Ordinal >= context.HistoryId.Ordinal;
+        return isRival && QuorumLoss.IsQuorate(configuration, historyId, self: default, context.Peers);
     }
 
     private string DescribeRemedy(Configuration configuration, List<VoterDiagnosis> voters, long now)

@@ -21,7 +21,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// </summary>
     public void JoinOrigin(long now, AcceptorHandler handle)
     {
-        if (context.Setup.Origin is not { } origin || !context.Lineage.IsNone)
+        if (context.Setup.Origin is not { } origin || !context.HistoryId.IsNone)
         {
             return;
         }
@@ -29,11 +29,11 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
         if (origin.HasInitialVoters && origin.Configuration.Contains(context.Setup.Acceptor))
         {
             var first = origin.CreateInitialValue(context.Setup.Format.Empty);
-            context.Store(handle(new Install(Ballot.None, first) { Register = first.GetRegisterId(default), To = context.Setup.Acceptor }, out _));
+            context.Persist(handle(new Install(Ballot.None, first) { Register = first.GetRegisterId(default), To = context.Setup.Acceptor }, out _));
             FollowAcceptor(now);
         }
 
-        Follow(now, origin.Lineage, origin.Configuration, source: null);
+        Follow(now, origin.HistoryId, origin.Configuration, source: null);
     }
 
     /// <summary>Follows the epoch that this node's own acceptor has recorded.</summary>
@@ -41,11 +41,11 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     {
         if (context.Acceptor.FollowedRegister is { } followed)
         {
-            Follow(now, followed.Lineage, followed.Configuration, source: null); // this node uses that register without voting in it
+            Follow(now, followed.HistoryId, followed.Configuration, source: null); // this node uses that register without voting in it
         }
         else if (context.Acceptor.PreviousValue is { } before)
         {
-            Follow(now, before.Lineage, before.Configuration, source: null); // the store votes for a successor that does not exist yet
+            Follow(now, before.HistoryId, before.Configuration, source: null); // the store votes for a successor that does not exist yet
         }
 
         if (context.Acceptor.Value is not { } value)
@@ -55,25 +55,25 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
 
         if (value.Configuration.Epoch > 0)
         {
-            Follow(now, value.Lineage, value.Configuration, source: null);
+            Follow(now, value.HistoryId, value.Configuration, source: null);
         }
-        else if (context.Lineage.IsNone || context.HasLeftRegister)
+        else if (context.HistoryId.IsNone || context.HasLeftRegister)
         {
             context.Proposer.Follow(now, context.Acceptor.Register, value.Configuration, null);
         }
     }
 
     /// <summary>Follows an epoch, if it is a later epoch of this node's register, or belongs to a register that this node may switch to.</summary>
-    public void Follow(long now, Lineage lineage, Configuration configuration, AgreementPeer? source)
+    public void Follow(long now, HistoryId historyId, Configuration configuration, AgreementPeer? source)
     {
-        if (lineage.IsNone)
+        if (historyId.IsNone)
         {
             return;
         }
 
-        var isFirst = context.Lineage.IsNone;
-        var isOtherRegister = !isFirst && lineage.Incarnation != context.Lineage.Incarnation;
-        if (isOtherRegister && !TryPrepareSwitch(lineage, configuration, source))
+        var isFirst = context.HistoryId.IsNone;
+        var isOtherRegister = !isFirst && historyId.Incarnation != context.HistoryId.Incarnation;
+        if (isOtherRegister && !TryPrepareSwitch(historyId, configuration, source))
         {
             return;
         }
@@ -83,16 +83,16 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
             return;
         }
 
-        if (isOtherRegister && context.Acceptor.Leave(lineage, configuration) is { } record)
+        if (isOtherRegister && context.Acceptor.Leave(historyId, configuration) is { } record)
         {
-            context.Store(record);
+            context.Persist(record);
         }
 
-        context.Lineage = lineage;
-        OnEpochChanged(now, new RegisterId(lineage.Incarnation, configuration.Epoch), configuration);
+        context.HistoryId = historyId;
+        OnEpochChanged(now, new RegisterId(historyId.Incarnation, configuration.Epoch), configuration);
         if (isFirst || isOtherRegister)
         {
-            context.Report(AgreementEventKind.Joined, lineage.ToString());
+            context.Report(AgreementEventKind.Joined, historyId.ToString());
         }
     }
 
@@ -102,21 +102,21 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// </summary>
     public void FollowLostRegister(long now, AcceptorId lost)
     {
-        if (context.Lineage.IsNone && context.Proposer.OpeningValue is { } opening && opening.Configuration.Contains(lost))
+        if (context.HistoryId.IsNone && context.Proposer.OpeningValue is { } opening && opening.Configuration.Contains(lost))
         {
-            Follow(now, opening.Lineage, opening.Configuration, source: null);
+            Follow(now, opening.HistoryId, opening.Configuration, source: null);
         }
     }
 
     /// <summary>Makes this node's store a voter of a bootstrap list. Returns false if the acceptor refuses.</summary>
-    public bool TryBind(long now, BootstrapList list, AcceptorId voter, Lineage lost)
+    public bool TryBind(long now, BootstrapList list, AcceptorId voter, HistoryId lost)
     {
         if (context.Acceptor.Bind(list.Id, voter, RegisterValue.CreateInitial(list.Configuration, context.Setup.Format.Empty), lost) is not { } record)
         {
             return false;
         }
 
-        context.Store(record);
+        context.Persist(record);
         FollowAcceptor(now);
         context.NextCheck = now;
         return true;
@@ -128,12 +128,12 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// </summary>
     public void RecordRegister()
     {
-        if (context.Setup.IsDurable && !context.Lineage.IsNone && !ReferenceEquals(_recordedConfiguration, context.Configuration))
+        if (context.Setup.IsDurable && !context.HistoryId.IsNone && !ReferenceEquals(_recordedConfiguration, context.Configuration))
         {
             _recordedConfiguration = context.Configuration;
-            if (context.Acceptor.Join(context.Lineage, context.Configuration!) is { } record)
+            if (context.Acceptor.Join(context.HistoryId, context.Configuration!) is { } record)
             {
-                context.Store(record);
+                context.Persist(record);
             }
         }
     }
@@ -144,13 +144,13 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// </summary>
     public void Synchronize(long now)
     {
-        if (context.Known is { } known && known.Lineage.Incarnation == context.Lineage.Incarnation)
+        if (context.Known is { } known && known.HistoryId.Incarnation == context.HistoryId.Incarnation)
         {
-            context.Lineage = known.Lineage; // a configuration alone does not name the predecessor
+            context.HistoryId = known.HistoryId; // a configuration alone does not name the predecessor
         }
-        else if (context.Known is { Configuration.Epoch: > 0 } next && next.Lineage.Parent == context.Lineage.Incarnation && !context.Lineage.IsNone)
+        else if (context.Known is { Configuration.Epoch: > 0 } next && next.HistoryId.Parent == context.HistoryId.Incarnation && !context.HistoryId.IsNone)
         {
-            Follow(now, next.Lineage, next.Configuration, source: null); // this node created the successor
+            Follow(now, next.HistoryId, next.Configuration, source: null); // this node created the successor
         }
 
         if (context.Proposer.Configuration is { } proposerConfiguration && IsLater(context.Proposer.Register))
@@ -162,10 +162,10 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
             OnEpochChanged(now, context.Client.Register, clientConfiguration);
         }
 
-        if (context.Lineage.IsNone && _followedEpoch.Epoch > 0)
+        if (context.HistoryId.IsNone && _followedEpoch.Epoch > 0)
         {
-            context.Lineage = new Lineage(_followedEpoch.Id, Guid.Empty, 0);
-            context.Report(AgreementEventKind.Joined, context.Lineage.ToString());
+            context.HistoryId = new HistoryId(_followedEpoch.Id, Guid.Empty, 0);
+            context.Report(AgreementEventKind.Joined, context.HistoryId.ToString());
         }
     }
 
@@ -174,11 +174,11 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// to vote for a successor.
     /// </summary>
     public bool MayInstall(RegisterValue value, NodeId from) =>
-        MayStage(value.Lineage) || (value.Lineage.Incarnation != context.Lineage.Incarnation
-            && TryPrepareSwitch(value.Lineage, value.Configuration, context.Peers.GetValueOrDefault(from)));
+        MayStage(value.HistoryId) || (value.HistoryId.Incarnation != context.HistoryId.Incarnation
+            && TryPrepareSwitch(value.HistoryId, value.Configuration, context.Peers.GetValueOrDefault(from)));
 
     /// <summary>Whether this node would vote in a register.</summary>
-    public bool MayStage(Lineage lineage) => lineage.Incarnation == context.Lineage.Incarnation ? !context.VotesForSuccessor : WouldFollow(lineage);
+    public bool MayStage(HistoryId historyId) => historyId.Incarnation == context.HistoryId.Incarnation ? !context.VotesForSuccessor : WouldFollow(historyId);
 
     private void OnEpochChanged(long now, RegisterId register, Configuration configuration)
     {
@@ -197,42 +197,42 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// successor, or to an unrelated register if <see cref="WouldAdopt"/> allows it. Two successors of one register never merge.
     /// </summary>
     /// <returns>True if the node should switch. In that case, this method has logged and announced the switch.</returns>
-    private bool TryPrepareSwitch(Lineage lineage, Configuration configuration, AgreementPeer? source)
+    private bool TryPrepareSwitch(HistoryId historyId, Configuration configuration, AgreementPeer? source)
     {
-        var succeeds = lineage.Succeeds(context.Lineage);
-        if (WouldFollow(lineage) || WouldAdopt(lineage, configuration) || WouldCatchUp(lineage, source))
+        var succeeds = historyId.Succeeds(context.HistoryId);
+        if (WouldFollow(historyId) || WouldAdopt(historyId, configuration) || WouldCatchUp(historyId, source))
         {
-            context.Report(succeeds ? AgreementEventKind.Superseded : AgreementEventKind.Adopted, $"old {context.Lineage}, new {lineage}");
+            context.Report(succeeds ? AgreementEventKind.Superseded : AgreementEventKind.Adopted, $"old {context.HistoryId}, new {historyId}");
             switching();
             return true;
         }
 
-        var isOlder = lineage.Ordinal < context.Lineage.Ordinal || lineage.Incarnation == context.Lineage.Parent;
-        if (!isOlder && _reportedRivals.Add(lineage.Incarnation))
+        var isOlder = historyId.Ordinal < context.HistoryId.Ordinal || historyId.Incarnation == context.HistoryId.Parent;
+        if (!isOlder && _reportedRivals.Add(historyId.Incarnation))
         {
-            var isSibling = lineage.Parent == context.Lineage.Parent && lineage.Parent != Guid.Empty;
+            var isSibling = historyId.Parent == context.HistoryId.Parent && historyId.Parent != Guid.Empty;
             context.Report(
                 succeeds || isSibling ? AgreementEventKind.RivalSuccessor : AgreementEventKind.ForeignCluster,
-                $"{source?.ToString() ?? "this node's store"} has {lineage}, and this node has {context.Lineage}");
+                $"{source?.ToString() ?? "this node's store"} has {historyId}, and this node has {context.HistoryId}");
         }
 
         return false;
     }
 
-    private bool WouldFollow(Lineage lineage) => lineage.Succeeds(context.Lineage) && !context.IsQuorate;
+    private bool WouldFollow(HistoryId historyId) => historyId.Succeeds(context.HistoryId) && !context.IsQuorate;
 
     /// <summary>
     /// Whether this node would skip several successions. A new node can learn a register from the last notice of a member that died long ago. It must not
     /// wait for a majority of the current register, because it may be the node that has to create the next one.
     /// </summary>
-    private bool WouldCatchUp(Lineage lineage, AgreementPeer? source) =>
-        source is { IsPresent: true } && lineage.Ordinal > context.Lineage.Ordinal + 1L && HasNoCopy && !context.Setup.IsClient && !context.IsQuorate;
+    private bool WouldCatchUp(HistoryId historyId, AgreementPeer? source) =>
+        source is { IsPresent: true } && historyId.Ordinal > context.HistoryId.Ordinal + 1L && HasNoCopy && !context.Setup.IsClient && !context.IsQuorate;
 
     /// <summary>
     /// Whether this node would adopt a register that is not a successor of its own. The other register must have a majority, and this node's register
     /// must have none. This node must also have no data to lose: it is a client, or it knows its register by gossip only.
     /// </summary>
-    private bool WouldAdopt(Lineage lineage, Configuration configuration) =>
+    private bool WouldAdopt(HistoryId historyId, Configuration configuration) =>
         (context.Setup.IsClient || HasNoCopy) && !context.IsQuorate
-            && QuorumLoss.IsQuorate(configuration, lineage, self: default, context.Peers);
+            && QuorumLoss.IsQuorate(configuration, historyId, self: default, context.Peers);
 }

@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>Keeps the notice that this node announces by gossip. Pure (no I/O or clocks).</summary>
-internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstrapper, StoreObserver storeObserver, VoterHandover handover)
+internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstrapper, ReplicaObserver replicaObserver, VoterHandover handover)
 {
     private AgreementNotice? _notice;
 
@@ -17,15 +17,15 @@ internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstr
             var bootstrapList = bootstrapper.ActiveVote.OwnIndex >= 0 ? bootstrapper.ActiveVote.List!.Id : Guid.Empty;
             var offersVote = context.Selection.OffersVote && !(context.HasLeftRegister && !bootstrapper.IsLost);
             var hasFailed = !offersVote && !context.Selection.HasWithdrawn;
-            var lostStoreEpoch = context.HasLostVoterStore && !context.IsDamaged ? context.Configuration!.Epoch : 0;
+            var lostStorageEpoch = context.HasLostVoterStorage && !context.IsDamaged ? context.Configuration!.Epoch : 0;
             var goneEarlier = bootstrapper.Loss.IsSuspected ? bootstrapper.Evidence.Earlier.Witnessed : [];
-            var isUnchanged = _notice is { } reported && reported.Lineage == context.Lineage && ReferenceEquals(reported.Configuration, configuration)
-                && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStoreEpoch == lostStoreEpoch
-                && reported.HasFailed == hasFailed && reported.IsDamaged == context.IsDamaged && reported.StoreObservations == storeObserver.Observations
+            var isUnchanged = _notice is { } reported && reported.HistoryId == context.HistoryId && ReferenceEquals(reported.Configuration, configuration)
+                && reported.OffersVote == offersVote && reported.BootstrapList == bootstrapList && reported.LostStorageEpoch == lostStorageEpoch
+                && reported.HasFailed == hasFailed && reported.IsDamaged == context.IsDamaged && reported.ReplicaObservations == replicaObserver.Observations
                 && reported.GoneEarlier == goneEarlier && reported.IsStopping == handover.HasBegun;
             return isUnchanged ? _notice! : _notice = new AgreementNotice
             {
-                Store = context.Setup.Acceptor.Store,
+                ReplicaId = context.Setup.Acceptor.ReplicaId,
                 IsDurable = context.Setup.IsDurable,
                 OffersVote = offersVote,
                 IsStopping = handover.HasBegun,
@@ -39,13 +39,13 @@ internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstr
                 BootstrapIndex = bootstrapper.ActiveVote.OwnIndex,
                 Expect = context.Setup.Bootstrap.Expected,
                 ExpectOf = context.Setup.Bootstrap.MaxNodes,
-                Lineage = context.Lineage,
+                HistoryId = context.HistoryId,
                 Configuration = configuration,
-                LostStoreEpoch = lostStoreEpoch,
+                LostStorageEpoch = lostStorageEpoch,
                 GoneEarlier = goneEarlier,
                 OpenCount = context.Setup.OpenCount,
                 Generation = context.Setup.Self.Generation,
-                StoreObservations = storeObserver.Observations,
+                ReplicaObservations = replicaObserver.Observations,
             };
         }
     }

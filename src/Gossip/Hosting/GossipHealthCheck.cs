@@ -221,7 +221,7 @@ internal sealed class GossipHealthCheck(
             return HealthCheckResult.Degraded("The node has seeds, but is the only member. See the log for the result of contacting each seed.", data: data);
         }
 
-        return node.StoreError is { } storeError ? HealthCheckResult.Degraded($"This node cannot vote. {storeError.Message}", storeError, data)
+        return node.StorageError is { } storageError ? HealthCheckResult.Degraded($"This node cannot vote. {storageError.Message}", storageError, data)
             : view.Local.IsUdpBlocked && BlockedUdp.Describe(view) is { } blocked ? HealthCheckResult.Degraded($"{summary} {blocked}", data: data)
             : score >= DegradedHealthScore
             ? HealthCheckResult.Degraded($"{summary} This node's probes go unanswered. It may be overloaded, or its network may be failing.", data: data)

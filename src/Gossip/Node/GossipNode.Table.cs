@@ -103,7 +103,7 @@ public sealed partial class GossipNode
     internal Exception? FatalError => RuntimeOrNull?.Failure ?? TableOrNull?.Agreement.Failure ?? CoordinationOrNull?.Host?.Agreement.Failure;
 
     /// <summary>The error that keeps the node from writing to its data directory at present, or null.</summary>
-    internal Exception? StoreError => TableOrNull?.Agreement.StoreError ?? CoordinationOrNull?.Host?.Agreement.StoreError;
+    internal Exception? StorageError => TableOrNull?.Agreement.StorageError ?? CoordinationOrNull?.Host?.Agreement.StorageError;
 
     /// <summary>Whether another process has taken over the data directory, and with it this node's place in the cluster.</summary>
     internal bool HasLostDirectory { get; private set; }
@@ -118,20 +118,20 @@ public sealed partial class GossipNode
     /// <summary>Reads whether the data directory is still this process's. If another process has opened it, both registers give it up.</summary>
     private bool ConfirmDirectory()
     {
-        if (TableOrNull?.Agreement is not { DurableStore: { } store } table)
+        if (TableOrNull?.Agreement is not { DurableStorage: { } storage } table)
         {
             return true;
         }
 
-        var token = store.ReadOpenToken();
-        if (token != store.OpenToken && token != Guid.Empty)
+        var token = storage.ReadOpenToken();
+        if (token != storage.OpenToken && token != Guid.Empty)
         {
             HasLostDirectory = true;
             table.OnDirectoryLost();
             CoordinationOrNull?.Host?.Agreement.OnDirectoryLost();
         }
 
-        return token == store.OpenToken;
+        return token == storage.OpenToken;
     }
 
     private NodeTable GetTable() =>

@@ -14,7 +14,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 {
     private readonly INodeContext _node;
     private readonly AgreementEngine _engine;
-    private readonly StoreWriter _writer;
+    private readonly StorageWriter _writer;
     private readonly AgreementLinks _links;
     private readonly NoticePublisher _publisher;
     private readonly PeerDirectory _directory;
@@ -35,17 +35,17 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     private int _isViewPending;
 
     public AgreementHost(
-        INodeContext node, RegisterRole role, AgreementSetup setup, IAcceptorStore store, RegisterMetrics metrics, IRegisterExtension? extension = null)
+        INodeContext node, RegisterRole role, AgreementSetup setup, IAcceptorStorage storage, RegisterMetrics metrics, IRegisterExtension? extension = null)
     {
         (_node, Role, Setup, _metrics, _extension) = (node, role, setup, metrics, extension);
         var outbox = new AgreementOutbox();
         _directory = new PeerDirectory(role.Facts);
         _links = new AgreementLinks(node, setup.Self, setup.Format, role);
-        _engine = new AgreementEngine(setup, store.Recovered ?? new Acceptor(setup.Acceptor), outbox);
-        DurableStore = store as DirectoryStore;
-        _writer = new StoreWriter(store, OnStoreConditionChanged, node.TimeProvider)
+        _engine = new AgreementEngine(setup, storage.Recovered ?? new Acceptor(setup.Acceptor), outbox);
+        DurableStorage = storage as DiskStorage;
+        _writer = new StorageWriter(storage, OnDiskConditionChanged, node.TimeProvider)
         {
-            Superseded = DurableStore is null ? null : new SupersededCopies(node, role, DurableStore),
+            Superseded = DurableStorage is null ? null : new SupersededCopies(node, role, DurableStorage),
             Flushes = new SlowFlushes(node.TimeProvider, OnSlowFlush),
         };
         _publisher = new NoticePublisher(role.Facts, node, error => AgreementLog.NoticeRefused(node.Logger, role.Name, error), _stop.Token);
@@ -53,7 +53,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         Router = new AgreementRouter(setup.Self, Pump, _links, _writer, extension);
         Calls = new RegisterCalls(role, _engine, setup, Pump, node) { Flushes = _writer.Flushes };
         Succession = new SuccessionWaiters(Pump, ReadView);
-        store.BackgroundFailed = () => Pump.Post((_, _) => _writer.Repair());
+        storage.BackgroundFailed = () => Pump.Post((_, _) => _writer.Repair());
         metrics.Add(this);
     }
 
@@ -62,7 +62,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     public AgreementSetup Setup { get; }
 
     /// <summary>Null if the votes are kept in memory.</summary>
-    public DirectoryStore? DurableStore { get; }
+    public DiskStorage? DurableStorage { get; }
 
     public AgreementPump Pump { get; }
 
@@ -96,7 +96,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     public Exception? Failure { get; private set; }
 
     /// <summary>The error that keeps this node from writing to its store at present, or null.</summary>
-    public Exception? StoreError { get; private set; }
+    public Exception? StorageError { get; private set; }
 
     /// <inheritdoc cref="SlowFlushes.Latest"/>
     public SlowFlush? SlowFlush => _writer.Flushes?.Latest;
@@ -110,7 +110,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 
     public void Start()
     {
-        DurableStore?.CountOpening();
+        DurableStorage?.CountOpening();
         Pump.Start();
         OnViewChanged(_node.View);
     }
@@ -206,7 +206,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         }
     }
 
-    /// <inheritdoc cref="StoreWriter.MarkOutdated"/>
+    /// <inheritdoc cref="StorageWriter.MarkOutdated"/>
     public void MarkOutdated() => _writer.MarkOutdated();
 
     /// <summary>Members would take this process's count of openings for that of a copy, and have the directory's new owner mark it.</summary>
@@ -278,21 +278,21 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         }
 
         Router.Send(outbox);
-        _successions = (int)_engine.Lineage.Ordinal;
+        _successions = (int)_engine.HistoryId.Ordinal;
 
         // Publish the value before completing the calls, so that each caller sees the value that its result refers to.
         (_known, _voters) = (_engine.Known, _engine.Configuration);
         Volatile.Write(ref _answeredHeight, _engine.KnownHeight);
         _held = Setup.Answerer is not null && _engine.Acceptor.IsVoter ? _engine.Acceptor.Value : null;
         Calls.Complete(outbox);
-        Succession.Complete(outbox, _engine.Lineage);
+        Succession.Complete(outbox, _engine.HistoryId);
         foreach (var agreementEvent in outbox.Events)
         {
             AgreementLog.Report(_node.Logger, Role.Name, agreementEvent);
         }
 
         _publisher.SetNotice(_engine.Notice, _engine.IsLeading ? _engine.Proposer.Chosen?.State.Height ?? -1 : -1);
-        _extension?.OnBatch(_engine.Lineage);
+        _extension?.OnBatch(_engine.HistoryId);
         if (_readView is not null)
         {
             BatchHandled?.Invoke(_engine, _readView);
@@ -304,7 +304,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         }
     }
 
-    private void OnSlowFlush(TimeSpan duration) => AgreementLog.FlushIsSlow(_node.Logger, SlowFlushes.Describe(duration), DurableStore?.Path);
+    private void OnSlowFlush(TimeSpan duration) => AgreementLog.FlushIsSlow(_node.Logger, SlowFlushes.Describe(duration), DurableStorage?.Path);
 
     private void OnPumpFailed(Exception error)
     {
@@ -312,13 +312,13 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         AgreementLog.PumpFailed(_node.Logger, Role.Name, error);
     }
 
-    private void OnStoreConditionChanged(DiskCondition condition)
+    private void OnDiskConditionChanged(DiskCondition condition)
     {
-        StoreError = condition.Error;
+        StorageError = condition.Error;
         if (condition.Error is not { } error)
         {
             AgreementLog.StoreRecovered(_node.Logger);
-            Pump.Post(static (engine, now) => engine.OnStoreRecovered(now));
+            Pump.Post(static (engine, now) => engine.OnStorageRecovered(now));
             return;
         }
 
@@ -335,7 +335,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         }
 
         Pump.Post(
-            (engine, now) => engine.OnStoreFailed(
+            (engine, now) => engine.OnStorageFailed(
                 now,
                 $"this node does not vote{(condition.IsPermanent ? "" : " until it can write to its store again (it keeps retrying)")}: "
                 + $"{error.Message.TrimEnd('.')}"));

@@ -7,7 +7,7 @@ namespace Gossip.Registers;
 /// Carries messages between a register's engine and the other nodes. Messages to this node are queued as if they had been received, and a vote leaves only
 /// after its record is on the disk.
 /// </summary>
-internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, AgreementLinks links, StoreWriter writer, IRegisterExtension? extension)
+internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, AgreementLinks links, StorageWriter writer, IRegisterExtension? extension)
 {
     /// <summary>The size of the answers to questions that may wait for the disk. Further questions are dropped, as if the network had lost them.</summary>
     private const long MaxWaitingAnswerBytes = 32 * 1024 * 1024;

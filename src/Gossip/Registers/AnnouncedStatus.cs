@@ -12,17 +12,17 @@ internal static class AnnouncedStatus
     public static TableStatus? Read(RegisterRole role, ClusterView view, Configuration? expected)
     {
         var peers = new PeerDirectory(role.Facts).Read(view).ToDictionary(static peer => peer.Id);
-        if (peers.Values.Where(static peer => peer is { IsPresent: true, Notice.Lineage.IsNone: false }).MaxBy(static peer => peer.Notice!.Lineage.Ordinal)
-            is not { Notice.Lineage.Incarnation: var incarnation })
+        if (peers.Values.Where(static peer => peer is { IsPresent: true, Notice.HistoryId.IsNone: false }).MaxBy(static peer => peer.Notice!.HistoryId.Ordinal)
+            is not { Notice.HistoryId.Incarnation: var incarnation })
         {
             return null;
         }
 
         // Only voters announce the list of voters, so the last notice of a dead one counts too.
-        var configuration = peers.Values.Select(static peer => peer.Notice).Where(notice => notice?.Lineage.Incarnation == incarnation)
+        var configuration = peers.Values.Select(static peer => peer.Notice).Where(notice => notice?.HistoryId.Incarnation == incarnation)
             .Select(static notice => notice!.Configuration).MaxBy(static voters => voters?.Epoch);
         if (configuration is null && expected?.Acceptors.Any(voter => peers.GetValueOrDefault(voter.Node) is { IsPresent: true } peer
-            && peer.Notice?.Lineage.Incarnation != incarnation) == true)
+            && peer.Notice?.HistoryId.Incarnation != incarnation) == true)
         {
             return null;
         }
@@ -30,7 +30,7 @@ internal static class AnnouncedStatus
         var seats = (configuration?.Acceptors ?? []).Select(voter =>
         {
             var peer = peers.GetValueOrDefault(voter.Node);
-            var isNew = configuration!.Epoch == RegisterOrigin.FirstEpoch && peer?.TableNotice is { OpenCount: <= 1 } table && table.Store == voter.Store;
+            var isNew = configuration!.Epoch == RegisterOrigin.FirstEpoch && peer?.TableNotice is { OpenCount: <= 1 } table && table.ReplicaId == voter.ReplicaId;
             var diagnosis = voter.Node == view.Local.Id ? new VoterDiagnosis(TableVoterState.Missing, "") : Diagnosis.DiagnosePeer(voter, peer, isNew);
             return (Voter: TableStatusReport.Describe(voter, peer, diagnosis.State), Diagnosis: diagnosis);
         }).ToList();

@@ -6,7 +6,7 @@ namespace Gossip.Registers;
 internal interface IRegisterExtension
 {
     /// <summary>Called after the engine handled a batch, with the register that the node then uses.</summary>
-    void OnBatch(Lineage register);
+    void OnBatch(HistoryId register);
 
     /// <summary>Whether to accept this change when another node requests it.</summary>
     bool AcceptsChange(ReadOnlySpan<byte> change);

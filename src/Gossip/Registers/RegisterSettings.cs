@@ -11,7 +11,7 @@ namespace Gossip.Registers;
 /// <param name="Zone">The failure zone of the node.</param>
 /// <param name="Timing">The timing of the membership protocol.</param>
 /// <param name="Metrics">Measures the registers.</param>
-internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory, bool OffersVote, string Zone, ProtocolTiming Timing, RegisterMetrics Metrics)
+internal sealed record RegisterSettings(ReplicaLabel Label, string? DataDirectory, bool OffersVote, string Zone, ProtocolTiming Timing, RegisterMetrics Metrics)
 {
     /// <inheritdoc cref="AgreementSetup.BootstrapObstacle"/>
     public string? BootstrapObstacle { get; init; }
@@ -39,61 +39,61 @@ internal sealed record RegisterSettings(StoreLabel Label, string? DataDirectory,
     /// <param name="node">The node.</param>
     /// <param name="role">The register.</param>
     /// <param name="path">The store's directory, or null to keep the store in memory.</param>
-    /// <param name="newStoreId">The id to assign if a new store is created.</param>
-    /// <param name="openingId">A random id that records which process opened the store last. See <see cref="StoreIdentity.OpenToken"/>.</param>
+    /// <param name="newReplicaId">The id to assign if a new store is created.</param>
+    /// <param name="openingId">A random id that records which process opened the store last. See <see cref="ReplicaIdentity.OpenToken"/>.</param>
     /// <param name="format">Decodes the stored values.</param>
     /// <param name="cancellationToken">Cancels the wait for another process that has the files open.</param>
-    public async Task<IAcceptorStore> OpenStoreAsync(
-        INodeContext node, RegisterRole role, string? path, Guid newStoreId, Guid openingId, IRegisterFormat format, CancellationToken cancellationToken)
+    public async Task<IAcceptorStorage> OpenStorageAsync(
+        INodeContext node, RegisterRole role, string? path, Guid newReplicaId, Guid openingId, IRegisterFormat format, CancellationToken cancellationToken)
     {
         if (path is null)
         {
-            return new MemoryStore(newStoreId);
+            return new MemoryStorage(newReplicaId);
         }
 
         await (DiskDelay?.Invoke(path, isOpening: true).WaitAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
         var isTable = path == DataDirectory; // its store opens before the node knows whether it may run
-        var store = await SharingViolation.RetryAsync(
-            () => DirectoryStore.Open(
-                path, node.Self.Id, newStoreId, new ValueFormat(format), label: Label, openToken: openingId, policy: DamagePolicy, defersCount: isTable),
+        var storage = await SharingViolation.RetryAsync(
+            () => DiskStorage.Open(
+                path, node.Self.Id, newReplicaId, new ValueFormat(format), label: Label, openToken: openingId, policy: DamagePolicy, defersCount: isTable),
             node.TimeProvider,
             cancellationToken).ConfigureAwait(false);
-        store.WriteDelay = DiskDelay is { } delay ? () => delay(path, isOpening: false) : null;
+        storage.WriteDelay = DiskDelay is { } delay ? () => delay(path, isOpening: false) : null;
         AgreementLog.StoreOpened(node.Logger, role.Name, path);
-        if (store.Damage is { } damage)
+        if (storage.Damage is { } damage)
         {
             AgreementLog.StoreDamaged(node.Logger, role.Name, damage.File, damage.Problem, damage.Folder);
         }
-        else if (store.Cut is { } cut)
+        else if (storage.Cut is { } cut)
         {
             AgreementLog.LogCut(node.Logger, role.Name, cut);
         }
 
-        if (!store.IsSafeFromPowerLoss && isTable) // warn only once: other stores are inside this directory
+        if (!storage.IsSafeFromPowerLoss && isTable) // warn only once: other stores are inside this directory
         {
             AgreementLog.DirectoryNotFlushed(node.Logger, path);
         }
 
-        return store;
+        return storage;
     }
 
     /// <summary>Creates the settings that describe this node to a register's consensus engine.</summary>
-    public AgreementSetup CreateSetup(INodeContext node, IAcceptorStore store, IRegisterFormat format, BootstrapPlan bootstrap, ulong randomSeed) => new()
+    public AgreementSetup CreateSetup(INodeContext node, IAcceptorStorage storage, IRegisterFormat format, BootstrapPlan bootstrap, ulong randomSeed) => new()
     {
         Self = node.Self,
-        Acceptor = new AcceptorId(node.Self.Id, store.Id),
+        Acceptor = new AcceptorId(node.Self.Id, storage.Id),
         Address = node.Endpoint,
         Cluster = Label.ClusterName + "\0" + Label.ServiceId,
         Format = format,
         Bootstrap = bootstrap,
         BootstrapObstacle = BootstrapObstacle,
         MissingVotersHint = MissingVotersHint,
-        IsDurable = store.IsDurable,
+        IsDurable = storage.IsDurable,
         OffersVote = OffersVote,
         IsClient = !node.SpreadsMetadata,
         Zone = Zone,
-        OpenCount = store is DirectoryStore durable ? durable.OpenCount : 0,
-        ReplacesDamagedStore = store is DirectoryStore { ReplacesDamaged: true },
+        OpenCount = storage is DiskStorage durable ? durable.OpenCount : 0,
+        ReplacesDamagedStorage = storage is DiskStorage { ReplacesDamaged: true },
         RandomSeed = randomSeed,
 
         // Wait long enough for the members to contact this node if it has just restarted.

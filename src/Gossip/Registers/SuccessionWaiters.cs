@@ -10,7 +10,7 @@ internal sealed class SuccessionWaiters(AgreementPump pump, Action<AgreementEngi
 {
     private readonly Dictionary<long, TaskCompletionSource<RegisterSurvey>> _surveys = [];
     private TaskCompletionSource<TableSuccession> _nextSuccession = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Lineage _lineage;
+    private HistoryId _historyId;
     private long _lastTicket;
 
     /// <summary>
@@ -41,7 +41,7 @@ internal sealed class SuccessionWaiters(AgreementPump pump, Action<AgreementEngi
     public Task<TableSuccession> NextSuccessionAsync(CancellationToken cancellationToken) =>
         pump.WaitAsync(Volatile.Read(ref _nextSuccession).Task, cancellationToken);
 
-    public void Complete(AgreementOutbox outbox, Lineage current)
+    public void Complete(AgreementOutbox outbox, HistoryId current)
     {
         foreach (var survey in outbox.Surveys)
         {
@@ -51,10 +51,10 @@ internal sealed class SuccessionWaiters(AgreementPump pump, Action<AgreementEngi
             }
         }
 
-        var before = _lineage;
+        var before = _historyId;
         if (current.Incarnation != before.Incarnation)
         {
-            _lineage = current;
+            _historyId = current;
             if (!before.IsNone)
             {
                 var pending = Interlocked.Exchange(

@@ -8,16 +8,16 @@ namespace Gossip.Registers;
 /// Saves this node's copy of a register to a file before its store moves on to a successor. The copy can be newer than the one that the successor started
 /// from. A successor does not name its source, so every copy is saved.
 /// </summary>
-internal sealed class SupersededCopies(INodeContext node, RegisterRole role, DirectoryStore store)
+internal sealed class SupersededCopies(INodeContext node, RegisterRole role, DiskStorage storage)
 {
-    private readonly string _directory = store.Path;
-    private RegisterValue? _copy = store.Recovered?.CreateCheckpoint().Copy;
+    private readonly string _directory = storage.Path;
+    private RegisterValue? _copy = storage.Recovered?.CreateCheckpoint().Copy;
 
     /// <summary>Must complete before the store writes a state.</summary>
     /// <exception cref="TableStoreException">The file cannot be written.</exception>
     public async Task SaveBeforeAsync(CheckpointRecord next)
     {
-        if (_copy is { } copy && !next.Lineage.IsNone && next.Lineage.Incarnation != copy.Lineage.Incarnation)
+        if (_copy is { } copy && !next.HistoryId.IsNone && next.HistoryId.Incarnation != copy.HistoryId.Incarnation)
         {
             await SaveAsync(copy).ConfigureAwait(false);
         }
@@ -27,7 +27,7 @@ internal sealed class SupersededCopies(INodeContext node, RegisterRole role, Dir
 
     private async Task SaveAsync(RegisterValue copy)
     {
-        var file = Path.Combine(_directory, $"superseded-{copy.Lineage.Incarnation:N}{role.Export.Extension}");
+        var file = Path.Combine(_directory, $"superseded-{copy.HistoryId.Incarnation:N}{role.Export.Extension}");
         try
         {
             if (!File.Exists(file))
@@ -39,7 +39,7 @@ internal sealed class SupersededCopies(INodeContext node, RegisterRole role, Dir
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw StoreDirectory.Unwritable(_directory, e);
+            throw StorageDirectory.Unwritable(_directory, e);
         }
     }
 }

@@ -12,7 +12,7 @@ internal static class TableStatusReport
         var hasProblem = acceptors.IsEmpty || acceptors.Any(voter => engine.DiagnoseVoter(voter, now).State != TableVoterState.Serving);
         return new TableStatus
         {
-            Incarnation = engine.Configuration is null ? Guid.Empty : engine.Lineage.Incarnation,
+            Incarnation = engine.Configuration is null ? Guid.Empty : engine.HistoryId.Incarnation,
             Epoch = engine.Configuration?.Epoch ?? 0,
             Voters = [.. acceptors.Select(voter => Describe(engine, setup, voter, now))],
             IsVoter = engine.IsVoter,
@@ -66,13 +66,13 @@ internal static class TableStatusReport
 
     /// <summary>Describes a voter on another node. A restarted node may have a new store, and its notice then says nothing about the listed voter.</summary>
     public static TableVoter Describe(AcceptorId voter, AgreementPeer? peer, TableVoterState state) =>
-        new(voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), peer?.Notice is { } notice && notice.Store == voter.Store ? notice.IsDurable : null, state)
+        new(voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), peer?.Notice is { } notice && notice.ReplicaId == voter.ReplicaId ? notice.IsDurable : null, state)
         {
             Zone = peer?.Notice?.Zone ?? "",
         };
 
     private static bool IsUnheardOf(AgreementEngine engine, AgreementSetup setup) =>
-        engine.Configuration is null && !setup.ReplacesDamagedStore && !engine.Peers.Values.Any(static peer => peer.Notice is { Lineage.IsNone: false });
+        engine.Configuration is null && !setup.ReplacesDamagedStorage && !engine.Peers.Values.Any(static peer => peer.Notice is { HistoryId.IsNone: false });
 
     /// <summary>Whether the only problem is that this node has not met enough other nodes yet, as at the start of a cluster.</summary>
     private static bool WaitsForNodes(AgreementEngine engine, AgreementSetup setup, long now)
@@ -81,12 +81,12 @@ internal static class TableStatusReport
         return peers.Values.All(static peer => peer.IsPresent) && (engine.Configuration is { } configuration
             ? configuration.Acceptors.Any(IsUnknown) && configuration.Acceptors.All(
                 voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving || IsUnknown(voter) || AwaitsCopy(voter))
-            : peers.Count + 1 < setup.Bootstrap.MaxNodes && peers.Values.All(static peer => peer.Notice is { Lineage.IsNone: true }));
+            : peers.Count + 1 < setup.Bootstrap.MaxNodes && peers.Values.All(static peer => peer.Notice is { HistoryId.IsNone: true }));
 
         bool IsUnknown(AcceptorId voter) => voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node) && !UnlistedVoters.MayBeGivenUp(voter);
 
         // A platform that starts nodes one by one must go on to those that can repair a damaged voter.
-        bool AwaitsCopy(AcceptorId voter) => peers.TryGetValue(voter.Node, out var peer) ? peer.Notice?.Store != voter.Store : engine.AwaitsCopy;
+        bool AwaitsCopy(AcceptorId voter) => peers.TryGetValue(voter.Node, out var peer) ? peer.Notice?.ReplicaId != voter.ReplicaId : engine.AwaitsCopy;
     }
 
     private static TableVoter Describe(AgreementEngine engine, AgreementSetup setup, AcceptorId voter, long now)
@@ -102,7 +102,7 @@ internal static class TableStatusReport
 
     private static int? KnownVersion(AgreementEngine engine, RegisterFacts keys, ClusterView view)
     {
-        var known = engine.Known is { State: var state, Lineage.IsNone: false } ? (int)state.Height : (int?)null;
+        var known = engine.Known is { State: var state, HistoryId.IsNone: false } ? (int)state.Height : (int?)null;
         foreach (var member in view.Members)
         {
             if (member.SystemMetadata.TryGet(keys.Height, out ulong reported) && reported <= int.MaxValue

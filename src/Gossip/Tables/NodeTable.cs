@@ -15,7 +15,7 @@ internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
     public bool IsRestored { get; private init; }
 
     /// <summary>The table that those records name, or none.</summary>
-    public Lineage StoredLineage { get; private init; }
+    public HistoryId StoredHistoryId { get; private init; }
 
     public static RegisterRole Role { get; } = new(
         "table",
@@ -32,14 +32,14 @@ internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
         INodeContext node, TableOptions options, RegisterSettings settings, BootstrapPlan bootstrap, SeededRandom random, CancellationToken cancellationToken)
     {
         var id = bootstrap.Mode.Proof == LossProof.Unlisted && settings.DataDirectory is null ? UnlistedVoters.Mark(random.NextGuid()) : random.NextGuid();
-        var store = await settings.OpenStoreAsync(node, Role, settings.DataDirectory, id, id, TableFormat.Instance, cancellationToken).ConfigureAwait(false);
-        var stored = store.Recovered?.CreateCheckpoint();
-        var setup = settings.CreateSetup(node, store, TableFormat.Instance, bootstrap, random.NextUInt64());
-        var agreement = new AgreementHost(node, Role, setup, store, settings.Metrics);
+        var storage = await settings.OpenStorageAsync(node, Role, settings.DataDirectory, id, id, TableFormat.Instance, cancellationToken).ConfigureAwait(false);
+        var stored = storage.Recovered?.CreateCheckpoint();
+        var setup = settings.CreateSetup(node, storage, TableFormat.Instance, bootstrap, random.NextUInt64());
+        var agreement = new AgreementHost(node, Role, setup, storage, settings.Metrics);
         return new NodeTable(agreement, new TableClient(agreement, node, options))
         {
             IsRestored = stored is not null,
-            StoredLineage = stored?.Lineage ?? default,
+            StoredHistoryId = stored?.HistoryId ?? default,
         };
     }
 
@@ -47,7 +47,7 @@ internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
     private static Task ExportAsync(TableState table, string path)
     {
         var rows = new JsonObject(table.Rows.Select(static row => KeyValuePair.Create(row.Key, (JsonNode?)Convert.ToBase64String(row.Value.Value.Span))));
-        StoreDirectory.CreateMarkerFile(Path.GetDirectoryName(path)!, Path.GetFileName(path), Encoding.UTF8.GetBytes(rows.ToString()));
+        StorageDirectory.CreateMarkerFile(Path.GetDirectoryName(path)!, Path.GetFileName(path), Encoding.UTF8.GetBytes(rows.ToString()));
         return Task.CompletedTask;
     }
 }

@@ -11,7 +11,7 @@ internal sealed class SnapshotCache
     private readonly TableGossip _gossip = new();
     private TableSnapshot _snapshot = TableSnapshot.Empty;
     private TableState? _state;
-    private Lineage _lineage;
+    private HistoryId _historyId;
     private Position _position;
     private long _heartbeatChangeCount;
 
@@ -47,12 +47,12 @@ internal sealed class SnapshotCache
                 return Build(state, onRemoved: null);
             }
 
-            var canPatch = _state is not null && value.Lineage == _lineage && _heartbeatChangeCount == _gossip.ChangeCount;
+            var canPatch = _state is not null && value.HistoryId == _historyId && _heartbeatChangeCount == _gossip.ChangeCount;
             _snapshot = canPatch && state.RecentKeys.GetKeysSince(_snapshot.Version.Stamp) is { } changedKeys
                 ? Patch(state, changedKeys)
                 : Build(state, name => _gossip.RemoveHeartbeat(name));
             _gossip.Prune(_snapshot);
-            (_state, _lineage, _position, _heartbeatChangeCount) = (state, value.Lineage, value.Position, _gossip.ChangeCount);
+            (_state, _historyId, _position, _heartbeatChangeCount) = (state, value.HistoryId, value.Position, _gossip.ChangeCount);
             return _snapshot;
         }
     }

@@ -220,7 +220,7 @@ internal sealed class TableClient : ITableClient
         var value = await _register.ReadAsync(timeout, cancellationToken).ConfigureAwait(false);
         var table = _snapshots.GetSnapshot(value, _node.View);
         _versions.Advance(table.Version.Number);
-        _writes.RecordVersion(value.Lineage.Incarnation, ((TableState)value.State).Version.Stamp);
+        _writes.RecordVersion(value.HistoryId.Incarnation, ((TableState)value.State).Version.Stamp);
         await _heartbeats.RemoveOrphansAsync(table, heartbeatSequence, cancellationToken).ConfigureAwait(false);
         return table;
     }

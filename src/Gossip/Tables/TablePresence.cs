@@ -32,7 +32,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     private bool _hasHadMajority;
     private Task _lookups = Task.CompletedTask;
     private Task _providerPolls = Task.CompletedTask;
-    private (ClusterView? View, Lineage Lineage, Configuration? Voters, IReadOnlyList<NodeEndpoint>? Seeds) _input;
+    private (ClusterView? View, HistoryId HistoryId, Configuration? Voters, IReadOnlyList<NodeEndpoint>? Seeds) _input;
 
     public TablePresence(NodeRuntime runtime, NodeTable table, RegisterSettings settings, TimeProvider time)
     {
@@ -42,7 +42,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
         _lookupInterval = settings.Timing.CallInterval * CallsPerLookup;
         _providerInterval = settings.Timing.ReconnectMin;
         _hasHadSeeds = settings.IsFoundByPolling;
-        _own = table.StoredLineage.IsNone ? null : new OwnTable(table.StoredLineage.ToMark(), HasMajority: true, []);
+        _own = table.StoredHistoryId.IsNone ? null : new OwnTable(table.StoredHistoryId.ToMark(), HasMajority: true, []);
         _table.BatchHandled = Update;
         runtime.Seeds.Resolved = () => _table.Pump.Post(static (_, _) => { });
     }
@@ -65,12 +65,12 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
         }
 
         var seeds = _runtime.Seeds.Endpoints;
-        if (engine.Lineage.IsNone || _input == (view, engine.Lineage, engine.Configuration, seeds) || _runtime.Stopped.IsCancellationRequested)
+        if (engine.HistoryId.IsNone || _input == (view, engine.HistoryId, engine.Configuration, seeds) || _runtime.Stopped.IsCancellationRequested)
         {
             return;
         }
 
-        _input = (view, engine.Lineage, engine.Configuration, seeds);
+        _input = (view, engine.HistoryId, engine.Configuration, seeds);
         var running = engine.Peers.Values.Where(peer => view.Find(peer.Id)?.State == MemberState.Alive).Select(static peer => peer.Notice).Append(engine.Notice)
             .Where(static notice => notice?.BootstrapIndex >= 0).Select(static notice => notice!.BootstrapList).ToHashSet();
         var away = seeds.Where(seed => !_runtime.Seeds.IsAlive(view, seed)).ToList();
@@ -81,7 +81,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
         _areSeedsAway = _hasHadSeeds && away.Count == seeds.Count;
         NodeEndpoint[] founders =
             [.. FindLoneFounders(engine, view, running).Union(FindRival(view)).Union(_areSeedsAway || running.Count == 0 ? away : []).Take(MaxFounders)];
-        var own = new OwnTable(engine.Lineage.ToMark(), engine.IsQuorate, _own is { } last && last.Founders.SequenceEqual(founders) ? last.Founders : founders);
+        var own = new OwnTable(engine.HistoryId.ToMark(), engine.IsQuorate, _own is { } last && last.Founders.SequenceEqual(founders) ? last.Founders : founders);
         if (own != _own)
         {
             _own = own;

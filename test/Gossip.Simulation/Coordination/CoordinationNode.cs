@@ -196,7 +196,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     public void Read(ReadQuestion question, TimeSpan timeout, Action<ReadAnswer?, bool> then) => Begin(
         (engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks, question),
         result => then(
-            result.Value is { } value ? question.Answer(world.Plant.StateOf(value.State)!, value.Lineage.Incarnation)
+            result.Value is { } value ? question.Answer(world.Plant.StateOf(value.State)!, value.HistoryId.Incarnation)
             : result.Status != ClientStatus.Done ? null
             : ReadAnswer.TryRead(result.Result.Span, out var answer) ? answer
             : throw new ViolationException("codec", "an answer cannot be read"),

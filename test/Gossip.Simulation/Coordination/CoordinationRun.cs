@@ -79,7 +79,7 @@ internal static class CoordinationRun
         var witness = world.Nodes[^1];
         world.IsCalm = false; // users work for longer
         world.Run(TimeSpan.FromSeconds(20));
-        var parent = witness.Engine.Lineage;
+        var parent = witness.Engine.HistoryId;
         foreach (var node in world.Nodes.Where(node => node != witness))
         {
             node.Kill();
@@ -87,7 +87,7 @@ internal static class CoordinationRun
             node.Start();
         }
 
-        if (!world.Run(TimeSpan.FromMinutes(1), () => witness.Engine.Lineage.Parent == parent.Incarnation))
+        if (!world.Run(TimeSpan.FromMinutes(1), () => witness.Engine.HistoryId.Parent == parent.Incarnation))
         {
             throw new ViolationException(Progress, $"no successor: {witness.Engine.DescribeUnavailability(witness.Clock.Now.Ticks)}");
         }

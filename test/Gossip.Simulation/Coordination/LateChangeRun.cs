@@ -64,7 +64,7 @@ internal sealed class LateChangeRun(CoordinationSetup setup, CoordinationPlant? 
     private CoordinationNode Begin()
     {
         _world.Start();
-        _world.Run(TimeSpan.FromMinutes(1), () => _world.Nodes.TrueForAll(static node => !node.Engine.Lineage.IsNone));
+        _world.Run(TimeSpan.FromMinutes(1), () => _world.Nodes.TrueForAll(static node => !node.Engine.HistoryId.IsNone));
         _world.Run(TimeSpan.FromSeconds(10)); // the voters settle
         var writer = Any(except: null);
         Write(writer, "first");

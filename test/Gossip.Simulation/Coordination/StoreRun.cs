@@ -67,7 +67,7 @@ internal sealed class StoreRun
     private ViolationException? Play(Action beginFaults)
     {
         _world.Start();
-        _world.Run(TimeSpan.FromMinutes(1), () => _world.Nodes.TrueForAll(static node => !node.Engine.Lineage.IsNone));
+        _world.Run(TimeSpan.FromMinutes(1), () => _world.Nodes.TrueForAll(static node => !node.Engine.HistoryId.IsNone));
         beginFaults();
         foreach (var node in _world.Nodes)
         {

@@ -23,7 +23,7 @@ internal sealed class AgreementCluster
         Ids = [.. Enumerable.Range(1, acceptors).Select(i => Id(i))];
         Opening = new RegisterValue
         {
-            Lineage = new Lineage(Incarnation, Guid.Empty, 0),
+            HistoryId = new HistoryId(Incarnation, Guid.Empty, 0),
             Configuration = Configuration.Of(1, Ids[..seats]),
             Position = Position.Origin(Ids[..seats]),
             Sessions = Sessions.None,

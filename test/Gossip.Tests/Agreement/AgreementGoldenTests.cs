@@ -36,13 +36,13 @@ public sealed class AgreementGoldenTests
     {
         var notice = new AgreementNotice
         {
-            Store = Seat.Store,
+            ReplicaId = Seat.ReplicaId,
             IsDurable = true,
             OffersVote = true,
             Zone = "a",
             BootstrapList = Guid.Parse("b0b1b2b3-b4b5-b6b7-b8b9-babbbcbdbebf"),
             BootstrapIndex = 1,
-            Lineage = new Lineage(Guid.Parse("c0c1c2c3-c4c5-c6c7-c8c9-cacbcccdcecf"), Guid.Empty, 0),
+            HistoryId = new HistoryId(Guid.Parse("c0c1c2c3-c4c5-c6c7-c8c9-cacbcccdcecf"), Guid.Empty, 0),
             Configuration = Configuration.Of(3, [Seat]),
             OpenCount = 7,
         };
@@ -54,10 +54,10 @@ public sealed class AgreementGoldenTests
     [Fact]
     public void Notice_with_expected_nodes_and_a_lost_store_keeps_its_encoding()
     {
-        var notice = new AgreementNotice { Store = Seat.Store, Expect = 2, ExpectOf = 3, Generation = 8, StoreObservations = [new StoreObservation(Seat.Store, 4, 5, IsDuplicated: true)], LostStoreEpoch = 6 };
+        var notice = new AgreementNotice { ReplicaId = Seat.ReplicaId, Expect = 2, ExpectOf = 3, Generation = 8, ReplicaObservations = [new ReplicaObservation(Seat.ReplicaId, 4, 5, IsDuplicated: true)], LostStorageEpoch = 6 };
 
         Assert.Equal("0a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf2a0058026003680872180a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf1004180520017806", Convert.ToHexStringLower(notice.Encode()));
-        Assert.Equal((2, 3, 6L), AgreementNotice.Read(notice.Encode()) is { } read ? (read.Expect, read.ExpectOf, read.LostStoreEpoch) : default);
+        Assert.Equal((2, 3, 6L), AgreementNotice.Read(notice.Encode()) is { } read ? (read.Expect, read.ExpectOf, read.LostStorageEpoch) : default);
     }
 
     [Fact]

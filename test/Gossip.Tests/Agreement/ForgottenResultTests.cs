@@ -97,7 +97,7 @@ public sealed class ForgottenResultTests
         var expired = Empty.Apply([new Batch { Changes = [First] }, new Batch { Expired = [First.Id.Session], Seal = [BootstrapSetup.Acceptor(1)] }])!;
         var evaluation = new Evaluation(RegisterValue.CreateInitial(Empty.Configuration, TableState.Empty));
         evaluation.Inherit(expired.Sessions, expired.Forgotten);
-        var successor = evaluation.Finish(new Lineage(Guid.NewGuid(), Empty.Lineage.Incarnation, 1), [], []).Value;
+        var successor = evaluation.Finish(new HistoryId(Guid.NewGuid(), Empty.HistoryId.Incarnation, 1), [], []).Value;
 
         Assert.Equal(ChangeOutcome.Forgotten, new Evaluation(expired.OpenNextEpoch()).Run(First, out _, Empty.Serial));
         Assert.Equal(ChangeOutcome.Forgotten, new Evaluation(successor).Run(First, out _, Empty.Serial));

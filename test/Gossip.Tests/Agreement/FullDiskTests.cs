@@ -22,16 +22,16 @@ public sealed class FullDiskTests
 
         _cluster.Run(10);
         Assert.True(_cluster.Insert(0, "before"));
-        var lineage = _cluster[0].Engine.Lineage;
+        var historyId = _cluster[0].Engine.HistoryId;
 
-        ForAll(static (engine, now) => engine.OnStoreFailed(now, "the disk is full"));
+        ForAll(static (engine, now) => engine.OnStorageFailed(now, "the disk is full"));
         _cluster.Run(100);
         Assert.Null(_cluster.Read(1));
         Assert.Contains("the disk is full", _cluster[1].Engine.DescribeUnavailability(_cluster.Now), StringComparison.Ordinal);
 
-        ForAll(static (engine, now) => engine.OnStoreRecovered(now));
+        ForAll(static (engine, now) => engine.OnStorageRecovered(now));
         _cluster.Run(10);
-        Assert.Equal(lineage, _cluster[2].Engine.Lineage);
+        Assert.Equal(historyId, _cluster[2].Engine.HistoryId);
         Assert.True(_cluster.Insert(2, "after"));
         Assert.Equal("after before", _cluster.Keys(1));
     }

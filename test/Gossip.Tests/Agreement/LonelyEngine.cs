@@ -29,13 +29,13 @@ internal sealed class LonelyEngine
         Engine.Start(Now);
     }
 
-    public static Lineage Lineage { get; } = new(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11), Guid.Empty, 0);
+    public static HistoryId HistoryId { get; } = new(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11), Guid.Empty, 0);
 
     public static Configuration Seats { get; } = Configuration.Of(1, [Acceptor(0), Acceptor(1), Acceptor(2)]);
 
     public static RegisterValue Value { get; } = new()
     {
-        Lineage = Lineage,
+        HistoryId = HistoryId,
         Configuration = Seats,
         Position = Position.Origin([Acceptor(0)]),
         Sessions = Sessions.None,
@@ -49,8 +49,8 @@ internal sealed class LonelyEngine
     public AgreementEngine Engine { get; }
 
     /// <summary>A member that is here and belongs to the register.</summary>
-    public static AgreementPeer Here(int node, int store = 1, Configuration? tells = null, Lineage? lineage = null) =>
-        Peer(Founder(node, Listed(3), store: store)) is var peer ? peer with { Notice = peer.Notice! with { Lineage = lineage ?? Lineage, Configuration = tells } } : peer;
+    public static AgreementPeer Here(int node, int store = 1, Configuration? tells = null, HistoryId? historyId = null) =>
+        Peer(Founder(node, Listed(3), store: store)) is var peer ? peer with { Notice = peer.Notice! with { HistoryId = historyId ?? HistoryId, Configuration = tells } } : peer;
 
     public static AgreementPeer Gone(int node) => Here(node) with { Presence = PeerPresence.Dead };
 
@@ -104,7 +104,7 @@ internal sealed class LonelyEngine
     public RegisterCopy Testimony()
     {
         Outbox.Clear();
-        var inquiry = new RegisterCopyRequest(WantsValue: false) { Register = new RegisterId(Lineage.Incarnation, 0), To = Acceptor(0), Tag = 1 };
+        var inquiry = new RegisterCopyRequest(WantsValue: false) { Register = new RegisterId(HistoryId.Incarnation, 0), To = Acceptor(0), Tag = 1 };
         Engine.OnRequest(Now, new NodeInstance(Acceptor(0).Node, 1), inquiry);
         return Outbox.Replies.Select(reply => reply.Reply).OfType<RegisterCopy>().Single();
     }

@@ -177,7 +177,7 @@ public sealed class ReconfigurationTests
         {
             for (var i = 0; i < rivals.Length; i++)
             {
-                rivals[i].CreateRegister(_cluster.Now, new Lineage(new Guid(i + 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, (byte)turn), Guid.Empty, 0), _cluster.Ids);
+                rivals[i].CreateRegister(_cluster.Now, new HistoryId(new Guid(i + 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, (byte)turn), Guid.Empty, 0), _cluster.Ids);
             }
 
             _cluster.Run();
@@ -207,13 +207,13 @@ public sealed class ReconfigurationTests
 
         var proposer = _cluster.Proposer(10);
         proposer.Follow(0, new RegisterId(founders, 0), founding, null);
-        var lineage = new Lineage(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), Guid.Empty, 0);
-        proposer.CreateRegister(_cluster.Now, lineage, [_cluster.Ids[0], _cluster.Ids[1] with { Store = founders }, _cluster.Ids[2] with { Store = founders }]);
+        var historyId = new HistoryId(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), Guid.Empty, 0);
+        proposer.CreateRegister(_cluster.Now, historyId, [_cluster.Ids[0], _cluster.Ids[1] with { ReplicaId = founders }, _cluster.Ids[2] with { ReplicaId = founders }]);
         _cluster.Run();
         _cluster.Pass(AgreementCluster.Timing.StageTimeout * 2);
         Assert.Equal((0, false), (proposer.Register.Epoch, proposer.IsReconfiguring));
 
-        proposer.CreateRegister(_cluster.Now, lineage, [_cluster.Ids[0], _cluster.Ids[1], _cluster.Ids[2] with { Store = founders }]);
+        proposer.CreateRegister(_cluster.Now, historyId, [_cluster.Ids[0], _cluster.Ids[1], _cluster.Ids[2] with { ReplicaId = founders }]);
         _cluster.Run();
 
         Assert.Equal(1, proposer.Register.Epoch);
@@ -234,7 +234,7 @@ public sealed class ReconfigurationTests
         var proposer = _cluster.Proposer(10);
         proposer.Follow(0, new RegisterId(founders, 0), founding, null);
 
-        proposer.CreateRegister(_cluster.Now, new Lineage(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), AgreementCluster.Incarnation, 1), [_cluster.Ids[0]], new SuccessorContent(Sessions.None, new byte[size], "a test"));
+        proposer.CreateRegister(_cluster.Now, new HistoryId(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), AgreementCluster.Incarnation, 1), [_cluster.Ids[0]], new SuccessorContent(Sessions.None, new byte[size], "a test"));
         _cluster.Run();
 
         Assert.Equal(isFounded, proposer.Register.Epoch == 1);

@@ -26,12 +26,12 @@ public sealed class RecoveryTests
         Assert.Null(survey.Refusal);
         Assert.Equal([Acceptor(2), Acceptor(3)], survey.Copies.Select(told => told.From).Order(Comparer<AcceptorId>.Create((a, b) => a.Node.CompareTo(b.Node))));
         Assert.True(survey.Copies[0].Height >= version && survey.Copies[0].Register.Id == parent.Incarnation);
-        Assert.Equal(parent.Incarnation, _cluster[2].Engine.Lineage.Incarnation);
+        Assert.Equal(parent.Incarnation, _cluster[2].Engine.HistoryId.Incarnation);
 
         Assert.Null(Ask(2, recovers: true).Refusal);
         _cluster.Run(15);
-        Assert.Equal(parent.Incarnation, _cluster[2].Engine.Lineage.Parent);
-        Assert.Equal(_cluster[2].Engine.Lineage, _cluster[3].Engine.Lineage);
+        Assert.Equal(parent.Incarnation, _cluster[2].Engine.HistoryId.Parent);
+        Assert.Equal(_cluster[2].Engine.HistoryId, _cluster[3].Engine.HistoryId);
         Assert.Equal("a b", _cluster.Keys(3));
         Assert.True(_cluster.Read(3)!.Version.Number >= version + TableState.SuccessorJump);
         Assert.True(_cluster.Insert(3, "c"));
@@ -45,7 +45,7 @@ public sealed class RecoveryTests
         _cluster.Run(1);
 
         Assert.Contains("a majority", Ask(2, recovers: true).Refusal, StringComparison.Ordinal);
-        Assert.Equal(parent.Incarnation, _cluster[2].Engine.Lineage.Incarnation);
+        Assert.Equal(parent.Incarnation, _cluster[2].Engine.HistoryId.Incarnation);
     }
 
     [Fact]
@@ -56,14 +56,14 @@ public sealed class RecoveryTests
         _cluster.Run(1);
         Ask(2, recovers: true);
         _cluster.Run(15);
-        Assert.Equal(parent.Incarnation, _cluster[3].Engine.Lineage.Parent);
+        Assert.Equal(parent.Incarnation, _cluster[3].Engine.HistoryId.Parent);
         Assert.True(_cluster.Insert(0, "old"));
         Assert.True(_cluster.Insert(3, "new"));
 
         _cluster.Heal();
         _cluster.Run(20);
 
-        Assert.Equal(parent.Incarnation, _cluster[0].Engine.Lineage.Incarnation);
+        Assert.Equal(parent.Incarnation, _cluster[0].Engine.HistoryId.Incarnation);
         Assert.Equal("a b old", _cluster.Keys(1));
         Assert.Equal("a b new", _cluster.Keys(2));
         Assert.True(_cluster.Saw(0, AgreementEventKind.RivalSuccessor) && _cluster.Saw(1, AgreementEventKind.RivalSuccessor));
@@ -81,8 +81,8 @@ public sealed class RecoveryTests
         _cluster.Run(15);
         _cluster.Heal();
         _cluster.Run(5);
-        Assert.Equal(parent.Incarnation, _cluster[1].Engine.Lineage.Incarnation);
-        Assert.NotEqual(parent.Incarnation, _cluster[2].Engine.Lineage.Incarnation);
+        Assert.Equal(parent.Incarnation, _cluster[1].Engine.HistoryId.Incarnation);
+        Assert.NotEqual(parent.Incarnation, _cluster[2].Engine.HistoryId.Incarnation);
 
         var answers = AnswersOf(2, new Proposal(new Change(new ChangeId(_cluster[1].Setup.Self, 1000), 1000, TableFormat.Encode(new ClearTable())), TimeSpan.FromSeconds(5), TakeOver: true, Position.None, parent.Incarnation));
 
@@ -102,16 +102,16 @@ public sealed class RecoveryTests
         Ask(2, recovers: true);
         Ask(3, recovers: true);
         _cluster.Run(5);
-        Assert.NotEqual(_cluster[2].Engine.Lineage.Incarnation, _cluster[3].Engine.Lineage.Incarnation);
-        Assert.Equal(_cluster[2].Engine.Lineage.Parent, _cluster[3].Engine.Lineage.Parent);
+        Assert.NotEqual(_cluster[2].Engine.HistoryId.Incarnation, _cluster[3].Engine.HistoryId.Incarnation);
+        Assert.Equal(_cluster[2].Engine.HistoryId.Parent, _cluster[3].Engine.HistoryId.Parent);
 
         _cluster.Heal();
         _cluster.Run(5);
         Assert.True(_cluster.Saw(2, AgreementEventKind.RivalSuccessor) && _cluster.Saw(3, AgreementEventKind.RivalSuccessor));
-        Assert.NotEqual(_cluster[2].Engine.Lineage.Incarnation, _cluster[3].Engine.Lineage.Incarnation);
+        Assert.NotEqual(_cluster[2].Engine.HistoryId.Incarnation, _cluster[3].Engine.HistoryId.Incarnation);
         Assert.Null(_cluster[2].Engine.DescribeSupersedingRegister());
 
-        _cluster[3].Engine.OnStoreFailed(_cluster.Now);
+        _cluster[3].Engine.OnStorageFailed(_cluster.Now);
         _cluster.Run(1);
         Assert.Contains("has its majority", _cluster[3].Engine.DescribeSupersedingRegister(), StringComparison.Ordinal);
     }
@@ -121,12 +121,12 @@ public sealed class RecoveryTests
     {
         var parent = Found();
         _cluster.Stop(0);
-        _cluster[1].Engine.OnStoreFailed(_cluster.Now);
+        _cluster[1].Engine.OnStorageFailed(_cluster.Now);
         _cluster.Run(1);
 
         Assert.Null(Ask(2, recovers: true).Refusal);
         _cluster.Run(5);
-        Assert.Equal(parent.Incarnation, _cluster[2].Engine.Lineage.Parent);
+        Assert.Equal(parent.Incarnation, _cluster[2].Engine.HistoryId.Parent);
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class RecoveryTests
         Ask(2, recovers: true);
 
         Assert.Contains("a majority", Ask(3, recovers: true).Refusal, StringComparison.Ordinal);
-        Assert.Equal(_cluster[2].Engine.Lineage, _cluster[3].Engine.Lineage);
+        Assert.Equal(_cluster[2].Engine.HistoryId, _cluster[3].Engine.HistoryId);
         Assert.False(_cluster.Saw(2, AgreementEventKind.RivalSuccessor) || _cluster.Saw(3, AgreementEventKind.RivalSuccessor));
     }
 
@@ -154,13 +154,13 @@ public sealed class RecoveryTests
         _cluster.Run(5);
 
         _cluster.Start(0, Listed(3), isDurable: true);
-        Assert.Equal(parent.Incarnation, _cluster[0].Engine.Lineage.Incarnation);
+        Assert.Equal(parent.Incarnation, _cluster[0].Engine.HistoryId.Incarnation);
         _cluster.Run(2);
         _cluster.Start(1, Listed(3), isDurable: true);
         _cluster.Run(10);
 
-        Assert.Single(_cluster.Members.Values.Select(member => member.Engine.Lineage).Distinct());
-        Assert.Equal(parent.Incarnation, _cluster[0].Engine.Lineage.Parent);
+        Assert.Single(_cluster.Members.Values.Select(member => member.Engine.HistoryId).Distinct());
+        Assert.Equal(parent.Incarnation, _cluster[0].Engine.HistoryId.Parent);
         Assert.True(_cluster.Saw(0, AgreementEventKind.Superseded) && _cluster.Saw(1, AgreementEventKind.Superseded));
         Assert.Equal("a b", _cluster.Keys(1));
     }
@@ -176,7 +176,7 @@ public sealed class RecoveryTests
         engine.Hears(LonelyEngine.Here(0), LonelyEngine.Here(1), LonelyEngine.Here(3));
         engine.Wait(5);
         Assert.Contains("a majority", Assert.Single(engine.Outbox.Surveys).Refusal, StringComparison.Ordinal);
-        Assert.Equal(new RegisterId(LonelyEngine.Lineage.Incarnation, 1), engine.Engine.Acceptor.Register);
+        Assert.Equal(new RegisterId(LonelyEngine.HistoryId.Incarnation, 1), engine.Engine.Acceptor.Register);
     }
 
     [Fact]
@@ -186,10 +186,10 @@ public sealed class RecoveryTests
         engine.Hears(LonelyEngine.Gone(0), LonelyEngine.Gone(1), LonelyEngine.Here(3));
         Assert.Single(engine.Survey(recovers: true));
 
-        var child = new Lineage(Guid.AllBitsSet, LonelyEngine.Lineage.Incarnation, 1);
-        engine.Hears(LonelyEngine.Gone(0), LonelyEngine.Gone(1), LonelyEngine.Here(3, tells: Configuration.Of(1, [Acceptor(3)]), lineage: child));
+        var child = new HistoryId(Guid.AllBitsSet, LonelyEngine.HistoryId.Incarnation, 1);
+        engine.Hears(LonelyEngine.Gone(0), LonelyEngine.Gone(1), LonelyEngine.Here(3, tells: Configuration.Of(1, [Acceptor(3)]), historyId: child));
         Assert.Contains("a successor replaced the table", Assert.Single(engine.Outbox.Surveys).Refusal, StringComparison.Ordinal);
-        Assert.Equal(child, engine.Engine.Lineage);
+        Assert.Equal(child, engine.Engine.HistoryId);
     }
 
     [Fact]
@@ -218,7 +218,7 @@ public sealed class RecoveryTests
         engine.Survey(recovers: true);
         Assert.Empty(engine.Outbox.Surveys); // it is asked what there is
 
-        static AgreementPeer Lost(int node) => LonelyEngine.Here(node, store: 2) is var peer ? peer with { Notice = peer.Notice! with { LostStoreEpoch = 1 } } : peer;
+        static AgreementPeer Lost(int node) => LonelyEngine.Here(node, store: 2) is var peer ? peer with { Notice = peer.Notice! with { LostStorageEpoch = 1 } } : peer;
     }
 
     [Fact]
@@ -232,7 +232,7 @@ public sealed class RecoveryTests
 
         engine.Outbox.Clear();
         engine.Converse(5);
-        Assert.Equal(LonelyEngine.Lineage.Incarnation, engine.Engine.Lineage.Parent);
+        Assert.Equal(LonelyEngine.HistoryId.Incarnation, engine.Engine.HistoryId.Parent);
     }
 
     /// <summary>A node that joins hears of a member before it gets that member's notice.</summary>
@@ -281,7 +281,7 @@ public sealed class RecoveryTests
         var request = engine.Survey(recovers: true)[0];
         engine.Engine.OnReply(engine.Now, request.To.Node, new LonelyEngine(0).Testimony() with { Tag = request.Tag });
         engine.Converse(10);
-        Assert.Equal(LonelyEngine.Lineage.Incarnation, engine.Engine.Lineage.Parent);
+        Assert.Equal(LonelyEngine.HistoryId.Incarnation, engine.Engine.HistoryId.Parent);
     }
 
     /// <summary>What a node's proposer answers within a few seconds.</summary>
@@ -299,7 +299,7 @@ public sealed class RecoveryTests
         return answers;
     }
 
-    private Lineage Found()
+    private HistoryId Found()
     {
         for (var node = 0; node < 3; node++)
         {
@@ -310,7 +310,7 @@ public sealed class RecoveryTests
         _cluster.Run(10);
         Assert.True(_cluster.Insert(0, "a"), _cluster[0].Engine.DescribeUnavailability(_cluster.Now));
         Assert.True(_cluster.Insert(3, "b"));
-        return _cluster[0].Engine.Lineage;
+        return _cluster[0].Engine.HistoryId;
     }
 
     private RegisterSurvey Ask(int node, bool recovers)

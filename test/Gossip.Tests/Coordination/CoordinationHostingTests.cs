@@ -93,7 +93,7 @@ public sealed class CoordinationHostingTests
 
         await table.Agreement.ChangeAsync(TableFormat.Encode(new ClearTable()), TimeSpan.FromMinutes(1), Token);
 
-        await Awaiting.UntilAsync(async () => await table.Client.ReadHiddenRowAsync(Token) is { } found && CoordinationRow.Read(found.Span)!.Lineage == row.Lineage);
+        await Awaiting.UntilAsync(async () => await table.Client.ReadHiddenRowAsync(Token) is { } found && CoordinationRow.Read(found.Span)!.HistoryId == row.HistoryId);
         Assert.Equal("blue", await CoordinationNodes.GetAsync(await nodes.StartClientAsync(), "color"));
     }
 
@@ -103,14 +103,14 @@ public sealed class CoordinationHostingTests
         await using var nodes = await CoordinationNodes.StartAsync(isDurable: true);
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
         await Awaiting.UntilAsync(() => nodes[0].Coordination.Host is not null);
-        var store = nodes[0].Coordination.Host!.Agreement.Setup.Acceptor.Store;
-        Assert.Equal(nodes[0].TableOrNull!.Agreement.Setup.Acceptor.Store, store);
+        var store = nodes[0].Coordination.Host!.Agreement.Setup.Acceptor.ReplicaId;
+        Assert.Equal(nodes[0].TableOrNull!.Agreement.Setup.Acceptor.ReplicaId, store);
         await nodes.KillAsync(nodes[0]);
         Directory.Delete(Path.Combine(nodes.DirectoryOf(0), "coordination"), recursive: true);
 
         var restarted = await nodes.StartVoterAsync(0, isDurable: true);
         Assert.Equal("blue", await CoordinationNodes.GetAsync(restarted, "color"));
-        Assert.NotEqual(store, restarted.Coordination.Host!.Agreement.Setup.Acceptor.Store);
+        Assert.NotEqual(store, restarted.Coordination.Host!.Agreement.Setup.Acceptor.ReplicaId);
     }
 
     [Fact]

@@ -48,7 +48,7 @@ public sealed class CutLinkTests
         var world = new CoordinationWorld(new CoordinationSetup { Seed = (ulong)seed, Users = 0 });
         var holder = world.Nodes[^1];
         world.Start();
-        Assert.True(world.Run(TimeSpan.FromMinutes(1), () => world.Nodes.TrueForAll(static node => !node.Engine.Lineage.IsNone)));
+        Assert.True(world.Run(TimeSpan.FromMinutes(1), () => world.Nodes.TrueForAll(static node => !node.Engine.HistoryId.IsNone)));
         world.Cut(holder.Index, hears: true);
         holder.Write(new WriteStore([], []), TimeSpan.FromMinutes(1), static _ => { });
         Request(holder, "job");
@@ -74,7 +74,7 @@ public sealed class CutLinkTests
         var seed = (ulong)((link.One * NodeCount) + link.Other);
         var world = new CoordinationWorld(new CoordinationSetup { Seed = seed, Nodes = NodeCount, Users = 0, LeaseTime = TimeSpan.FromSeconds(leaseSeconds), IsDurable = true });
         world.Start();
-        Assert.True(world.Run(TimeSpan.FromMinutes(1), () => world.Nodes.TrueForAll(static node => !node.Engine.Lineage.IsNone)));
+        Assert.True(world.Run(TimeSpan.FromMinutes(1), () => world.Nodes.TrueForAll(static node => !node.Engine.HistoryId.IsNone)));
         world.Nodes.ForEach(static node => Request(node, $"{node.Index}"));
         Assert.True(world.Run(TimeSpan.FromSeconds(10), () => world.Nodes.TrueForAll(static node => node.Updates.Count > 0)));
         world.Nodes.ForEach(KeepWriting);

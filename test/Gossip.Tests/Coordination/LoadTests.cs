@@ -14,7 +14,7 @@ public sealed class LoadTests
     public LoadTests()
     {
         _world.Start();
-        Assert.True(_world.Run(TimeSpan.FromMinutes(1), () => _world.Nodes.TrueForAll(node => !node.Engine.Lineage.IsNone)));
+        Assert.True(_world.Run(TimeSpan.FromMinutes(1), () => _world.Nodes.TrueForAll(node => !node.Engine.HistoryId.IsNone)));
         _holder = _world.Nodes[^1];
         Request("leader");
         Assert.True(_world.Run(TimeSpan.FromSeconds(5), () => _holder.Updates.Count > 0));

@@ -283,7 +283,7 @@ public sealed class TakeoverTests
         var world = new CoordinationWorld(
             new CoordinationSetup { Seed = seed, Nodes = nodes, Users = 0, LeaseTime = TimeSpan.FromSeconds(leaseSeconds), IsDurable = isDurable }, plant);
         world.Start();
-        Assert.True(world.Run(TimeSpan.FromMinutes(1), () => world.Nodes.TrueForAll(node => !node.Engine.Lineage.IsNone)));
+        Assert.True(world.Run(TimeSpan.FromMinutes(1), () => world.Nodes.TrueForAll(node => !node.Engine.HistoryId.IsNone)));
         var isWritten = false;
         world.Nodes[0].Write(new WriteStore([], []), TimeSpan.FromSeconds(10), _ => isWritten = true);
         Assert.True(world.Run(TimeSpan.FromSeconds(10), () => isWritten));

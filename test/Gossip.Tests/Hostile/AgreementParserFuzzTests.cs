@@ -17,20 +17,20 @@ public sealed class AgreementParserFuzzTests
 
     private static readonly AgreementNotice Notice = new()
     {
-        Store = Guid.AllBitsSet,
+        ReplicaId = Guid.AllBitsSet,
         IsDurable = true,
         OffersVote = true,
         Zone = "east",
         BootstrapList = AgreementCluster.Incarnation,
         BootstrapIndex = 2,
-        Lineage = new Lineage(AgreementCluster.Incarnation, Guid.AllBitsSet, 3),
+        HistoryId = new HistoryId(AgreementCluster.Incarnation, Guid.AllBitsSet, 3),
         Configuration = Configuration.Of(4, [AgreementCluster.Id(1), AgreementCluster.Id(2), AgreementCluster.Id(3)]),
         Expect = 3,
         ExpectOf = 5,
-        LostStoreEpoch = 4,
+        LostStorageEpoch = 4,
         OpenCount = 5,
         Generation = 6,
-        StoreObservations = [new StoreObservation(Guid.AllBitsSet, 7, 8), new StoreObservation(AgreementCluster.Incarnation, 9, 10, IsDuplicated: true)],
+        ReplicaObservations = [new ReplicaObservation(Guid.AllBitsSet, 7, 8), new ReplicaObservation(AgreementCluster.Incarnation, 9, 10, IsDuplicated: true)],
     };
 
     [Fact]
@@ -39,15 +39,15 @@ public sealed class AgreementParserFuzzTests
         var read = AgreementNotice.Read(Notice.Encode())!;
         Assert.Equal(Notice.Encode(), read.Encode());
         Assert.Equal((5L, 6UL), (read.OpenCount, read.Generation));
-        Assert.Equal(Notice.StoreObservations, read.StoreObservations);
+        Assert.Equal(Notice.ReplicaObservations, read.ReplicaObservations);
     }
 
     [Fact]
-    public void Notice_parser_reads_or_refuses_any_bytes() => Fuzz.Run("notice", [Notice.Encode(), new AgreementNotice { Store = Guid.AllBitsSet }.Encode()], NoticeBound, Factor, static input =>
+    public void Notice_parser_reads_or_refuses_any_bytes() => Fuzz.Run("notice", [Notice.Encode(), new AgreementNotice { ReplicaId = Guid.AllBitsSet }.Encode()], NoticeBound, Factor, static input =>
     {
         if (AgreementNotice.Read(input) is { } notice)
         {
-            Assert.True(notice is { OpenCount: >= 0, LostStoreEpoch: >= 0, BootstrapIndex: >= -1, StoreObservations.Length: <= Configuration.MaxAcceptors });
+            Assert.True(notice is { OpenCount: >= 0, LostStorageEpoch: >= 0, BootstrapIndex: >= -1, ReplicaObservations.Length: <= Configuration.MaxAcceptors });
             Assert.True(notice.Configuration is null or { Epoch: >= 0, Acceptors.Length: > 0 and <= Configuration.MaxAcceptors });
         }
     });

@@ -90,7 +90,7 @@ internal sealed class MemoryRegister : IRegister, IDisposable
                 var change = new Change(new ChangeId(TestNodes.Instance('a'), ++_sequence), _sequence, body);
                 _value = new RegisterValue
                 {
-                    Lineage = _value.Lineage,
+                    HistoryId = _value.HistoryId,
                     Configuration = _value.Configuration,
                     Position = _value.Position.After(new Batch { Changes = [change] }),
                     Sessions = _value.Sessions,

@@ -11,7 +11,7 @@ public sealed class SnapshotCacheTests
     private const int Steps = 3000;
 
     private static readonly ClusterView View = new MemoryGossip().Join('a').View;
-    private static readonly Lineage Register = new(Guid.NewGuid(), Guid.Empty, 0);
+    private static readonly HistoryId Register = new(Guid.NewGuid(), Guid.Empty, 0);
 
     [Fact]
     public void Snapshot_is_correct_whichever_commits_the_cache_missed()
@@ -68,12 +68,12 @@ public sealed class SnapshotCacheTests
         // The other register has the same versions with other rows.
         var other = TableState.Empty.Apply(Insert(TableState.Empty, "x"), out _);
         other = other.Apply(Insert(other, "y"), out _);
-        Assert.Equal(["x", "y"], cache.GetSnapshot(Value(other, 3, new Lineage(Guid.NewGuid(), Register.Incarnation, 1)), View).Rows.Select(row => row.Key));
+        Assert.Equal(["x", "y"], cache.GetSnapshot(Value(other, 3, new HistoryId(Guid.NewGuid(), Register.Incarnation, 1)), View).Rows.Select(row => row.Key));
     }
 
-    private static RegisterValue Value(TableState state, int revision, Lineage? lineage = null) => new()
+    private static RegisterValue Value(TableState state, int revision, HistoryId? historyId = null) => new()
     {
-        Lineage = lineage ?? Register,
+        HistoryId = historyId ?? Register,
         Configuration = Configuration.Of(1, []),
         Position = new Position(revision, UInt128.Zero),
         Sessions = Sessions.None,

@@ -23,7 +23,7 @@ internal sealed record DeclaredFormat(Func<RandomValues, byte[]> Encode, Func<by
         ["Proposal"] = new(r => ProposalFormat.Encode(r.Proposal()), b => ProposalFormat.TryRead(b, out Proposal v) ? ProposalFormat.Encode(v) : null),
         ["ProposalAnswer"] = new(r => ProposalFormat.Encode(r.Answer()), b => new ProposalFormat(Values).TryRead(b, out ProposalAnswer v) ? ProposalFormat.Encode(v) : null),
         ["TurnMessage"] = new(r => r.Turn().Encode(), b => TurnMessage.TryRead(b, out var v) ? v.Encode() : null),
-        ["StoreIdentity"] = new(r => r.Identity().Encode(), b => StoreIdentity.TryRead(b, out var v) ? v.Encode() : null),
+        ["ReplicaIdentity"] = new(r => r.Identity().Encode(), b => ReplicaIdentity.TryRead(b, out var v) ? v.Encode() : null),
         ["AgreementNotice"] = new(r => r.Notice().Encode(), b => AgreementNotice.Read(b)?.Encode()),
         ["Batch"] = new(r => r.Batch().Encoded.ToArray(), b => Batch.TryRead(b, out var v) ? With(v.Encoded, v.Inherited?.Bytes, v.Forgotten) : null),
         ["RegisterValue"] = new(r => r.Value().Encoded.ToArray(), b => RegisterValue.TryRead(b, Values.States, out var v) ? With(v.Encoded, v.Sessions.Bytes) : null),

@@ -44,8 +44,8 @@ internal sealed class RandomValues(ulong seed)
         1 => new AcceptRecord(Ballot(), Ballot(), Delta()),
         2 => new InstallRecord(Ballot(), Value()),
         3 => new BindRecord(Id(), Acceptor(), Value()),
-        4 => new LeaveRecord(Lineage(), Voters()),
-        _ => new CheckpointRecord(Id(), Acceptor(), Ballot(), Ballot(), Maybe(Value), Maybe(Value), Ballot(), Maybe(() => new LeaveRecord(Lineage(), Voters()))),
+        4 => new LeaveRecord(HistoryId(), Voters()),
+        _ => new CheckpointRecord(Id(), Acceptor(), Ballot(), Ballot(), Maybe(Value), Maybe(Value), Ballot(), Maybe(() => new LeaveRecord(HistoryId(), Voters()))),
     };
 
     public Proposal Proposal() => new(Change(), Time(), Flag(), Position(), Id(), Flag() ? Number() : null);
@@ -54,13 +54,13 @@ internal sealed class RandomValues(ulong seed)
 
     public TurnMessage Turn() => new((TurnStep)(1 + Random.Next(3)), new Turn(Instance(), Bits()));
 
-    public RegisterOrigin Origin() => new(Lineage(), Voters());
+    public RegisterOrigin Origin() => new(HistoryId(), Voters());
 
-    public StoreIdentity Identity() => new(1 + Small(), Id(), Node(), (long)Bits(), Flag(), Id(), Maybe(() => new StoreLabel(Text(), Text(), Text())));
+    public ReplicaIdentity Identity() => new(1 + Small(), Id(), Node(), (long)Bits(), Flag(), Id(), Maybe(() => new ReplicaLabel(Text(), Text(), Text())));
 
     public AgreementNotice Notice() => new()
     {
-        Store = Random.NextGuid(),
+        ReplicaId = Random.NextGuid(),
         IsDurable = Flag(),
         OffersVote = Flag(),
         HasFailed = Flag(),
@@ -71,17 +71,17 @@ internal sealed class RandomValues(ulong seed)
         BootstrapIndex = Small() - 1,
         Expect = Small(),
         ExpectOf = Small(),
-        Lineage = Flag() ? Lineage() : default,
+        HistoryId = Flag() ? HistoryId() : default,
         Configuration = Maybe(Voters),
-        LostStoreEpoch = Number(),
+        LostStorageEpoch = Number(),
         OpenCount = Number(),
         Generation = Bits(),
-        StoreObservations = Some(() => new StoreObservation(Id(), Number(), Bits(), Flag())),
+        ReplicaObservations = Some(() => new ReplicaObservation(Id(), Number(), Bits(), Flag())),
     };
 
     public Batch Batch() => new()
     {
-        NewLineage = Flag() ? Lineage() : default,
+        NewHistoryId = Flag() ? HistoryId() : default,
         Inherited = Maybe(SomeSessions),
         Maintenance = Bytes(),
         Changes = Some(Change),
@@ -92,7 +92,7 @@ internal sealed class RandomValues(ulong seed)
 
     public RegisterValue Value() => new()
     {
-        Lineage = Flag() ? Lineage() : default,
+        HistoryId = Flag() ? HistoryId() : default,
         Configuration = Voters(),
         NextConfiguration = Maybe(Voters),
         Position = Position(),
@@ -185,7 +185,7 @@ internal sealed class RandomValues(ulong seed)
 
     private Configuration Voters() => Configuration.Of(Number(), Some(Acceptor, atLeast: 1));
 
-    private Lineage Lineage() => new(Random.NextGuid(), Id(), Small());
+    private HistoryId HistoryId() => new(Random.NextGuid(), Id(), Small());
 
     private RegisterId Register() => new(Id(), Number());
 

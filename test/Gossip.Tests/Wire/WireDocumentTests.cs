@@ -30,7 +30,7 @@ public class WireDocumentTests
     {
         var (store, token) = (Guid.Parse("a0a1a2a3a4a5a6a7a8a9aaabacadaeaf"), Guid.Parse("b0b1b2b3b4b5b6b7b8b9babbbcbdbebf"));
         var node = NodeId.Read(Convert.FromHexString("000102030405060708090a0b0c0d0e0f"));
-        var identity = new StoreIdentity(StoreIdentity.SmallVersion, store, node, OpenCount: 2, IsOutdated: false, token, new("orders", "eu", "web-1"));
+        var identity = new ReplicaIdentity(ReplicaIdentity.SmallVersion, store, node, OpenCount: 2, IsOutdated: false, token, new("orders", "eu", "web-1"));
 
         Assert.Equal(Convert.ToHexStringLower(LogFrame.Encode(0, identity.Encode())), Convert.ToHexStringLower(WireDocument.Dump("Identity")));
     }
@@ -75,10 +75,10 @@ public class WireDocumentTests
         return
         [
             .. from format in DeclaredFormat.All from _ in Enumerable.Range(0, 200) select (format.Key, format.Value.Encode(random)),
-            ("LogRecords", DirectoryStore.Encode([random.Record()])),
+            ("LogRecords", DiskStorage.Encode([random.Record()])),
             ("AgreementNotice", (random.Notice() with { IsDamaged = true, IsStopping = true, Loopback = Guid.AllBitsSet, GoneEarlier = [new(node, Guid.AllBitsSet)] }).Encode()),
             ("RegisterCopy", AgreementFormat.Encode(new RegisterCopy(default, default, Position.None, 0, default, null, null) { Consent = Guid.AllBitsSet, Remoteness = 1, IsLeaving = true })),
-            ("StoreIdentity", (random.Identity() with { ReplacesDamaged = true }).Encode()),
+            ("ReplicaIdentity", (random.Identity() with { ReplacesDamaged = true }).Encode()),
             (Root, Convert.FromHexString(TableCallsTests.GoldenBody)),
             ("TableRivalry", new TableRivalry(TableCallsTests.Side, TableCallsTests.Side).Encode()),
             ("CoordinationChange", OperationFormat.Encode(new RaiseVersion(1) { Floor = 2 })),

@@ -97,14 +97,14 @@ internal static class Copies
         var old = cluster.MoveDirectory(moved);
         await cluster.StartAsync(moved);
         await DemandVoteAsync(cluster, moved);
-        var openings = StoreDirectory.PeekIdentity(old.Disk!.Folder)!.OpenCount;
+        var openings = StorageDirectory.PeekIdentity(old.Disk!.Folder)!.OpenCount;
         var cut = cluster.Faults.CutAsync([old.Machine], [moved.Machine], 90);
 
         var process = cluster.StartTwin(old);
         await cut;
 
         await DemandRefusedAsync(cluster, process, old.Disk.Folder);
-        Demand(StoreDirectory.PeekIdentity(old.Disk.Folder)!.OpenCount == openings, "the refused start counts as an opening");
+        Demand(StorageDirectory.PeekIdentity(old.Disk.Folder)!.OpenCount == openings, "the refused start counts as an opening");
     }
 
     /// <summary>A platform starts the new process of a node before it stops the old one.</summary>

@@ -84,7 +84,7 @@ internal static class MovedDirectories
         await cluster.StartAsync(instance);
         await cluster.World.PassAsync(cluster.World.Between(0.001, 1));
         var newer = instance.Process;
-        if (IsAlone() && old.Disk!.Identity?.Store == instance.Disk!.Identity?.Store)
+        if (IsAlone() && old.Disk!.Identity?.ReplicaId == instance.Disk!.Identity?.ReplicaId)
         {
             cluster.FurtherSeeds.Add(newer.Machine);
             var older = cluster.StartTwin(old);

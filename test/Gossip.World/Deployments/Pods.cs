@@ -28,14 +28,14 @@ internal static class Pods
         var survivor = voters[1].Node.CoordinationOrNull!.Host!.Agreement.Engine;
         cluster.World.Happened += () =>
         {
-            if (!isLost && survivor is { Lineage.Ordinal: 1, Acceptor.Staged: null, Acceptor.Value: null })
+            if (!isLost && survivor is { HistoryId.Ordinal: 1, Acceptor.Staged: null, Acceptor.Value: null })
             {
                 isLost = true;
                 cluster.World.Watch(cluster.CrashAndStartAsync([voters[0]], isReplaced: true));
             }
         };
         await cluster.CrashAndStartAsync(voters[2..], isReplaced: true);
-        Demand(await cluster.World.UntilAsync(120, () => survivor.Lineage.Ordinal == 2), "the first successor was not lost");
+        Demand(await cluster.World.UntilAsync(120, () => survivor.HistoryId.Ordinal == 2), "the first successor was not lost");
         await DemandKeptAsync(cluster);
     }
 
@@ -248,7 +248,7 @@ internal static class Pods
     /// <summary>Counts the tables of which a majority of the voters runs and would vote, whatever the nodes know of each other.</summary>
     private static int CountTables(Deployment cluster) => cluster.World.Processes.Where(process => process.IsRunning && !cluster.Stranded.Contains(process))
         .Select(static process => process.Node.TableOrNull!.Agreement.Engine).Where(static engine => engine is { IsVoter: true, Notice.HasFailed: false })
-        .GroupBy(static engine => engine.Lineage.Incarnation).Count(static voters => voters.Any(voter => voters.Count() >= voter.Configuration!.Majority));
+        .GroupBy(static engine => engine.HistoryId.Incarnation).Count(static voters => voters.Any(voter => voters.Count() >= voter.Configuration!.Majority));
 
     private static async Task HealsWithinAsync(Deployment cluster, double seconds)
     {

@@ -24,7 +24,7 @@ internal sealed class SimulatedDisk(SeededRandom random)
     public bool IsWriting => _writing.Count > 0;
 
     /// <summary>The identity file of the table's store, or null.</summary>
-    public StoreIdentity? Identity => StoreDirectory.PeekIdentity(Folder);
+    public ReplicaIdentity? Identity => StorageDirectory.PeekIdentity(Folder);
 
     public async Task WaitAsync(string store, bool isOpening, TimeProvider time, CancellationToken crashed)
     {
@@ -50,7 +50,7 @@ internal sealed class SimulatedDisk(SeededRandom random)
                 (end, next) = (end + LogFrame.HeaderSize + payload.Length, sequence + 1);
             }
 
-            var frame = LogFrame.Encode(next, DirectoryStore.Encode([new PromiseRecord(default)]));
+            var frame = LogFrame.Encode(next, DiskStorage.Encode([new PromiseRecord(default)]));
             File.WriteAllBytes(log, [.. bytes[..end], .. frame[..random.Next(frame.Length)]]);
         }
 

@@ -28,7 +28,7 @@ public sealed class CoordinationRowTests
         Assert.True(SiloLastSeen.GetIfDead(row) > DateTimeOffset.UtcNow.AddYears(1000));
 
         var read = CoordinationRow.Read(row.Value.Span)!;
-        Assert.Equal((origin.Lineage, origin.Configuration), (read.Lineage, read.Configuration));
+        Assert.Equal((origin.HistoryId, origin.Configuration), (read.HistoryId, read.Configuration));
 
         entry.SiloName = "silo";
         Assert.Null(CoordinationRow.Read(SiloRow.Write(entry)));

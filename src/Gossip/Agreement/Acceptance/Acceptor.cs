@@ -51,7 +51,7 @@ internal sealed class Acceptor(AcceptorId self)
     public RegisterId Register => Value?.GetRegisterId(_bootstrapList) ?? default;
 
     /// <summary>Whether the store names a register that exists or has existed.</summary>
-    public bool KnowsRegister => !CreateCheckpoint().Lineage.IsNone;
+    public bool KnowsRegister => !CreateCheckpoint().HistoryId.IsNone;
 
     /// <summary>
     /// The identity of the acceptor in its epoch. During the bootstrap, the acceptor is identified by its slot in the list of bootstrap nodes, not by its
@@ -97,11 +97,12 @@ internal sealed class Acceptor(AcceptorId self)
     /// <param name="value">The empty register of that list.</param>
     /// <param name="lost">The register that this node considers lost. None for a first register.</param>
     /// <returns>The record to make durable. Null if the store is committed to another register or list, or already has a slot in this list.</returns>
-    public AcceptorRecord? Bind(Guid bootstrapList, AcceptorId voter, RegisterValue value, Lineage lost = default)
+    public AcceptorRecord? Bind(Guid bootstrapList, AcceptorId voter, RegisterValue value, HistoryId lost = default)
     {
         var mayLeave = Value is not null && _bootstrapList != bootstrapList
             && ((Value.Configuration.Epoch == 0 && PromisedBallot == Ballot.None)
-                || (!lost.IsNone && (Value.Configuration.Epoch == 0 || Value.Lineage.Incarnation == lost.Incarnation || Value.Lineage.Ordinal < lost.Ordinal)));
+                || (!lost.IsNone
+                    && (Value.Configuration.Epoch == 0 || Value.HistoryId.Incarnation == lost.Incarnation || Value.HistoryId.Ordinal < lost.Ordinal)));
         return Value is null || mayLeave ? Record(new BindRecord(bootstrapList, voter, value)) : null;
     }
 
@@ -110,10 +111,10 @@ internal sealed class Acceptor(AcceptorId self)
     /// restart, because that register lacks the successor's decisions.
     /// </summary>
     /// <returns>The record to make durable, or null when there is no register to leave.</returns>
-    public AcceptorRecord? Leave(Lineage lineage, Configuration configuration)
+    public AcceptorRecord? Leave(HistoryId historyId, Configuration configuration)
     {
-        var isSameRegister = Value?.Lineage.Incarnation == lineage.Incarnation || FollowedRegister?.Lineage.Incarnation == lineage.Incarnation;
-        return isSameRegister || (Value is null && FollowedRegister is null) ? null : Record(new LeaveRecord(lineage, configuration));
+        var isSameRegister = Value?.HistoryId.Incarnation == historyId.Incarnation || FollowedRegister?.HistoryId.Incarnation == historyId.Incarnation;
+        return isSameRegister || (Value is null && FollowedRegister is null) ? null : Record(new LeaveRecord(historyId, configuration));
     }
 
     /// <summary>
@@ -121,11 +122,11 @@ internal sealed class Acceptor(AcceptorId self)
     /// from creating another register.
     /// </summary>
     /// <returns>The record to make durable, or null when nothing changed.</returns>
-    public AcceptorRecord? Join(Lineage lineage, Configuration configuration)
+    public AcceptorRecord? Join(HistoryId historyId, Configuration configuration)
     {
         var hasValue = Value is { Configuration.Epoch: > 0 } || PreviousValue is not null;
-        var isRecorded = FollowedRegister?.Lineage.Incarnation == lineage.Incarnation && FollowedRegister.Configuration.Epoch >= configuration.Epoch;
-        return hasValue || isRecorded ? null : Record(new LeaveRecord(lineage, configuration));
+        var isRecorded = FollowedRegister?.HistoryId.Incarnation == historyId.Incarnation && FollowedRegister.Configuration.Epoch >= configuration.Epoch;
+        return hasValue || isRecorded ? null : Record(new LeaveRecord(historyId, configuration));
     }
 
     /// <summary>Stores a voter's value of an epoch in which this acceptor does not vote. See <see cref="Standby"/>.</summary>
@@ -212,7 +213,7 @@ internal sealed class Acceptor(AcceptorId self)
         {
             case Install install when install.To == Self:
                 return OnInstall(install, out reply);
-            case Stage stage when stage.To == Self && (stage.Value.Lineage.IsNone || IsSameOrLater(stage.Value)):
+            case Stage stage when stage.To == Self && (stage.Value.HistoryId.IsNone || IsSameOrLater(stage.Value)):
                 (Staged, StagedBallot) = (stage.Value, stage.Chosen);
                 reply = new Staged(stage.Value.Position);
                 return null;
@@ -282,7 +283,7 @@ internal sealed class Acceptor(AcceptorId self)
     private InstallRecord? OnInstall(Install install, out AcceptorReply reply)
     {
         var target = install.Value.Configuration;
-        if (target.Epoch == 0 || install.Value.Lineage.IsNone || install.Register != install.Value.GetRegisterId(default) || !IsSameOrLater(install.Value))
+        if (target.Epoch == 0 || install.Value.HistoryId.IsNone || install.Register != install.Value.GetRegisterId(default) || !IsSameOrLater(install.Value))
         {
             reply = CreateMovedOrAbsent(install);
             return null;
@@ -301,13 +302,14 @@ internal sealed class Acceptor(AcceptorId self)
         {
             // A bootstrap node abandons its own attempt if other nodes have created the register without it. An acceptor never returns to a register that it
             // has left, because it has forgotten the promises that it made there.
-            return value.Lineage.Incarnation != PreviousValue?.Lineage.Incarnation
-                && (FollowedRegister is not { Lineage: var followed } || value.Lineage.Incarnation == followed.Incarnation || value.Lineage.Succeeds(followed));
+            return value.HistoryId.Incarnation != PreviousValue?.HistoryId.Incarnation
+                && (FollowedRegister is not { HistoryId: var followed }
+                    || value.HistoryId.Incarnation == followed.Incarnation || value.HistoryId.Succeeds(followed));
         }
 
-        return value.Lineage.Incarnation == Value.Lineage.Incarnation
+        return value.HistoryId.Incarnation == Value.HistoryId.Incarnation
             ? value.Configuration.Epoch >= Value.Configuration.Epoch
-            : value.Lineage.Succeeds(Value.Lineage);
+            : value.HistoryId.Succeeds(Value.HistoryId);
     }
 
     private AcceptorReply CreateMovedOrAbsent(AcceptorRequest request)

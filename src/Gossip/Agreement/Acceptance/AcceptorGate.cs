@@ -8,17 +8,17 @@ internal sealed class AcceptorGate(AgreementContext context, EpochFollower follo
     /// <summary>Passes a request to the acceptor. Returns false if the request was dropped.</summary>
     public bool TryHandle(long now, NodeInstance from, AcceptorRequest request)
     {
-        if (context.HasStoreFailed || context.IsBarred)
+        if (context.HasStorageFailed || context.IsBarred)
         {
             return false; // the acceptor cannot record a vote, or the other nodes may have given it up
         }
 
-        if (!context.Lineage.IsNone && request switch
+        if (!context.HistoryId.IsNone && request switch
         {
             Install install => !follower.MayInstall(install.Value, from.Id),
 
             // Otherwise this node would be named a voter of an epoch that it never enters.
-            Stage { Value.Lineage: { IsNone: false } lineage } => !follower.MayStage(lineage),
+            Stage { Value.HistoryId: { IsNone: false } historyId } => !follower.MayStage(historyId),
             _ => false,
         })
         {
@@ -32,7 +32,7 @@ internal sealed class AcceptorGate(AgreementContext context, EpochFollower follo
 
         var questions = context.Setup.Answerer is null ? null : (request as Query)?.Questions;
         var record = handle(questions is null ? request : (Query)request with { WantsDelta = false }, out var reply);
-        if (questions is not null && reply is Report bare && context.Acceptor.Value is { Lineage.IsNone: false } held)
+        if (questions is not null && reply is Report bare && context.Acceptor.Value is { HistoryId.IsNone: false } held)
         {
             reply = bare with { Findings = questions.Answer(now, context.Setup.Answerer!, held) };
         }

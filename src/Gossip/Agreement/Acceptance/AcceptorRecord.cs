@@ -34,7 +34,7 @@ internal sealed record BindRecord([Field(6)] Guid BootstrapList, [Field(7)] Acce
 /// last value only to report it to other nodes.
 /// </summary>
 [WireKind(6)]
-internal sealed record LeaveRecord([Field(10)] Lineage Lineage, [Field(11)] Configuration Configuration) : AcceptorRecord;
+internal sealed record LeaveRecord([Field(10)] HistoryId HistoryId, [Field(11)] Configuration Configuration) : AcceptorRecord;
 
 /// <summary>
 /// The complete durable state of the acceptor, which supersedes all earlier records. See <see cref="Acceptor"/> for the meaning of the fields.
@@ -57,5 +57,5 @@ internal sealed record CheckpointRecord(
     public RegisterValue? Copy => Value is { Configuration.Epoch: > 0 } ? Value : PreviousValue;
 
     /// <summary>The latest register that the store knows, or none.</summary>
-    public Lineage Lineage => FollowedRegister?.Lineage ?? Copy?.Lineage ?? default;
+    public HistoryId HistoryId => FollowedRegister?.HistoryId ?? Copy?.HistoryId ?? default;
 }

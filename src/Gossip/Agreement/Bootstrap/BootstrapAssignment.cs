@@ -63,7 +63,7 @@ internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList li
             SurplusNode = (isSuccession ? [.. peers.Where(CountsForSuccessor)] : bootstrapNodes) is var all && all.Count >= list.Entries.Length
                 ? all[^1]
                 : null;
-            var present = bootstrapNodes.ConvertAll(peer => new AcceptorId(peer.Id, peer.Notice!.Store));
+            var present = bootstrapNodes.ConvertAll(peer => new AcceptorId(peer.Id, peer.Notice!.ReplicaId));
             if (!isProposing)
             {
                 ResolveConflicts(present);
@@ -74,7 +74,7 @@ internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList li
 
         foreach (var peer in bootstrapNodes)
         {
-            var acceptor = new AcceptorId(peer.Id, peer.Notice!.Store);
+            var acceptor = new AcceptorId(peer.Id, peer.Notice!.ReplicaId);
             if (_isByNumber && _slots.TryGetValue(acceptor, out var slot))
             {
                 _present.TryAdd(slot, acceptor); // if two present stores share a slot, the second one waits

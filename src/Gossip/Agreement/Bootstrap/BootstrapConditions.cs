@@ -8,7 +8,7 @@ internal static class BootstrapConditions
     {
         { Witness.Notice.IsObserver: false } => BootstrapReason.OtherRegister,
         { Witness: not null } when facts.OnlyObserversFor < facts.Timing.ObserverDelay => BootstrapReason.ObserverRemembers,
-        { Parent.IsNone: true, Setup.ReplacesDamagedStore: true } => BootstrapReason.OwnCopyDamaged,
+        { Parent.IsNone: true, Setup.ReplacesDamagedStorage: true } => BootstrapReason.OwnCopyDamaged,
         { Caller: not null } => BootstrapReason.Called,
         { Parent.IsNone: true, Setup.BootstrapObstacle: not null } => BootstrapReason.Obstacle,
         { Unannounced: not null } => BootstrapReason.MemberUnannounced,

@@ -7,7 +7,7 @@ namespace Gossip.Agreement;
 /// <param name="Parent">The register to replace. None for a first register.</param>
 /// <param name="Peers">The other members.</param>
 /// <param name="Slots">The vote in which this node has a slot, or null.</param>
-internal sealed record BootstrapFacts(AgreementSetup Setup, Lineage Parent, IReadOnlyCollection<AgreementPeer> Peers, SlotFacts? Slots)
+internal sealed record BootstrapFacts(AgreementSetup Setup, HistoryId Parent, IReadOnlyCollection<AgreementPeer> Peers, SlotFacts? Slots)
 {
     public BootstrapPlan Plan => Setup.Bootstrap;
 
@@ -116,13 +116,13 @@ internal sealed record BootstrapFacts(AgreementSetup Setup, Lineage Parent, IRea
 
         // A successor's list has a new identity. A node that still reports the first one has the same list, and does not know of the loss yet.
         var hasSameList = notice.BootstrapList == Slots!.List.Id || notice.BootstrapList == Slots.FirstListId;
-        var mayHaveSameParent = Parent.IsNone || notice.Lineage.IsNone || notice.Lineage.Incarnation == Parent.Incarnation;
+        var mayHaveSameParent = Parent.IsNone || notice.HistoryId.IsNone || notice.HistoryId.Incarnation == Parent.Incarnation;
         return !hasSameList && mayHaveSameParent;
     }
 
     private bool ReportsOtherRegister(AgreementPeer peer)
     {
-        if (peer is not { IsPresent: true, Notice.Lineage: { IsNone: false } reported })
+        if (peer is not { IsPresent: true, Notice.HistoryId: { IsNone: false } reported })
         {
             return false;
         }

@@ -70,9 +70,9 @@ internal sealed class BootstrapList
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"gossip-founding-seat\0{Id:N}\0{index}")), hash);
-        Span<byte> store = stackalloc byte[WireEncoding.GuidSize];
-        store.Clear();
-        BinaryPrimitives.WriteInt32BigEndian(store[^sizeof(int)..], index + 1);
-        return new AcceptorId(NodeId.Read(hash), new Guid(store, bigEndian: true));
+        Span<byte> replicaId = stackalloc byte[WireEncoding.GuidSize];
+        replicaId.Clear();
+        BinaryPrimitives.WriteInt32BigEndian(replicaId[^sizeof(int)..], index + 1);
+        return new AcceptorId(NodeId.Read(hash), new Guid(replicaId, bigEndian: true));
     }
 }

@@ -26,7 +26,7 @@ internal static class BootstrapText
             DescribeProof(reason, facts.Loss, facts.Setup.Name),
         BootstrapReason.NoSlot => DescribeBootstrapNodes(facts),
         BootstrapReason.OtherRegister =>
-            $"{facts.Witness} knows an existing table ({facts.Witness!.Notice!.Lineage}), so no new one is created; this node must reach that table's voters",
+            $"{facts.Witness} knows an existing table ({facts.Witness!.Notice!.HistoryId}), so no new one is created; this node must reach that table's voters",
         BootstrapReason.ObserverRemembers => $"the observer {facts.Witness} remembers a table; this node waits a little longer in case that table still exists",
         BootstrapReason.OwnCopyDamaged =>
             $"this node's copy was damaged (see its log), so no new {facts.Setup.Name} is created: start a node that has the data, "

@@ -7,7 +7,7 @@ namespace Gossip.Agreement;
 internal sealed class BootstrapVote
 {
     private readonly AgreementSetup _setup;
-    private readonly Lineage _parent;
+    private readonly HistoryId _parent;
     private readonly BootstrapAssignment? _assignment;
     private readonly Guid _firstListId;
     private readonly HeldSince _begun = new(), _enough = new(), _ready = new(), _onlyObservers = new();
@@ -17,7 +17,7 @@ internal sealed class BootstrapVote
 
     /// <param name="setup">The setup of the node.</param>
     /// <param name="parent">The lost register to create a successor for. None for a first register.</param>
-    public BootstrapVote(AgreementSetup setup, Lineage parent = default)
+    public BootstrapVote(AgreementSetup setup, HistoryId parent = default)
     {
         (_setup, _parent, List) = (setup, parent, ListOf(setup, parent.Incarnation));
         _firstListId = ListOf(setup, Guid.Empty)?.Id ?? Guid.Empty;

@@ -4,7 +4,7 @@ namespace Gossip.Agreement;
 /// <remarks>The node pursues one vote at a time. An operator's order comes first, then a recovery that has begun, then the node's own way.</remarks>
 internal sealed class Bootstrapper(AgreementContext context, EpochFollower follower, LocalCopy localCopy)
 {
-    private readonly HashSet<Lineage> _emptySuccessors = [];
+    private readonly HashSet<HistoryId> _emptySuccessors = [];
     private (BootstrapVote Vote, long Ticket)? _order;
     private (BootstrapVote Vote, Successor Successor)? _recovery;
     private BootstrapVote? _succession;
@@ -25,7 +25,7 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
     public bool NeedsChecks => IsCreating || IsManual || WatchesForLoss;
 
     /// <summary>Whether this node has created its register as a successor, without any copy of the lost one.</summary>
-    public bool HasBegunEmpty => _emptySuccessors.Contains(context.Lineage);
+    public bool HasBegunEmpty => _emptySuccessors.Contains(context.HistoryId);
 
     /// <summary>The search for the copy that the successor starts from, while one is running.</summary>
     public RegisterCopySearch? Search => (_order?.Vote ?? _succession)?.Search;
@@ -62,7 +62,7 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
     private bool HasNoPromiseToList => context.Acceptor.Value is null || context.Acceptor.Register.Epoch > 0 || context.Acceptor.PromisedBallot == Ballot.None;
 
     private bool IsOnFinishedList => context.Acceptor.Register.Id == context.FirstVote.List?.Id
-        || (context.Lineage.Parent != Guid.Empty && context.Acceptor.Register.Id == context.SuccessorListId(context.Lineage.Parent));
+        || (context.HistoryId.Parent != Guid.Empty && context.Acceptor.Register.Id == context.SuccessorListId(context.HistoryId.Parent));
 
     /// <summary>Gets the node that has a slot in a running vote.</summary>
     public NodeId NodeOf(AcceptorId slot) => _recovery?.Vote.NodeOf(slot) is { IsNone: false } self ? self : ActiveVote.NodeOf(slot);
@@ -81,7 +81,7 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
     /// </summary>
     public void CheckForLoss(long now)
     {
-        if (context.Configuration is not { } voters || context.Lineage.IsNone)
+        if (context.Configuration is not { } voters || context.HistoryId.IsNone)
         {
             return;
         }
@@ -93,8 +93,8 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
         }
         else if (_succession is null)
         {
-            context.Report(AgreementEventKind.Lost, $"{context.Lineage}, {voters}, lost stores {string.Join(", ", Loss.Lost)}");
-            _succession = new BootstrapVote(context.Setup, context.Lineage);
+            context.Report(AgreementEventKind.Lost, $"{context.HistoryId}, {voters}, lost stores {string.Join(", ", Loss.Lost)}");
+            _succession = new BootstrapVote(context.Setup, context.HistoryId);
         }
     }
 
@@ -103,12 +103,12 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
     {
         if (_order is not null)
         {
-            context.Outbox.Surveys.Add(new RegisterSurvey(ticket, context.Lineage, [], CopySurvey.Busy));
+            context.Outbox.Surveys.Add(new RegisterSurvey(ticket, context.HistoryId, [], CopySurvey.Busy));
             return;
         }
 
         var plan = new BootstrapPlan(BootstrapMode.Manual, []) { SlotName = $"recovered by {context.Setup.Acceptor}, {context.Random.NextGuid():N}" };
-        _order = (new BootstrapVote(context.Setup with { Bootstrap = plan }, context.Lineage), ticket);
+        _order = (new BootstrapVote(context.Setup with { Bootstrap = plan }, context.HistoryId), ticket);
         Pursue(now, _order.Value.Vote);
     }
 
@@ -196,7 +196,7 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
         {
             // On a slow disk, a proposal may time out before the store has answered. The next one has the same successor, so either may succeed.
             _recovery = (vote, PlanSuccessor(facts.Copy!));
-            context.Report(AgreementEventKind.Recovering, $"{context.Lineage}, starting from {_recovery.Value.Successor.Content.Source}");
+            context.Report(AgreementEventKind.Recovering, $"{context.HistoryId}, starting from {_recovery.Value.Successor.Content.Source}");
             AnswerOrder(refusal: null);
         }
     }
@@ -214,7 +214,7 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
 
         if (successor is { Source.Value: null })
         {
-            _emptySuccessors.Add(successor.Lineage);
+            _emptySuccessors.Add(successor.HistoryId);
             context.Report(AgreementEventKind.BeginningEmpty, successor.Content.Source);
         }
         else if (successor is not null && !IsRecovering)
@@ -222,12 +222,12 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
             context.Report(AgreementEventKind.Succeeding, successor.Content.Source);
         }
 
-        var lineage = successor?.Lineage ?? new Lineage(context.Random.NextGuid(), Guid.Empty, 0);
-        context.Proposer.CreateRegister(now, lineage, vote.ChooseVoters(context.Peers.Values), successor?.Content, vote.RequiredCount);
+        var historyId = successor?.HistoryId ?? new HistoryId(context.Random.NextGuid(), Guid.Empty, 0);
+        context.Proposer.CreateRegister(now, historyId, vote.ChooseVoters(context.Peers.Values), successor?.Content, vote.RequiredCount);
     }
 
     private Successor PlanSuccessor(RegisterCopy source) => new(
-        new Lineage(context.Random.NextGuid(), context.Lineage.Incarnation, context.Lineage.Ordinal + 1),
+        new HistoryId(context.Random.NextGuid(), context.HistoryId.Incarnation, context.HistoryId.Ordinal + 1),
         source,
         SuccessorContent.From(source, Search!.Height, context.Setup));
 
@@ -235,10 +235,10 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
     {
         if (_order is { } order)
         {
-            context.Outbox.Surveys.Add(new RegisterSurvey(order.Ticket, context.Lineage, refusal is null ? Search!.Copies : [], refusal));
+            context.Outbox.Surveys.Add(new RegisterSurvey(order.Ticket, context.HistoryId, refusal is null ? Search!.Copies : [], refusal));
             _order = null;
         }
     }
 
-    private sealed record Successor(Lineage Lineage, RegisterCopy Source, SuccessorContent Content);
+    private sealed record Successor(HistoryId HistoryId, RegisterCopy Source, SuccessorContent Content);
 }

@@ -119,7 +119,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
                 Serial.Set(_queriedAt, _query.Findings!.Serial);
                 CompleteReads(_query.Findings, _query.DataSource.Node);
                 return false;
-            case ReadStatus.Current when !value.Lineage.IsNone: // a register that does not exist yet cannot be read
+            case ReadStatus.Current when !value.HistoryId.IsNone: // a register that does not exist yet cannot be read
                 Serial.Set(_queriedAt, value.Serial);
                 Known.Set(now, value, ((Report)reply).Accepted, wasSent: _query.DataSource != own?.Self && _query.HasDelta);
                 CompleteReads(value);
@@ -171,7 +171,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
             CompleteReads(findings, from);
         }
 
-        if (answer.Delta?.ApplyTo(Known.Value) is not { } value || (register.Epoch > 0 && value.Lineage.Incarnation != register.Id))
+        if (answer.Delta?.ApplyTo(Known.Value) is not { } value || (register.Epoch > 0 && value.HistoryId.Incarnation != register.Id))
         {
             return null;
         }
@@ -188,7 +188,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     public void Learn(long now, ProposalAnswer answer, RegisterId register)
     {
         Known.OnHeight(answer.Height);
-        if (answer.Delta?.ApplyTo(Known.Value) is { } value && value.Lineage.Incarnation == register.Id)
+        if (answer.Delta?.ApplyTo(Known.Value) is { } value && value.HistoryId.Incarnation == register.Id)
         {
             Known.Set(now, value, answer.Ballot, wasSent: answer.Delta.Full is not null);
         }

@@ -46,7 +46,8 @@ internal sealed class KnownValue(Acceptor? own)
         {
             Value = held;
         }
-        else if (isStandby && own.Register == register && (Value?.Lineage.Incarnation != register.Id || Value.Position.Revision < own.Value!.Position.Revision))
+        else if (isStandby && own.Register == register
+            && (Value?.HistoryId.Incarnation != register.Id || Value.Position.Revision < own.Value!.Position.Revision))
         {
             (Value, Ballot) = (own.Value, own.AcceptedBallot); // a standby copies only chosen values
         }

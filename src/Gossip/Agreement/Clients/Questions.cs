@@ -44,7 +44,7 @@ internal sealed partial record Questions([Field(1, MaxCount = Questions.MaxCount
             answers.Add(new EncodedItem(answerer.Answer(now, value, Items[answers.Count].Body.Span)));
         }
 
-        return new Findings(answers.DrainToImmutable(), value.Lineage.Incarnation, value.Serial, value.State.Height, value.NextConfiguration is not null);
+        return new Findings(answers.DrainToImmutable(), value.HistoryId.Incarnation, value.Serial, value.State.Height, value.NextConfiguration is not null);
     }
 
     private bool IsWellFormed() => Items.All(static item => item.Body.Length <= MaxQuestionBytes);

@@ -73,7 +73,7 @@ internal sealed class ListConsent(AgreementContext context)
             var request = new RegisterCopyRequest(WantsValue: false) { Register = new RegisterId(facts.Plan, 0), Tag = _poll.Tag };
             foreach (var peer in facts.Unconsenting.Where(static peer => peer.Notice is not null))
             {
-                context.Outbox.Requests.Add((peer.Id, request with { To = new AcceptorId(peer.Id, peer.Notice!.Store) }));
+                context.Outbox.Requests.Add((peer.Id, request with { To = new AcceptorId(peer.Id, peer.Notice!.ReplicaId) }));
             }
         }
     }

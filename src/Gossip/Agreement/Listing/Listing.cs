@@ -31,7 +31,7 @@ internal sealed class Listing(AgreementContext context)
         var creator = (context.Selection.OffersVote ? candidates.Append((self.Generation, self.Id)) : candidates).DefaultIfEmpty().Min();
         var trouble = DescribeTrouble(list);
         var name = string.Create(CultureInfo.InvariantCulture, $"{creator.Id}\0{creator.Generation}\0{context.Client.Register.Epoch}");
-        var plan = BootstrapList.IdOf(name, list.Nodes.Select(static node => $"{node}"), context.Lineage.Incarnation);
+        var plan = BootstrapList.IdOf(name, list.Nodes.Select(static node => $"{node}"), context.HistoryId.Incarnation);
         return new ListFacts(plan, trouble, others.Find(peer => peer.Id == creator.Id), others.FindAll(peer => !Consent.HasConsented(now, peer.Id, plan)))
         {
             MayConsent = Consent.MayGive(now, plan),
@@ -50,7 +50,7 @@ internal sealed class Listing(AgreementContext context)
                 + "(`kubectl delete pod --force` if their machine is lost, `kubectl delete replicaset` after undoing a stuck rollout), or list only members"
         : context.Peers.Values.FirstOrDefault(peer => peer is { IsPresent: true, Notice.OffersVote: true } && !UnlistedVoters.IsListed(peer, list)) is { } extra
             ? $"the seeds do not list the member {extra} yet"
-        : context.Lineage.IsNone && list.Nodes.Count < context.Setup.Bootstrap.MaxNodes
+        : context.HistoryId.IsNone && list.Nodes.Count < context.Setup.Bootstrap.MaxNodes
             ? $"the seeds list fewer nodes than {nameof(TableOptions.InitialNodes)}; start the missing nodes"
         : list.StableFor < NodeList.StableTime ? "the list of all nodes must stay the same for some seconds"
         : null;

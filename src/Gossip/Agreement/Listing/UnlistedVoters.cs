@@ -14,21 +14,21 @@ internal static class UnlistedVoters
     private const ulong Prefix = 0x6C69_7374_6564_0000;
     private const ulong RandomBits = 0xFFFF;
 
-    public static Guid Mark(Guid store)
+    public static Guid Mark(Guid replicaId)
     {
-        var bytes = store.ToByteArray(bigEndian: true);
+        var bytes = replicaId.ToByteArray(bigEndian: true);
         BinaryPrimitives.WriteUInt64BigEndian(bytes, Prefix | (BinaryPrimitives.ReadUInt64BigEndian(bytes) & RandomBits));
         return new Guid(bytes, bigEndian: true);
     }
 
-    public static bool MayBeGivenUp(AcceptorId voter) => Mark(voter.Store) == voter.Store;
+    public static bool MayBeGivenUp(AcceptorId voter) => Mark(voter.ReplicaId) == voter.ReplicaId;
 
     /// <summary>Whether a voter is lost: it is silent or barred, and no address of a list that has stayed the same can be its own.</summary>
     public static bool IsLost(AcceptorId voter, NodeList list, AgreementContext context) =>
         list.StableFor >= NodeList.LossTime && voter != context.Setup.Acceptor
         && context.Peers.GetValueOrDefault(voter.Node) switch
         {
-            { IsPresent: true, Notice: { } notice } peer => notice.Store != voter.Store || (notice.HasFailed && !IsListed(peer, list)),
+            { IsPresent: true, Notice: { } notice } peer => notice.ReplicaId != voter.ReplicaId || (notice.HasFailed && !IsListed(peer, list)),
             var peer => peer?.IsPresent != true,
         }
         && MayBeGivenUp(voter) && FindSilent(list, context) is null;

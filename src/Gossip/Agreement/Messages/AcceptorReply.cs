@@ -81,7 +81,7 @@ internal sealed record Moved([Inline] RegisterId Register, [Field(12)] Configura
 internal sealed record Absent([Field(13)] AcceptorId To, [Inline] RegisterId Register, [Field(12)] Configuration? Configuration) : AcceptorReply
 {
     /// <summary>Whether the node has a different store, so that the requested one counts as lost.</summary>
-    public bool IsOtherStore => From.Node == To.Node && From.Store != To.Store;
+    public bool IsOtherReplica => From.Node == To.Node && From.ReplicaId != To.ReplicaId;
 }
 
 /// <summary>The reply to a <see cref="Stage"/> request: the acceptor has received the value, and is ready to become a voter.</summary>

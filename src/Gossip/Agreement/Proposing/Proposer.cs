@@ -167,14 +167,14 @@ internal sealed class Proposer
 
     /// <summary>Creates the register once a majority of the bootstrap nodes answers. From then on, the given voters decide on its value.</summary>
     /// <param name="now">The time.</param>
-    /// <param name="lineage">The identity of the register.</param>
+    /// <param name="historyId">The identity of the register.</param>
     /// <param name="voters">The first voters.</param>
     /// <param name="content">The initial content if the register is the successor of a lost one, otherwise null.</param>
     /// <param name="needed">
     /// The number of bootstrap nodes that must agree, if more than a majority. Nodes without data directories may restart and forget their votes. If all
     /// must agree, one node that remembers its vote is enough to prevent a second register.
     /// </param>
-    public void CreateRegister(long now, Lineage lineage, ImmutableArray<AcceptorId> voters, SuccessorContent? content = null, int needed = 0)
+    public void CreateRegister(long now, HistoryId historyId, ImmutableArray<AcceptorId> voters, SuccessorContent? content = null, int needed = 0)
     {
         _state.Now = now;
         if (_state.Configuration is null || _state.Register.Epoch > 0)
@@ -188,7 +188,7 @@ internal sealed class Proposer
         }
 
         _change.Begin(voters);
-        _change.SetNewRegister(lineage, content, needed);
+        _change.SetNewRegister(historyId, content, needed);
         Advance();
     }
 
@@ -262,7 +262,7 @@ internal sealed class Proposer
     /// <summary>Drops this proposer's values once another has replaced them. A large value would otherwise stay in memory for ever.</summary>
     public void ForgetBefore(RegisterValue accepted)
     {
-        if (_state is { Phase: ProposerPhase.Idle or ProposerPhase.Leading, Value: { } value } && !HasPendingWork && value.Lineage == accepted.Lineage
+        if (_state is { Phase: ProposerPhase.Idle or ProposerPhase.Leading, Value: { } value } && !HasPendingWork && value.HistoryId == accepted.HistoryId
             && value.Position.Revision < accepted.Position.Revision)
         {
             _state.StopProposing();
@@ -292,7 +292,7 @@ internal sealed class Proposer
             case Moved moved:
                 OnMoved(moved);
                 break;
-            case Absent { IsOtherStore: true } absent:
+            case Absent { IsOtherReplica: true } absent:
                 _outbox.Lost.Add(absent.To);
                 break;
             case Absent absent:
@@ -388,7 +388,7 @@ internal sealed class Proposer
     private void BeginPrepare()
     {
         _unreachable.Clear();
-        _preparation.Begin(_rivals.TakeBallot(), _change.StoresNeeded);
+        _preparation.Begin(_rivals.TakeBallot(), _change.ReplicasNeeded);
     }
 
     private void OnPromise(Promise promise)
@@ -526,7 +526,7 @@ internal sealed class Proposer
             case ProposerPhase.Installing:
                 _opening.Send(_state.Votes.Missing);
                 break;
-            case ProposerPhase.Leading when !_change.NewLineage.IsNone && !_change.IsSealDue:
+            case ProposerPhase.Leading when !_change.NewHistoryId.IsNone && !_change.IsSealDue:
                 _change.StageFirstVoters();
                 break;
             default:

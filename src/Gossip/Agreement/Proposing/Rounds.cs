@@ -45,12 +45,12 @@ internal sealed class Rounds(
     public void Begin()
     {
         var before = state.Value!;
-        if (before.Lineage.IsNone && change.NewLineage.IsNone)
+        if (before.HistoryId.IsNone && change.NewHistoryId.IsNone)
         {
             return; // the register does not exist yet
         }
 
-        if (before.Lineage.IsNone && !change.IsSealDue)
+        if (before.HistoryId.IsNone && !change.IsSealDue)
         {
             change.StageFirstVoters();
             return;
@@ -58,7 +58,7 @@ internal sealed class Rounds(
 
         // A sealed value (the last of its epoch) must be chosen before the next epoch opens. Its proposer may have failed before that, so propose it again.
         var mustConfirm = before.NextConfiguration is not null;
-        var maintenanceChange = mustConfirm || before.Lineage.IsNone ? default : maintenance?.GetDueChange(state.Now, before.State) ?? default;
+        var maintenanceChange = mustConfirm || before.HistoryId.IsNone ? default : maintenance?.GetDueChange(state.Now, before.State) ?? default;
         if (queue.Waiting.Count == 0 && !change.IsSealDue && !mustConfirm && maintenanceChange.IsEmpty)
         {
             return;
@@ -70,7 +70,7 @@ internal sealed class Rounds(
             evaluation.ApplyMaintenance(maintenanceChange);
         }
 
-        if (!mustConfirm && !before.Lineage.IsNone)
+        if (!mustConfirm && !before.HistoryId.IsNone)
         {
             queue.Evaluate(state.Now, evaluation, _sessions, before.Serial + 1);
         }
@@ -84,16 +84,16 @@ internal sealed class Rounds(
         if (!mustConfirm)
         {
             var expired = _sessions.CollectExpired(before, state.Now, out var forgotten);
-            var lineage = before.Lineage.IsNone ? change.NewLineage : default;
-            (batch, after) = evaluation.Finish(lineage, expired, change.IsSealDue ? change.NextVoters : [], forgotten);
+            var historyId = before.HistoryId.IsNone ? change.NewHistoryId : default;
+            (batch, after) = evaluation.Finish(historyId, expired, change.IsSealDue ? change.NextVoters : [], forgotten);
         }
 
-        var inheritsState = before.Lineage.IsNone && after.State.IsLarge;
+        var inheritsState = before.HistoryId.IsNone && after.State.IsLarge;
         _history.Add(inheritsState ? ValueDelta.Of(after) : new ValueDelta(before.Position, [batch], null, after.Position), after.State);
         (_proposed, _note) = (after, maintenance?.CreateNote(state.Now) ?? default);
         _nextBallot = rivals.TakeBallot(); // above all known promises, so an acceptor that rejected this one can vote in the next round
         state.Enter(ProposerPhase.Accepting);
-        state.Votes.Begin(state.Configuration!, change.StoresNeeded);
+        state.Votes.Begin(state.Configuration!, change.ReplicasNeeded);
         foreach (var acceptor in state.Configuration!.Acceptors)
         {
             _held.TryAdd(acceptor, before.Position); // a guess; an acceptor with a different value replies with NeedsBase

@@ -16,10 +16,10 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
     public ImmutableArray<AcceptorId> NextVoters { get; private set; } = [];
 
     /// <summary>The identity of the register that the change creates, if any.</summary>
-    public Lineage NewLineage { get; private set; }
+    public HistoryId NewHistoryId { get; private set; }
 
     /// <summary>The number of bootstrap nodes that must agree, if more than a majority.</summary>
-    public int StoresNeeded { get; private set; }
+    public int ReplicasNeeded { get; private set; }
 
     /// <summary>The tag of the requests that stage the value.</summary>
     public ulong StageTag { get; private set; }
@@ -37,15 +37,15 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
         _staged.Clear();
     }
 
-    public void SetNewRegister(Lineage lineage, SuccessorContent? content, int needed) =>
-        (NewLineage, _successorContent, StoresNeeded) = (lineage, content, needed);
+    public void SetNewRegister(HistoryId historyId, SuccessorContent? content, int needed) =>
+        (NewHistoryId, _successorContent, ReplicasNeeded) = (historyId, content, needed);
 
     /// <summary>
     /// Whether the epoch can be sealed: all new acceptors have the value, and a majority of the next voters is present. When the register is being created,
     /// its value is empty, so only the majority is required.
     /// </summary>
     public bool IsSealDue => !NextVoters.IsEmpty
-        && (!NewLineage.IsNone || NextVoters.All(voter => _staged.Contains(voter) || state.Configuration!.Contains(voter)))
+        && (!NewHistoryId.IsNone || NextVoters.All(voter => _staged.Contains(voter) || state.Configuration!.Contains(voter)))
         && NextVoters.Count(_staged.Contains) > NextVoters.Length / 2;
 
     /// <summary>Handles the answer of a next voter. Returns true if the epoch can be sealed.</summary>
@@ -114,7 +114,7 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
             evaluation.Inherit(large);
         }
 
-        var change = content.CreateChange(NewLineage);
+        var change = content.CreateChange(NewHistoryId);
         return change.Body.IsEmpty || evaluation.Run(change, out _) == ChangeOutcome.Applied;
     }
 

@@ -15,11 +15,11 @@ internal sealed partial class Batch
 
     /// <summary>The identity of the register. Set only in the batch that creates the register.</summary>
     [Field(1, IsOptional = true)]
-    public Lineage NewLineage { get; init; }
+    public HistoryId NewHistoryId { get; init; }
 
     /// <summary>
     /// The stored results of changes to a lost register, which its clients may still request. Set only in the batch that creates a successor (the register that
-    /// replaces the lost one), together with <see cref="NewLineage"/>.
+    /// replaces the lost one), together with <see cref="NewHistoryId"/>.
     /// </summary>
     public Sessions? Inherited { get; init; }
 
@@ -46,7 +46,7 @@ internal sealed partial class Batch
     [Field(4, MaxCount = Configuration.MaxAcceptors)]
     public ImmutableArray<AcceptorId> Seal { get; init; } = [];
 
-    public bool IsIdentity => NewLineage.IsNone && Maintenance.IsEmpty && Changes.IsEmpty && Expired.IsEmpty && Seal.IsEmpty;
+    public bool IsIdentity => NewHistoryId.IsNone && Maintenance.IsEmpty && Changes.IsEmpty && Expired.IsEmpty && Seal.IsEmpty;
 
     /// <summary>The encoded batch. It is cached, because a batch is hashed, written to the log and sent several times.</summary>
     public ReadOnlyMemory<byte> Encoded => field.IsEmpty ? field = WireEncoding.Encode(this, Write) : field;

@@ -26,7 +26,7 @@ internal sealed partial record Configuration([Field(1)] long Epoch, [Field(2, Ma
     public const int MaxBootstrapNodes = 64;
 
     private static readonly Comparer<AcceptorId> Order =
-        Comparer<AcceptorId>.Create(static (a, b) => a.Node != b.Node ? a.Node.CompareTo(b.Node) : a.Store.CompareTo(b.Store));
+        Comparer<AcceptorId>.Create(static (a, b) => a.Node != b.Node ? a.Node.CompareTo(b.Node) : a.ReplicaId.CompareTo(b.ReplicaId));
 
     /// <summary>The number of acceptors in a majority. Any two majorities share an acceptor.</summary>
     public int Majority => (Acceptors.Length / 2) + 1;

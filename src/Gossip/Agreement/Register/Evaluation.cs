@@ -103,11 +103,11 @@ internal sealed class Evaluation(RegisterValue start, IRegisterMaintenance? main
 
     /// <summary>Builds a batch from the applied changes and the other effects of the round. Returns the batch and the resulting value.</summary>
     public (Batch Batch, RegisterValue Value) Finish(
-        Lineage newLineage, ImmutableArray<NodeInstance> expired, ImmutableArray<AcceptorId> seal, long forgotten = 0)
+        HistoryId newHistoryId, ImmutableArray<NodeInstance> expired, ImmutableArray<AcceptorId> seal, long forgotten = 0)
     {
         var batch = new Batch
         {
-            NewLineage = newLineage,
+            NewHistoryId = newHistoryId,
             Inherited = _inherited,
             Maintenance = _maintenanceChange,
             Changes = _appliedChanges.ToImmutable(),
@@ -133,8 +133,8 @@ internal sealed class Evaluation(RegisterValue start, IRegisterMaintenance? main
             return true;
         }
 
-        if (start.NextConfiguration is not null || (!batch.NewLineage.IsNone && !start.Lineage.IsNone)
-            || (batch.Inherited is not null && batch.NewLineage.IsNone) || batch.Seal.Length > Configuration.MaxAcceptors)
+        if (start.NextConfiguration is not null || (!batch.NewHistoryId.IsNone && !start.HistoryId.IsNone)
+            || (batch.Inherited is not null && batch.NewHistoryId.IsNone) || batch.Seal.Length > Configuration.MaxAcceptors)
         {
             return false;
         }
@@ -160,7 +160,7 @@ internal sealed class Evaluation(RegisterValue start, IRegisterMaintenance? main
     /// <summary>Gets the value after the batch that was just run.</summary>
     public RegisterValue Value(Batch batch) => batch.IsIdentity ? start : new RegisterValue
     {
-        Lineage = batch.NewLineage.IsNone ? start.Lineage : batch.NewLineage,
+        HistoryId = batch.NewHistoryId.IsNone ? start.HistoryId : batch.NewHistoryId,
         Configuration = start.Configuration,
         NextConfiguration = batch.Seal.IsEmpty ? null : Configuration.Of(start.Configuration.Epoch + 1, batch.Seal),
         Position = start.Position.After(batch),

@@ -8,7 +8,7 @@ namespace Gossip.Agreement;
 /// is valid only in that epoch.
 /// </summary>
 /// <param name="Id">
-/// The register's <see cref="Lineage.Incarnation"/>. In epoch 0 the register does not exist yet, so this is the identity of the list of bootstrap nodes.
+/// The register's <see cref="HistoryId.Incarnation"/>. In epoch 0 the register does not exist yet, so this is the identity of the list of bootstrap nodes.
 /// </param>
 /// <param name="Epoch">The epoch.</param>
 internal readonly record struct RegisterId([Field(2)] Guid Id, [Field(3)] long Epoch)

@@ -11,7 +11,7 @@ internal sealed partial class RegisterValue
     private const int RevisionBits = 44;
 
     [Field(1, IsOptional = true)]
-    public required Lineage Lineage { get; init; }
+    public required HistoryId HistoryId { get; init; }
 
     /// <summary>The voters that decide on this value.</summary>
     [Field(2)]
@@ -30,7 +30,7 @@ internal sealed partial class RegisterValue
     public required Sessions Sessions { get; init; }
 
     /// <summary>A positive number that rises with each revision, and from a register to its successor.</summary>
-    public long Serial => ((long)Lineage.Ordinal << RevisionBits) + Position.Revision + 1;
+    public long Serial => ((long)HistoryId.Ordinal << RevisionBits) + Position.Revision + 1;
 
     /// <summary>
     /// The serial up to which results may have been removed with their idle sessions; 0 if none has. A change that was applied at a higher serial still has its
@@ -56,7 +56,7 @@ internal sealed partial class RegisterValue
     /// </summary>
     public static RegisterValue CreateInitial(Configuration bootstrapList, IRegisterState empty) => new()
     {
-        Lineage = default,
+        HistoryId = default,
         Configuration = bootstrapList,
         Position = Position.Origin(bootstrapList.Acceptors),
         Sessions = Sessions.None,
@@ -67,7 +67,7 @@ internal sealed partial class RegisterValue
     /// Gets the register and epoch to name in messages about this value. During the bootstrap the register has no identity yet, so the identity of the list of
     /// bootstrap nodes is used.
     /// </summary>
-    public RegisterId GetRegisterId(Guid bootstrapList) => new(Configuration.Epoch == 0 ? bootstrapList : Lineage.Incarnation, Configuration.Epoch);
+    public RegisterId GetRegisterId(Guid bootstrapList) => new(Configuration.Epoch == 0 ? bootstrapList : HistoryId.Incarnation, Configuration.Epoch);
 
     /// <summary>Applies a batch. Returns null if the batch was created for a different value.</summary>
     public RegisterValue? Apply(Batch batch)
@@ -98,7 +98,7 @@ internal sealed partial class RegisterValue
         var next = NextConfiguration ?? throw new InvalidOperationException("Only a sealed value can be opened in the next epoch.");
         return new RegisterValue
         {
-            Lineage = Lineage,
+            HistoryId = HistoryId,
             Configuration = next,
             Position = Position.StartOfNextEpoch(next),
             Sessions = Sessions,
@@ -111,7 +111,7 @@ internal sealed partial class RegisterValue
     /// <summary>Copies the value with another state: a placeholder for a large state, or the large state in place of its placeholder.</summary>
     public RegisterValue WithState(IRegisterState state) => new()
     {
-        Lineage = Lineage,
+        HistoryId = HistoryId,
         Configuration = Configuration,
         NextConfiguration = NextConfiguration,
         Position = Position,

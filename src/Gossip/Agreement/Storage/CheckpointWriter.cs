@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>Writes checkpoints that can be large, on the caller's thread or in the background. Only one is written at a time.</summary>
-internal sealed class CheckpointWriter(StoreDirectory directory, RecordFormat format)
+internal sealed class CheckpointWriter(StorageDirectory directory, RecordFormat format)
 {
     private Task<(FileList? Files, Exception? Error)>? _running;
     private volatile bool _isCancelled;
@@ -22,7 +22,7 @@ internal sealed class CheckpointWriter(StoreDirectory directory, RecordFormat fo
         {
             var files = new FileList(WriteFile(state, log), []);
             directory.CheckOwner(); // so that another process's checkpoint is not overwritten
-            directory.SetVersion(StoreIdentity.LargeVersion); // first, so that older library versions never take the list for damage
+            directory.SetVersion(ReplicaIdentity.LargeVersion); // first, so that older library versions never take the list for damage
             directory.WriteCheckpoint(log.Number, log.Sequence, list = files.Encode());
             return files;
         }
@@ -80,7 +80,7 @@ internal sealed class CheckpointWriter(StoreDirectory directory, RecordFormat fo
     private StoredFile WriteFile(CheckpointRecord state, StoredFile log)
     {
         directory.CheckOwner();
-        using var file = new LogFile(directory, directory.CreateFile(StoreDirectory.CheckpointFile(log.Number)), log with { Bytes = 0 }, log.Sequence);
+        using var file = new LogFile(directory, directory.CreateFile(StorageDirectory.CheckpointFile(log.Number)), log with { Bytes = 0 }, log.Sequence);
         foreach (var frame in LargeRecord.Encode(state, CheckpointRecord.Empty, format))
         {
             file.Append(_isCancelled ? throw new OperationCanceledException() : frame);

@@ -10,7 +10,7 @@ namespace Gossip.Agreement;
 /// The mark is written after each flush of the log, but flushed only at the end, because that would double the time of a vote. So after a power
 /// failure it can be behind the log or unreadable, but it is never ahead.
 /// </remarks>
-internal sealed class FlushMark(StoreDirectory directory) : IDisposable
+internal sealed class FlushMark(StorageDirectory directory) : IDisposable
 {
     public const string FileName = "flushed";
 
@@ -18,9 +18,9 @@ internal sealed class FlushMark(StoreDirectory directory) : IDisposable
     private SafeFileHandle? _file;
 
     /// <summary>Reads the sequence number that follows the last flushed frame. Returns null if the directory has no mark of its present store.</summary>
-    public static long? Read(StoreDirectory directory) =>
-        LogFrame.TryRead(directory.Read(FileName), out var sequence, out var store)
-        && (store.SequenceEqual(NameOf(directory)) || directory.Identity.ReplacesDamaged) ? sequence : null;
+    public static long? Read(StorageDirectory directory) =>
+        LogFrame.TryRead(directory.Read(FileName), out var sequence, out var replicaId)
+        && (replicaId.SequenceEqual(NameOf(directory)) || directory.Identity.ReplacesDamaged) ? sequence : null;
 
     public void Write(long sequence)
     {
@@ -42,5 +42,5 @@ internal sealed class FlushMark(StoreDirectory directory) : IDisposable
         }
     }
 
-    private static byte[] NameOf(StoreDirectory directory) => directory.Identity.Store.ToByteArray(bigEndian: true);
+    private static byte[] NameOf(StorageDirectory directory) => directory.Identity.ReplicaId.ToByteArray(bigEndian: true);
 }

@@ -7,7 +7,7 @@ namespace Gossip.Agreement;
 /// <param name="handle">The file, which has no bytes after its last frame.</param>
 /// <param name="file">What the file holds so far.</param>
 /// <param name="sequence">The sequence number of the next frame.</param>
-internal sealed class LogFile(StoreDirectory directory, SafeFileHandle handle, StoredFile file, long sequence) : IDisposable
+internal sealed class LogFile(StorageDirectory directory, SafeFileHandle handle, StoredFile file, long sequence) : IDisposable
 {
     /// <summary>
     /// Zeros that extend the log beyond its last frame, so that the next frames do not change the size of the file. On ext4, that saves a third to a half of

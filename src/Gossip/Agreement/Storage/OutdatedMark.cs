@@ -2,7 +2,7 @@ using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
-/// <summary>How an operator lifts <see cref="StoreIdentity.IsOutdated"/>. A file does that once, where an option would stay set for the next mark.</summary>
+/// <summary>How an operator lifts <see cref="ReplicaIdentity.IsOutdated"/>. A file does that once, where an option would stay set for the next mark.</summary>
 internal static class OutdatedMark
 {
     public const string OverrideFile = "use-anyway";
@@ -25,7 +25,7 @@ internal static class OutdatedMark
         var lockStore = Path.Combine(directory, LockStoreFolder);
         if (Directory.Exists(lockStore))
         {
-            StoreDirectory.CreateMarkerFile(lockStore, OverrideFile);
+            StorageDirectory.CreateMarkerFile(lockStore, OverrideFile);
         }
 
         File.Delete(file);

@@ -18,15 +18,15 @@ namespace Gossip.Agreement;
 /// <param name="ActiveOpening">The count of openings at the last start that has met a member or a majority, or 0 if that is not known.</param>
 [WireMessage]
 internal sealed partial record ReplicaNote(
-    [Field(1, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string Address,
+    [Field(1, MaxBytes = ReplicaLabel.MaxTextBytes, IsOptional = true)] string Address,
     [Field(2)] bool HasTable,
     [Field(3)] long Successions,
     [Field(4)] long Epoch,
     [Field(5)] bool IsVoter,
-    [Field(6, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string FormerClusterName,
-    [Field(7, MaxBytes = Configuration.MaxAcceptors * StoreLabel.MaxTextBytes, IsOptional = true)] string VoterNames = "",
-    [Field(8, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string Machine = "",
-    [Field(9, MaxBytes = StoreLabel.MaxTextBytes, IsOptional = true)] string Advertised = "",
+    [Field(6, MaxBytes = ReplicaLabel.MaxTextBytes, IsOptional = true)] string FormerClusterName,
+    [Field(7, MaxBytes = Configuration.MaxAcceptors * ReplicaLabel.MaxTextBytes, IsOptional = true)] string VoterNames = "",
+    [Field(8, MaxBytes = ReplicaLabel.MaxTextBytes, IsOptional = true)] string Machine = "",
+    [Field(9, MaxBytes = ReplicaLabel.MaxTextBytes, IsOptional = true)] string Advertised = "",
     [Field(10)] long ActiveOpening = 0)
 {
     private const string FileName = "replica";
@@ -49,5 +49,5 @@ internal sealed partial record ReplicaNote(
     }
 
     /// <exception cref="TableStoreException">The directory cannot be written.</exception>
-    public void Save(string directory) => StoreDirectory.CreateMarkerFile(directory, FileName, LogFrame.Encode(0, WireEncoding.Encode(this, Write)));
+    public void Save(string directory) => StorageDirectory.CreateMarkerFile(directory, FileName, LogFrame.Encode(0, WireEncoding.Encode(this, Write)));
 }

@@ -16,7 +16,7 @@ public sealed class TableStoreException : GossipException
     public TableStoreFailure Failure { get => (TableStoreFailure)Get(0); private init => Set((int)value); }
 
     /// <summary>The details of <see cref="TableStoreFailure.Damaged"/>.</summary>
-    internal StoreDamage? Damage { get; init; }
+    internal StorageDamage? Damage { get; init; }
 }
 
 /// <summary>The reasons why the data directory of a table cannot be used.</summary>

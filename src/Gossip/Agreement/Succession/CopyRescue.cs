@@ -35,7 +35,7 @@ internal sealed class CopyRescue(AgreementContext context, LocalCopy localCopy)
             return;
         }
 
-        if (Search?.Incarnation != context.Lineage.Incarnation || (now >= _nextSearch && (Search.Awaited is null || Search.IsStalled(now))))
+        if (Search?.Incarnation != context.HistoryId.Incarnation || (now >= _nextSearch && (Search.Awaited is null || Search.IsStalled(now))))
         {
             (Search, _nextSearch) = (localCopy.BeginSearch(now), now + context.Setup.SuccessionTiming.RetryInterval.Ticks);
             Search.SkipsSilent = true;
@@ -54,7 +54,7 @@ internal sealed class CopyRescue(AgreementContext context, LocalCopy localCopy)
 
     /// <summary>A member of another register fetches no copy of this one, unless it is about to follow.</summary>
     private bool IsPartner(AgreementPeer peer) => peer.IsPresent && (peer.Notice ?? peer.TableNotice) is { IsObserver: false }
-        && (peer.Notice?.Lineage is not { IsNone: false } theirs || theirs == context.Lineage || theirs.Ordinal < context.Lineage.Ordinal);
+        && (peer.Notice?.HistoryId is not { IsNone: false } theirs || theirs == context.HistoryId || theirs.Ordinal < context.HistoryId.Ordinal);
 
     private bool IsHandedOver(List<AgreementPeer> partners, Dictionary<NodeId, RegisterCopy> copies)
     {

@@ -13,10 +13,10 @@ internal sealed class CopySurvey(AgreementContext context, LocalCopy localCopy)
 
     public void Begin(long now, long ticket)
     {
-        if (Search is not null || context.Lineage.IsNone)
+        if (Search is not null || context.HistoryId.IsNone)
         {
             var refusal = Search is not null ? Busy : $"this node does not know of any {context.Setup.Name} to recover";
-            context.Outbox.Surveys.Add(new RegisterSurvey(ticket, context.Lineage, [], refusal));
+            context.Outbox.Surveys.Add(new RegisterSurvey(ticket, context.HistoryId, [], refusal));
             return;
         }
 
@@ -36,7 +36,7 @@ internal sealed class CopySurvey(AgreementContext context, LocalCopy localCopy)
     {
         if (Search is not null)
         {
-            context.Outbox.Surveys.Add(new RegisterSurvey(_ticket, context.Lineage, refusal is null ? Search.Copies : [], refusal));
+            context.Outbox.Surveys.Add(new RegisterSurvey(_ticket, context.HistoryId, refusal is null ? Search.Copies : [], refusal));
             Search = null;
         }
     }
@@ -44,7 +44,7 @@ internal sealed class CopySurvey(AgreementContext context, LocalCopy localCopy)
 
 /// <summary>The result of a survey: the copies of a register that the reachable members have.</summary>
 /// <param name="Ticket">The number of the request.</param>
-/// <param name="Lineage">The register.</param>
+/// <param name="HistoryId">The register.</param>
 /// <param name="Copies">The copies that the members reported, latest first.</param>
 /// <param name="Refusal">The reason why there is no result, or null.</param>
-internal sealed record RegisterSurvey(long Ticket, Lineage Lineage, ImmutableArray<RegisterCopy> Copies, string? Refusal);
+internal sealed record RegisterSurvey(long Ticket, HistoryId HistoryId, ImmutableArray<RegisterCopy> Copies, string? Refusal);

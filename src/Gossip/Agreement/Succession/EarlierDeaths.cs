@@ -24,21 +24,21 @@ internal sealed class EarlierDeaths(AgreementContext context)
     public void Update(long now)
     {
         (_quorateAt, _isQuorate) = (_isQuorate ? now : _quorateAt, context.IsQuorate);
-        _goneSince = context.Peers.Values.Where(peer => MayBeLeftOut(peer) && !MayHaveBetterCopy(peer)).Select(StoreOf)
-            .ToDictionary(store => store, store => _goneSince.GetValueOrDefault(store, now));
+        _goneSince = context.Peers.Values.Where(peer => MayBeLeftOut(peer) && !MayHaveBetterCopy(peer)).Select(AcceptorOf)
+            .ToDictionary(acceptor => acceptor, acceptor => _goneSince.GetValueOrDefault(acceptor, now));
         var earlier = _goneSince.Where(gone => gone.Value + Margin.Ticks <= _quorateAt).Select(static gone => gone.Key).Take(MaxAnnounced).ToList();
         Witnessed = earlier.SequenceEqual(Witnessed) ? Witnessed : [.. earlier];
     }
 
-    public bool Contains(AgreementPeer peer) => MayBeLeftOut(peer) && (Witnessed.Contains(StoreOf(peer)) || context.Peers.Values.Any(other =>
-        other is { IsPresent: true, Notice: { } notice } && notice.Lineage == context.Lineage && notice.GoneEarlier.Contains(StoreOf(peer))));
+    public bool Contains(AgreementPeer peer) => MayBeLeftOut(peer) && (Witnessed.Contains(AcceptorOf(peer)) || context.Peers.Values.Any(other =>
+        other is { IsPresent: true, Notice: { } notice } && notice.HistoryId == context.HistoryId && notice.GoneEarlier.Contains(AcceptorOf(peer))));
 
-    private static AcceptorId StoreOf(AgreementPeer peer) => new(peer.Id, peer.Notice!.Store);
+    private static AcceptorId AcceptorOf(AgreementPeer peer) => new(peer.Id, peer.Notice!.ReplicaId);
 
     private bool MayHaveBetterCopy(AgreementPeer peer) =>
         !context.IsVoter && !context.IsStandby && (peer.Notice!.IsDurable || context.Configuration!.HasVoterOn(peer.Id));
 
     /// <summary>A voter with a data directory is still awaited, because it may bring the last copy back.</summary>
     private bool MayBeLeftOut(AgreementPeer peer) => peer is { IsPresent: false, Notice: { } notice }
-        && (notice.IsDurable ? context.Configuration?.Contains(StoreOf(peer)) == false : peer.Presence == PeerPresence.Dead);
+        && (notice.IsDurable ? context.Configuration?.Contains(AcceptorOf(peer)) == false : peer.Presence == PeerPresence.Dead);
 }

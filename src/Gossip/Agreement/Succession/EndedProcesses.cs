@@ -43,7 +43,7 @@ internal sealed class EndedProcesses(AgreementContext context)
 
     private bool IsGone(AgreementPeer peer, AgreementNotice notice) =>
         !notice.IsDurable && notice.Loopback != Guid.Empty && notice.Loopback == context.Setup.Bootstrap.Loopback!.Id
-        && (_gone.Contains(notice.Store) || (IsFree(peer) && _gone.Add(notice.Store)));
+        && (_gone.Contains(notice.ReplicaId) || (IsFree(peer) && _gone.Add(notice.ReplicaId)));
 
     private bool IsFree(AgreementPeer peer) =>
         peer.Address.IsLoopback && (peer.Address == context.Setup.Address || context.Setup.Bootstrap.Loopback!.IsFree(peer.Address));

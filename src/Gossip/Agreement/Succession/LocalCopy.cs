@@ -18,7 +18,7 @@ internal sealed class LocalCopy(AgreementContext context)
     public void Update(long now)
     {
         OnHeight(context.Client.KnownHeight);
-        var held = context.Lineage.IsNone ? null : GetLatestCopy(context.Lineage.Incarnation).Value;
+        var held = context.HistoryId.IsNone ? null : GetLatestCopy(context.HistoryId.Incarnation).Value;
         if (!ReferenceEquals(held, _currentCopy))
         {
             (_currentCopy, _currentCopySince) = (held, now);
@@ -39,20 +39,20 @@ internal sealed class LocalCopy(AgreementContext context)
 
     /// <summary>Starts a search for the latest copy of the node's register, with this node's copy as the first answer.</summary>
     public RegisterCopySearch BeginSearch(long now) => new(
-        context.Lineage.Incarnation,
+        context.HistoryId.Incarnation,
         context.Configuration!,
         ++_lastSearchTag,
         context.Setup.SuccessionTiming,
-        DescribeCopy(now, context.Lineage.Incarnation, withValue: true));
+        DescribeCopy(now, context.HistoryId.Incarnation, withValue: true));
 
     private RegisterCopy DescribeCopy(long now, Guid incarnation, bool withValue)
     {
         var (held, ballot) = GetLatestCopy(incarnation);
-        var configuration = context.Lineage.Incarnation == incarnation ? context.Configuration : held?.Configuration;
+        var configuration = context.HistoryId.Incarnation == incarnation ? context.Configuration : held?.Configuration;
         var register = held?.GetRegisterId(default) ?? default;
 
         // A successor can be lost before any other node has a copy of it.
-        var ancestor = held is null && context.Lineage.Incarnation == incarnation ? FindAncestorCopy() : null;
+        var ancestor = held is null && context.HistoryId.Incarnation == incarnation ? FindAncestorCopy() : null;
         held ??= ancestor;
         return new RegisterCopy(
             register,
@@ -64,14 +64,14 @@ internal sealed class LocalCopy(AgreementContext context)
             withValue ? held : null)
         {
             From = context.Setup.Acceptor,
-            Remoteness = context.Lineage.Ordinal - 1 - ancestor?.Lineage.Ordinal ?? 0,
+            Remoteness = context.HistoryId.Ordinal - 1 - ancestor?.HistoryId.Ordinal ?? 0,
         };
     }
 
     private RegisterValue? FindAncestorCopy() =>
         new[] { context.Acceptor.Value, context.Acceptor.PreviousValue, context.Acceptor.Staged, context.Proposer.Chosen, context.Client.Known, Rescued?.Value }
-            .Where(value => value is { Configuration.Epoch: > 0 } && value.Lineage.Ordinal < context.Lineage.Ordinal)
-            .MaxBy(static value => (value!.Lineage.Ordinal, value.Position.Revision));
+            .Where(value => value is { Configuration.Epoch: > 0 } && value.HistoryId.Ordinal < context.HistoryId.Ordinal)
+            .MaxBy(static value => (value!.HistoryId.Ordinal, value.Position.Revision));
 
     /// <summary>
     /// Gets this node's latest copy of a register, and the ballot of that copy. The copy may have been accepted here without being chosen by a majority.
@@ -90,7 +90,7 @@ internal sealed class LocalCopy(AgreementContext context)
         ];
         foreach (var (value, ballot) in all)
         {
-            if (value is { Configuration.Epoch: > 0 } && value.Lineage.Incarnation == incarnation
+            if (value is { Configuration.Epoch: > 0 } && value.HistoryId.Incarnation == incarnation
                 && (best.Value is null || Rank(value, ballot).CompareTo(Rank(best.Value, best.Ballot)) > 0))
             {
                 best = (value, ballot);

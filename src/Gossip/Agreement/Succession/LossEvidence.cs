@@ -12,7 +12,7 @@ internal sealed class LossEvidence(AgreementContext context)
 
     public QuorumLoss Assess(long now, Configuration voters)
     {
-        var incarnation = context.Lineage.Incarnation;
+        var incarnation = context.HistoryId.Incarnation;
         var loss = QuorumLoss.Assess(voters, incarnation, context.Setup.Acceptor, Ended.MarkAsLeft(), context.IsDamaged, context.Listing?.FindLost());
         Earlier.Update(now);
 
@@ -24,7 +24,7 @@ internal sealed class LossEvidence(AgreementContext context)
             Unreachable = loss.Unreachable.RemoveAll(Earlier.Contains),
             ProvenFor = _proven.Update(now, loss.IsProven),
             HasVotedForSuccessor = context.VotesForSuccessor && context.Acceptor.PreviousValue is { } before
-                && before.Lineage.Incarnation == incarnation && before.Configuration.Epoch == voters.Epoch && !context.IsQuorate,
+                && before.HistoryId.Incarnation == incarnation && before.Configuration.Epoch == voters.Epoch && !context.IsQuorate,
         };
     }
 }

@@ -50,7 +50,7 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
         };
 
         bool MayHaveCopy(AgreementPeer peer) => peer.Notice is { } notice
-            ? notice.OffersVote && !(peer.Presence == PeerPresence.Left && !notice.IsDurable) && isUnlisted?.Invoke(new(peer.Id, notice.Store)) != true
+            ? notice.OffersVote && !(peer.Presence == PeerPresence.Left && !notice.IsDurable) && isUnlisted?.Invoke(new(peer.Id, notice.ReplicaId)) != true
             : peer.MayHaveUnopenedCopy(configuration);
 
         bool IsLost(AcceptorId voter, Func<AgreementPeer, bool> predicate) =>
@@ -58,14 +58,14 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
     }
 
     /// <summary>
-    /// Whether a majority of the acceptors is present and votes in the register of <paramref name="lineage"/>. An acceptor does not count if it has withdrawn
+    /// Whether a majority of the acceptors is present and votes in the register of <paramref name="historyId"/>. An acceptor does not count if it has withdrawn
     /// its offer to vote. It does so when it is leaving, when its store has failed, or when it votes for a register that replaces this one.
     /// </summary>
-    public static bool IsQuorate(Configuration configuration, Lineage lineage, AcceptorId self, IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
-        configuration.Acceptors.Count(voter => voter == self || Serves(voter, lineage, peers)) >= configuration.Majority;
+    public static bool IsQuorate(Configuration configuration, HistoryId historyId, AcceptorId self, IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
+        configuration.Acceptors.Count(voter => voter == self || Serves(voter, historyId, peers)) >= configuration.Majority;
 
-    /// <summary>Whether an acceptor of another node is present and votes in the register of <paramref name="lineage"/>.</summary>
-    public static bool Serves(AcceptorId voter, Lineage lineage, IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
-        peers.TryGetValue(voter.Node, out var peer) && peer is { IsPresent: true, Notice: { OffersVote: true } notice } && notice.Store == voter.Store
-        && notice.Lineage.Incarnation == lineage.Incarnation;
+    /// <summary>Whether an acceptor of another node is present and votes in the register of <paramref name="historyId"/>.</summary>
+    public static bool Serves(AcceptorId voter, HistoryId historyId, IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
+        peers.TryGetValue(voter.Node, out var peer) && peer is { IsPresent: true, Notice: { OffersVote: true } notice } && notice.ReplicaId == voter.ReplicaId
+        && notice.HistoryId.Incarnation == historyId.Incarnation;
 }

@@ -74,7 +74,7 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
             .ToList();
         foreach (var peer in silent.Where(peer => isDue && peer.Notice is not null))
         {
-            Ask(peer.Id, peer.Notice!.Store, wantsValue: false, requests);
+            Ask(peer.Id, peer.Notice!.ReplicaId, wantsValue: false, requests);
         }
 
         // A node that never votes has at most what it has read, so it holds the search up only while no other member has a copy.
@@ -101,7 +101,7 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
         Awaited = peers.FirstOrDefault(peer => peer.Id == _source);
         if (Awaited is { IsPresent: true } && isDue)
         {
-            Ask(_source, latest.From.Store, wantsValue: true, requests);
+            Ask(_source, latest.From.ReplicaId, wantsValue: true, requests);
         }
         else if (Awaited is not { IsPresent: true } && now - _deadline >= timing.MissingDelay.Ticks)
         {
@@ -112,9 +112,10 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
         return null;
     }
 
-    private void Ask(NodeId node, Guid store, bool wantsValue, List<(NodeId To, AcceptorRequest Request)> requests)
+    private void Ask(NodeId node, Guid replicaId, bool wantsValue, List<(NodeId To, AcceptorRequest Request)> requests)
     {
         _asked.Add(node);
-        requests.Add((node, new RegisterCopyRequest(wantsValue) { Register = new RegisterId(incarnation, 0), To = new AcceptorId(node, store), Tag = tag }));
+        requests.Add((node,
+            new RegisterCopyRequest(wantsValue) { Register = new RegisterId(incarnation, 0), To = new AcceptorId(node, replicaId), Tag = tag }));
     }
 }

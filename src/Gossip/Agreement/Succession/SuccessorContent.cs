@@ -14,7 +14,7 @@ internal sealed record SuccessorContent(Sessions Sessions, ReadOnlyMemory<byte> 
     public static SuccessorContent From(RegisterCopy copy, long height, AgreementSetup setup)
     {
         var state = copy.Value?.State ?? setup.Format.Empty;
-        var origin = copy.Register.Epoch > 0 ? $"epoch {copy.Register.Epoch}" : $"the earlier {setup.Name} {copy.Value?.Lineage}";
+        var origin = copy.Register.Epoch > 0 ? $"epoch {copy.Register.Epoch}" : $"the earlier {setup.Name} {copy.Value?.HistoryId}";
         return new SuccessorContent(
             copy.Value?.Sessions ?? Sessions.None,
             state.IsLarge ? default : state.CreateSuccessorChange(height),
@@ -26,9 +26,9 @@ internal sealed record SuccessorContent(Sessions Sessions, ReadOnlyMemory<byte> 
     }
 
     /// <summary>Gets the first change of the successor. The change has no client, so its identity is derived from the successor's incarnation.</summary>
-    public Change CreateChange(Lineage lineage)
+    public Change CreateChange(HistoryId historyId)
     {
-        var bytes = lineage.Incarnation.ToByteArray(bigEndian: true);
+        var bytes = historyId.Incarnation.ToByteArray(bigEndian: true);
         return new Change(new ChangeId(new NodeInstance(NodeId.Read(bytes), 1), 1), 1, Body);
     }
 }

@@ -23,7 +23,7 @@ internal sealed class Standby(AgreementContext context)
 
     /// <summary>Chooses which of several voters to copy. That takes too long to do it for each message.</summary>
     public void ChooseVoter() => _oneOfSeveral = context is { IsVoter: false, NeedsSpareCopies: true, IsQuorate: true, KeepsCopy: true }
-        ? (context.Client.Register, context.Configuration!.Acceptors.First(voter => QuorumLoss.Serves(voter, context.Lineage, context.Peers)))
+        ? (context.Client.Register, context.Configuration!.Acceptors.First(voter => QuorumLoss.Serves(voter, context.HistoryId, context.Peers)))
         : null;
 
     /// <summary>Sends a query if one is due.</summary>

@@ -69,5 +69,5 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
     /// have reported yet whether it votes. Voters that restarted together may not have found each other yet.
     /// </summary>
     private bool HasOtherCandidate(long now, ShutdownQuorumCheck shutdown) => now < _votersExpectedUntil || context.Peers.Values.Any(peer => peer.IsPresent
-        && (peer.Notice is { } notice ? notice.OffersVote && !shutdown.IsLeaving(new AcceptorId(peer.Id, notice.Store)) : now < _shutdownDeadline));
+        && (peer.Notice is { } notice ? notice.OffersVote && !shutdown.IsLeaving(new AcceptorId(peer.Id, notice.ReplicaId)) : now < _shutdownDeadline));
 }

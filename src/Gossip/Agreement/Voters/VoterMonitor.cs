@@ -51,7 +51,7 @@ internal sealed class VoterMonitor(AgreementContext context)
     public void PruneResponses() => context.Proposer.Responses.RetainWhere(acceptor =>
         context.Proposer.Configuration?.Contains(acceptor) == true
         || context.Configuration?.Contains(acceptor) == true
-        || context.Peers.GetValueOrDefault(acceptor.Node)?.Notice?.Store == acceptor.Store);
+        || context.Peers.GetValueOrDefault(acceptor.Node)?.Notice?.ReplicaId == acceptor.ReplicaId);
 
     public void CheckVoters(long now, Configuration configuration, AgreementNotice ownNotice)
     {

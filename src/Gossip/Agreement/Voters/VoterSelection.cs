@@ -16,14 +16,14 @@ internal sealed class VoterSelection(AgreementSetup setup)
     public bool IsLeaving { get; set; }
 
     /// <summary>Whether the store of this node failed, so that it does not vote.</summary>
-    public bool HasStoreFailed { get; set; }
+    public bool HasStorageFailed { get; set; }
 
     public ListingState ListingState { get; set; }
 
     /// <summary>Whether this node does not vote by intent, and not because of a failure.</summary>
     public bool HasWithdrawn => IsLeaving || !setup.OffersVote || ListingState == ListingState.Withdrawn;
 
-    public bool OffersVote => !HasWithdrawn && !HasStoreFailed && ListingState != ListingState.Barred;
+    public bool OffersVote => !HasWithdrawn && !HasStorageFailed && ListingState != ListingState.Barred;
 
     /// <summary>Handles an acceptor whose store was replaced by another one.</summary>
     public void OnLost(AcceptorId voter) => _health.SetLost(voter);
@@ -40,7 +40,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
         var preferred = setup.PreferredVoters?.Invoke();
         var candidates = peers.Values
             .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true })
-            .Where(peer => peer.Notice!.Lineage.IsNone || peer.Notice.Lineage.Incarnation == ownNotice.Lineage.Incarnation)
+            .Where(peer => peer.Notice!.HistoryId.IsNone || peer.Notice.HistoryId.Incarnation == ownNotice.HistoryId.Incarnation)
             .Where(peer => MayHaveSeat(peer.Id, peer.Notice!))
             .Select(peer => CreateCandidate(peer.Id, peer.Notice!))
             .ToList();
@@ -69,10 +69,10 @@ internal sealed class VoterSelection(AgreementSetup setup)
             ?? (answering.Count < candidates.Count ? VoterPolicy.Decide(configuration, states, candidates, remaining) : null);
 
         // A stopping node ignores the offer of a seat. The change would wait for it, while the stopping voters run out of time.
-        bool MayHaveSeat(NodeId node, AgreementNotice notice) => !notice.IsStopping || configuration.Contains(new AcceptorId(node, notice.Store));
+        bool MayHaveSeat(NodeId node, AgreementNotice notice) => !notice.IsStopping || configuration.Contains(new AcceptorId(node, notice.ReplicaId));
 
         VoterCandidate CreateCandidate(NodeId node, AgreementNotice notice) => new(
-            new AcceptorId(node, notice.Store),
+            new AcceptorId(node, notice.ReplicaId),
             notice.Zone,
             notice.BootstrapList == bootstrapNodes?.Id && notice.BootstrapIndex >= 0,
             notice.IsDurable,
@@ -83,7 +83,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
     {
         var isOwnNode = voter.Node == setup.Acceptor.Node;
         var peer = peers.GetValueOrDefault(voter.Node);
-        var isLost = isOwnNode ? voter != setup.Acceptor : peer?.Notice is { } notice && notice.Store != voter.Store;
+        var isLost = isOwnNode ? voter != setup.Acceptor : peer?.Notice is { } notice && notice.ReplicaId != voter.ReplicaId;
         if (isLost)
         {
             _health.SetLost(voter);

@@ -20,7 +20,7 @@ internal sealed class ReadAnswerer : IAnswerer
     public int SnapshotCount => _snapshots.Count;
 
     public byte[] Answer(long now, RegisterValue value, ReadOnlySpan<byte> question) => ReadQuestion.TryRead(question, out var read)
-        ? Answer(now, read with { Snapshot = value.Position.Digest.Low }, (CoordinationState)value.State, value.Lineage.Incarnation)
+        ? Answer(now, read with { Snapshot = value.Position.Digest.Low }, (CoordinationState)value.State, value.HistoryId.Incarnation)
         : [];
 
     /// <summary>Answers the question for a further page. The answer is empty if the snapshot was dropped.</summary>

@@ -23,11 +23,11 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
     /// <summary>The incarnation of the register that this node uses, boxed so that watches can read it atomically.</summary>
     private volatile StrongBox<Guid> _register = new(Guid.Empty);
 
-    public CoordinationHost(INodeContext node, AgreementSetup setup, IAcceptorStore store, TableOptions options, RegisterMetrics metrics)
+    public CoordinationHost(INodeContext node, AgreementSetup setup, IAcceptorStorage storage, TableOptions options, RegisterMetrics metrics)
     {
         (_time, _operationTimeout) = (node.TimeProvider, options.OperationTimeout);
         _leaseTimers = new LeaseTimers(GetFloor, () => EvictionRule.IsKnownToVoters(node.View));
-        Agreement = new AgreementHost(node, NodeCoordination.Role, setup with { Maintenance = _leaseTimers, Answerer = _answerer }, store, metrics, this);
+        Agreement = new AgreementHost(node, NodeCoordination.Role, setup with { Maintenance = _leaseTimers, Answerer = _answerer }, storage, metrics, this);
         (Reads, _watched) = (new NodeReads(node, Agreement, _operationTimeout), new WatchedNames(Agreement));
         Locks = new NodeLocks(node, Agreement, options, Encode, _versions);
         _cleanupTask = Scheduler.For(_time).Start(CleanUpWhenEndedAsync);
@@ -95,7 +95,7 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
         }
     }
 
-    void IRegisterExtension.OnBatch(Lineage register)
+    void IRegisterExtension.OnBatch(HistoryId register)
     {
         if (register.Incarnation != _register.Value)
         {

@@ -36,7 +36,7 @@ internal static class CoordinationRowKeeper
         try
         {
             var origin = await register.Pump.InvokeAsync(
-                static (engine, _) => engine.IsVoter && !engine.Lineage.IsNone ? new RegisterOrigin(engine.Lineage, engine.Configuration!) : null,
+                static (engine, _) => engine.IsVoter && !engine.HistoryId.IsNone ? new RegisterOrigin(engine.HistoryId, engine.Configuration!) : null,
                 stopped).ConfigureAwait(false);
             if (origin is not null)
             {

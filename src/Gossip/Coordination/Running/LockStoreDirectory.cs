@@ -6,7 +6,7 @@ using Gossip.Runtime;
 namespace Gossip.Coordination;
 
 /// <summary>The place where this node keeps its votes on the lock store: a folder inside the table's data directory, or memory.</summary>
-internal sealed class LockStoreDirectory(INodeContext node, RegisterSettings settings, Guid tableStoreId, CoordinationFormat format, SeededRandom random)
+internal sealed class LockStoreDirectory(INodeContext node, RegisterSettings settings, Guid tableReplicaId, CoordinationFormat format, SeededRandom random)
 {
     private const string Name = OutdatedMark.LockStoreFolder;
 
@@ -27,19 +27,19 @@ internal sealed class LockStoreDirectory(INodeContext node, RegisterSettings set
     /// Opens the acceptor store. The first such store reuses the id of the node's acceptor store for the table, because the hidden table row names the first
     /// voters by that id. A re-created store needs a new id, because it has lost the promises that the first store made.
     /// </summary>
-    public async Task<IAcceptorStore> OpenAsync(CancellationToken cancellationToken)
+    public async Task<IAcceptorStorage> OpenAsync(CancellationToken cancellationToken)
     {
         if (settings.DataDirectory is not { } directory)
         {
-            return new MemoryStore(tableStoreId);
+            return new MemoryStorage(tableReplicaId);
         }
 
         var isFirst = !File.Exists(Path.Combine(directory, MarkerFileName));
-        var store = await (settings with { DamagePolicy = DamagePolicy.Replace }).OpenStoreAsync(
+        var storage = await (settings with { DamagePolicy = DamagePolicy.Replace }).OpenStorageAsync(
             node,
             NodeCoordination.Role,
             Path.Combine(directory, Name),
-            isFirst ? tableStoreId : random.NextGuid(),
+            isFirst ? tableReplicaId : random.NextGuid(),
             random.NextGuid(),
             format,
             cancellationToken).ConfigureAwait(false);
@@ -47,15 +47,15 @@ internal sealed class LockStoreDirectory(INodeContext node, RegisterSettings set
         {
             try
             {
-                StoreDirectory.CreateMarkerFile(directory, MarkerFileName);
+                StorageDirectory.CreateMarkerFile(directory, MarkerFileName);
             }
             catch
             {
-                await store.DisposeAsync().ConfigureAwait(false);
+                await storage.DisposeAsync().ConfigureAwait(false);
                 throw;
             }
         }
 
-        return store;
+        return storage;
     }
 }

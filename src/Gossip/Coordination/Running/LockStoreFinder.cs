@@ -14,9 +14,9 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
 
     /// <summary>Gets the register that members announce by gossip, if any. Its voters may have changed since the hidden table row was written.</summary>
     public RegisterOrigin? FindAnnouncedOrigin() => new PeerDirectory(Role.Facts).Read(node.View)
-        .Where(static peer => peer is { IsPresent: true, Notice: { Configuration: not null, Lineage.IsNone: false } })
-        .Select(static peer => new RegisterOrigin(peer.Notice!.Lineage, peer.Notice.Configuration!))
-        .MaxBy(static origin => (origin.Lineage.Ordinal, origin.Configuration.Epoch));
+        .Where(static peer => peer is { IsPresent: true, Notice: { Configuration: not null, HistoryId.IsNone: false } })
+        .Select(static peer => new RegisterOrigin(peer.Notice!.HistoryId, peer.Notice.Configuration!))
+        .MaxBy(static origin => (origin.HistoryId.Ordinal, origin.Configuration.Epoch));
 
     /// <summary>
     /// Reads the hidden table row that identifies the register. If the row is missing and <paramref name="createIfMissing"/> is true, creates it.
@@ -53,16 +53,17 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
     public RegisterOrigin? FindLastKnownOrigin()
     {
         var peers = new PeerDirectory(Role.Facts).Read(node.View);
-        if (peers.Where(static peer => peer is { IsPresent: true, Notice.Lineage.IsNone: false }).MaxBy(static peer => peer.Notice!.Lineage.Ordinal)
-            is not { Notice.Lineage: var lineage } holder)
+        if (peers.Where(static peer => peer is { IsPresent: true, Notice.HistoryId.IsNone: false }).MaxBy(static peer => peer.Notice!.HistoryId.Ordinal)
+            is not { Notice.HistoryId: var historyId } holder)
         {
             return null;
         }
 
-        var voters = peers.Where(peer => peer.Notice?.Lineage == lineage).Select(static peer => peer.Notice!.Configuration).MaxBy(static last => last?.Epoch)
+        var voters = peers.Where(peer => peer.Notice?.HistoryId == historyId)
+            .Select(static peer => peer.Notice!.Configuration).MaxBy(static last => last?.Epoch)
             ?? throw new TableRecoveryException(
                 $"this node cannot learn the voters of the {Role.Name}: call {nameof(GossipNode)}.{nameof(GossipNode.RecoverAsync)} on {holder}");
-        return new RegisterOrigin(lineage, voters);
+        return new RegisterOrigin(historyId, voters);
     }
 
     /// <summary>
@@ -82,7 +83,7 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
         var candidates = engine.Peers.Values
             .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true } && MaySupport(peer.Id))
             .Select(static peer =>
-                new VoterCandidate(new AcceptorId(peer.Id, peer.Notice!.Store), peer.Notice.Zone, peer.Notice.BootstrapIndex >= 0, peer.Notice.IsDurable))
+                new VoterCandidate(new AcceptorId(peer.Id, peer.Notice!.ReplicaId), peer.Notice.Zone, peer.Notice.BootstrapIndex >= 0, peer.Notice.IsDurable))
             .ToList();
         if (self.OffersVote)
         {

@@ -39,7 +39,7 @@ internal sealed class LockStoreOpener : IAsyncDisposable
         _format = new CoordinationFormat(options.LeaseTime);
         Monitor = new UsageMonitor(node, () => Host?.Agreement);
         Finder = new LockStoreFinder(node, table, random);
-        _directory = new LockStoreDirectory(node, settings, table.Agreement.Setup.Acceptor.Store, _format, random);
+        _directory = new LockStoreDirectory(node, settings, table.Agreement.Setup.Acceptor.ReplicaId, _format, random);
     }
 
     /// <summary>The host that runs the register on this node. Null until the node has opened the register.</summary>
@@ -71,14 +71,14 @@ internal sealed class LockStoreOpener : IAsyncDisposable
             }
 
             var origin = Finder.FindAnnouncedOrigin() ?? lastKnown;
-            var store = origin is null && _directory.Exists ? await _directory.OpenAsync(linkedCts.Token).ConfigureAwait(false) : null;
-            if (store is { Recovered: not { KnowsRegister: true } })
+            var storage = origin is null && _directory.Exists ? await _directory.OpenAsync(linkedCts.Token).ConfigureAwait(false) : null;
+            if (storage is { Recovered: not { KnowsRegister: true } })
             {
-                await store.DisposeAsync().ConfigureAwait(false);
-                store = null; // the previous process ended before it joined the register, or the store was damaged
+                await storage.DisposeAsync().ConfigureAwait(false);
+                storage = null; // the previous process ended before it joined the register, or the store was damaged
             }
 
-            if (store is null)
+            if (storage is null)
             {
                 origin ??= await Finder.FindOriginAsync(createIfMissing, linkedCts.Token).ConfigureAwait(false);
                 if (origin is null)
@@ -86,10 +86,10 @@ internal sealed class LockStoreOpener : IAsyncDisposable
                     return null;
                 }
 
-                store = await _directory.OpenAsync(linkedCts.Token).ConfigureAwait(false);
+                storage = await _directory.OpenAsync(linkedCts.Token).ConfigureAwait(false);
             }
 
-            return StartHost(store, origin);
+            return StartHost(storage, origin);
         }
         finally
         {
@@ -117,17 +117,17 @@ internal sealed class LockStoreOpener : IAsyncDisposable
         }
     }
 
-    private CoordinationHost StartHost(IAcceptorStore store, RegisterOrigin? origin)
+    private CoordinationHost StartHost(IAcceptorStorage storage, RegisterOrigin? origin)
     {
         var tableSetup = _table.Agreement.Setup;
-        var setup = _settings.CreateSetup(_node, store, _format, tableSetup.Bootstrap, _random.NextUInt64()) with
+        var setup = _settings.CreateSetup(_node, storage, _format, tableSetup.Bootstrap, _random.NextUInt64()) with
         {
             Cluster = tableSetup.Cluster + "\0coordination",
             Name = NodeCoordination.Role.Name,
             Origin = origin,
             PreferredVoters = () => _table.Agreement.Voters,
         };
-        var host = new CoordinationHost(_node, setup, store, _options, _settings.Metrics);
+        var host = new CoordinationHost(_node, setup, storage, _options, _settings.Metrics);
         host.Agreement.BatchHandled = (engine, _) => ReportFirstMajority(engine);
         Volatile.Write(ref _host, host);
         host.Agreement.OnViewChanged(_node.View); // a change since the host read the view has found no host to tell

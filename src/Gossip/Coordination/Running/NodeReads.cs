@@ -31,7 +31,7 @@ internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeS
         }
 
         var result = await register.AskAsync(question, timeout, cancellationToken).ConfigureAwait(false);
-        return result.Value is { } value ? Answer(question, (CoordinationState)value.State, value.Lineage.Incarnation)
+        return result.Value is { } value ? Answer(question, (CoordinationState)value.State, value.HistoryId.Incarnation)
             : Decode(result.Result, result.Source) ?? throw new CoordinationUnavailableException(
                 $"Node {result.Source.DisplayName} does not support this kind of read. Update all nodes to the library version that this node runs.",
                 mayHaveHappened: false);

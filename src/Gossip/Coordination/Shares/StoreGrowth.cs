@@ -48,7 +48,7 @@ internal sealed class StoreGrowth(INodeContext node, UsageMonitor monitor)
     public async Task EnlargeAsync(CoordinationHost host, Func<string, CoordinationLimitException> createError, CancellationToken cancellationToken)
     {
         var (register, voters) = await host.Agreement.Pump
-            .InvokeAsync(static (engine, _) => (engine.Lineage.Incarnation, engine.Configuration), cancellationToken).ConfigureAwait(false);
+            .InvokeAsync(static (engine, _) => (engine.HistoryId.Incarnation, engine.Configuration), cancellationToken).ConfigureAwait(false);
         lock (_gate)
         {
             if (register != Guid.Empty && register == _largeRegister)

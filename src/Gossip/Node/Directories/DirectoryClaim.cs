@@ -14,16 +14,16 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
     /// <param name="hasFixedSeeds">Whether the seeds are machines. A container often has a new name, and must not wait.</param>
     public ClaimGrounds ReadGrounds(NodePlace place, bool hasFixedSeeds)
     {
-        if (directory is null || table.DurableStore is not { } store)
+        if (directory is null || table.DurableStorage is not { } storage)
         {
             return new ClaimGrounds(Guid.Empty, Rank: 0, IsNew: true);
         }
 
-        var grounds = new ClaimGrounds(store.Id, Rank: 0, IsNew: !directory.HasTable)
+        var grounds = new ClaimGrounds(storage.Id, Rank: 0, IsNew: !directory.HasTable)
         {
             Openings = (ulong)directory.ActiveOpening,
-            Token = store.OpenToken,
-            ReadToken = store.ReadOpenToken,
+            Token = storage.OpenToken,
+            ReadToken = storage.ReadOpenToken,
         };
         if (directory.Note is not { Machine.Length: > 0 } lastUse) // the directory is new, or of an earlier release
         {

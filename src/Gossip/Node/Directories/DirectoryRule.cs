@@ -35,7 +35,7 @@ internal static class DirectoryRule
         foreach (var directory in existing.Where(static directory => directory.IsInUse))
         {
             CheckCluster(options, directory, mayRename: false);
-            if (directory is { HasStore: true, Note: null })
+            if (directory is { HasStorage: true, Note: null })
             {
                 // Version 0.1 or 0.2 does not say whose directory it is, so this may be its node's restart. After a rollback, it would not find the vote.
                 throw DirectoryLock.InUse(directory.Path);
@@ -54,7 +54,7 @@ internal static class DirectoryRule
     }
 
     /// <summary>Gets the options that are stored in the data directory. The node id is included only if it is a name, not a UUID.</summary>
-    public static StoreLabel CreateLabel(GossipOptions options) => new(options.ClusterName, options.ServiceId, NameOf(options) ?? "");
+    public static ReplicaLabel CreateLabel(GossipOptions options) => new(options.ClusterName, options.ServiceId, NameOf(options) ?? "");
 
     /// <summary>Gets the bind address if it has a fixed port, and so identifies the node among the replicas on its machine. Otherwise empty.</summary>
     public static string GetFixedAddress(GossipOptions options) => options.BindAddress is { } bind && GossipAddress.ParseBind(bind).Port != 0 ? bind : "";

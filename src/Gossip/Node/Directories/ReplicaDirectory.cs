@@ -12,7 +12,7 @@ namespace Gossip.Node;
 /// <param name="Note">The note of the store, if it has one.</param>
 /// <param name="Error">Why the store cannot be used. It stops only the node that chooses this directory.</param>
 internal sealed record ReplicaDirectory(
-    string Path, int Number, bool IsInUse = false, StoreIdentity? Identity = null, ReplicaNote? Note = null, TableStoreException? Error = null)
+    string Path, int Number, bool IsInUse = false, ReplicaIdentity? Identity = null, ReplicaNote? Note = null, TableStoreException? Error = null)
 {
     private const string Prefix = "replica-";
     private const string TurnName = "replicas.lock";
@@ -22,12 +22,12 @@ internal sealed record ReplicaDirectory(
     /// <summary>The longest wait for a turn. A turn lasts as long as a node needs to bind its port and read its table.</summary>
     private static readonly TimeSpan TurnTimeout = TimeSpan.FromMinutes(1);
 
-    public bool HasStore => Identity is not null || Error is not null;
+    public bool HasStorage => Identity is not null || Error is not null;
 
     /// <summary>See <see cref="ReplicaNote.ActiveOpening"/>. Earlier releases did not note it, so each of their starts counts.</summary>
     public long ActiveOpening => Note is { ActiveOpening: > 0 } note ? note.ActiveOpening : Identity?.OpenCount ?? 0;
 
-    public bool HasTable => HasStore && (Note ?? ReplicaNote.Assumed).HasTable;
+    public bool HasTable => HasStorage && (Note ?? ReplicaNote.Assumed).HasTable;
 
     /// <summary>
     /// Orders directories by how much the cluster needs them. The voters of the latest epoch have the highest rank. A store without a note, as 0.1 and 0.2
@@ -48,7 +48,7 @@ internal sealed record ReplicaDirectory(
         var startedAt = time.GetTicks();
         while (true)
         {
-            if (StoreDirectory.TryLock(root, TurnName) is { } turn)
+            if (StorageDirectory.TryLock(root, TurnName) is { } turn)
             {
                 return turn;
             }
@@ -77,12 +77,12 @@ internal sealed record ReplicaDirectory(
                     .Distinct()
                     .Order()
                     .Select(number => At(root, number).Examine())
-                    .Where(static directory => directory.HasStore || directory.IsInUse),
+                    .Where(static directory => directory.HasStorage || directory.IsInUse),
             ];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw StoreDirectory.Unwritable(root, e);
+            throw StorageDirectory.Unwritable(root, e);
         }
     }
 
@@ -90,11 +90,11 @@ internal sealed record ReplicaDirectory(
 
     private ReplicaDirectory Examine()
     {
-        using var lockFile = StoreDirectory.TryLock(Path, DirectoryLock.Name);
+        using var lockFile = StorageDirectory.TryLock(Path, DirectoryLock.Name);
         var examined = this with { IsInUse = lockFile is null };
         try
         {
-            return StoreDirectory.PeekIdentity(Path) is { } identity ? examined with { Identity = identity, Note = ReplicaNote.Load(Path) } : examined;
+            return StorageDirectory.PeekIdentity(Path) is { } identity ? examined with { Identity = identity, Note = ReplicaNote.Load(Path) } : examined;
         }
         catch (TableStoreException e) when (e.Failure is TableStoreFailure.Damaged or TableStoreFailure.TooNew)
         {

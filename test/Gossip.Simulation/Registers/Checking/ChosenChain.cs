@@ -17,12 +17,12 @@ internal sealed class ChosenChain
     private readonly SortedDictionary<long, Configuration> _configurations = [];
     private readonly Dictionary<(RegisterId Register, long Revision), Position> _first = [];
     private readonly HashSet<(RegisterId Register, long Revision)> _split = [];
-    private readonly HashSet<Lineage> _lost = [];
+    private readonly HashSet<HistoryId> _lost = [];
     private readonly HashSet<(Ballot Ballot, Position Position)> _late = [];
     private readonly HashSet<Position> _onlyLate = [];
 
     /// <summary>The latest register.</summary>
-    public Lineage Lineage { get; private set; }
+    public HistoryId HistoryId { get; private set; }
 
     /// <summary>The configurations that were chosen, the latest last.</summary>
     public IEnumerable<Configuration> Configurations => _configurations.Values;
@@ -67,24 +67,24 @@ internal sealed class ChosenChain
             return;
         }
 
-        if (_lost.Contains(value.Lineage))
+        if (_lost.Contains(value.HistoryId))
         {
             // A returning voter can complete a round whose proposer has switched to the successor. That is harmless unless a node learns of it.
             _late.Add((ballot, position));
-            _onlyLate.UnionWith(_chosen.GetValueOrDefault((value.Lineage.Incarnation, position.Revision)) == position ? [] : [position]);
+            _onlyLate.UnionWith(_chosen.GetValueOrDefault((value.HistoryId.Incarnation, position.Revision)) == position ? [] : [position]);
             return;
         }
 
-        Choose(value.Lineage, position, $"in ballot {ballot} of {register}");
-        if (!value.Lineage.IsNone && Lineage != value.Lineage)
+        Choose(value.HistoryId, position, $"in ballot {ballot} of {register}");
+        if (!value.HistoryId.IsNone && HistoryId != value.HistoryId)
         {
-            if (!Lineage.IsNone && !value.Lineage.Succeeds(Lineage))
+            if (!HistoryId.IsNone && !value.HistoryId.Succeeds(HistoryId))
             {
-                throw new ViolationException(Rule, $"{value.Lineage} decides beside {Lineage}: {position} in ballot {ballot} of {register}, by {string.Join(' ', voters)} of {value.Configuration}, sealed {value.NextConfiguration}");
+                throw new ViolationException(Rule, $"{value.HistoryId} decides beside {HistoryId}: {position} in ballot {ballot} of {register}, by {string.Join(' ', voters)} of {value.Configuration}, sealed {value.NextConfiguration}");
             }
 
-            _lost.UnionWith(Lineage.IsNone ? [] : [Lineage]);
-            Lineage = value.Lineage;
+            _lost.UnionWith(HistoryId.IsNone ? [] : [HistoryId]);
+            HistoryId = value.HistoryId;
             _configurations.Clear();
         }
 
@@ -96,7 +96,7 @@ internal sealed class ChosenChain
             }
 
             _configurations[next.Epoch] = next;
-            Choose(value.Lineage, value.OpenNextEpoch().Position, $"to open epoch {next.Epoch}");
+            Choose(value.HistoryId, value.OpenNextEpoch().Position, $"to open epoch {next.Epoch}");
         }
     }
 
@@ -106,13 +106,13 @@ internal sealed class ChosenChain
         if (_late.Count > 0 && ((engine.Proposer.Chosen is { } chosen && _late.Contains((engine.Proposer.ChosenBallot, chosen.Position)))
             || (engine.Known is { } known && _onlyLate.Contains(known.Position))))
         {
-            throw new ViolationException(Rule, $"{engine.Acceptor.Self} has learned that {engine.Known!.Lineage} decides beside {Lineage}");
+            throw new ViolationException(Rule, $"{engine.Acceptor.Self} has learned that {engine.Known!.HistoryId} decides beside {HistoryId}");
         }
     }
 
-    private void Choose(Lineage lineage, Position position, string how)
+    private void Choose(HistoryId historyId, Position position, string how)
     {
-        var place = (lineage.Incarnation, position.Revision);
+        var place = (historyId.Incarnation, position.Revision);
         if (!_chosen.TryAdd(place, position) && _chosen[place] != position)
         {
             throw new ViolationException(Rule, $"{_chosen[place]} and {position} were chosen, the latter {how}");

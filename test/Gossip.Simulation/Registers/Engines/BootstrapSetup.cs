@@ -47,7 +47,7 @@ internal static class BootstrapSetup
         var foundation = new BootstrapVote(setup);
         return new AgreementPeer(setup.Self.Id, setup.Address, presence, new AgreementNotice
         {
-            Store = setup.Acceptor.Store,
+            ReplicaId = setup.Acceptor.ReplicaId,
             IsDurable = setup.IsDurable,
             OffersVote = setup.OffersVote,
             IsObserver = !setup.OffersVote,
@@ -61,7 +61,7 @@ internal static class BootstrapSetup
 
     public static AgreementPeer Peer(int node, BootstrapPlan plan) => Peer(Founder(node, plan));
 
-    public static AgreementPeer Knows(this AgreementPeer peer, Lineage lineage) => peer with { Notice = peer.Notice! with { Lineage = lineage } };
+    public static AgreementPeer Knows(this AgreementPeer peer, HistoryId historyId) => peer with { Notice = peer.Notice! with { HistoryId = historyId } };
 
     public static AgreementPeer Silent(int node) => new(Acceptor(node).Node, Endpoint(node), PeerPresence.Present, null);
 }

@@ -111,7 +111,7 @@ internal sealed class ExploredWorld
         var seats = Seats(bounds.Acceptors);
         var opening = new RegisterValue
         {
-            Lineage = new Lineage(Incarnation, Guid.Empty, 0),
+            HistoryId = new HistoryId(Incarnation, Guid.Empty, 0),
             Configuration = Configuration.Of(1, seats),
             Position = Position.Origin(seats),
             Sessions = Sessions.None,

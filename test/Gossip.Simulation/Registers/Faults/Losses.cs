@@ -37,7 +37,7 @@ internal sealed class Losses(RegisterWorld world)
             return;
         }
 
-        var parent = world.Chosen.Lineage;
+        var parent = world.Chosen.HistoryId;
         if (world.Setup.Disaster == Disaster.StoresLost)
         {
             LoseStores(victims, witness);
@@ -47,8 +47,8 @@ internal sealed class Losses(RegisterWorld world)
             LoseNodes(victims, witness);
         }
 
-        Require(Bound, () => world.Chosen.Lineage.Parent == parent.Incarnation, "no successor is founded");
-        Require(Bound, () => world.Nodes.TrueForAll(node => !node.IsUp || node.Engine.Lineage == world.Chosen.Lineage), "not all follow"); // a returning voter could otherwise complete the old majority
+        Require(Bound, () => world.Chosen.HistoryId.Parent == parent.Incarnation, "no successor is founded");
+        Require(Bound, () => world.Nodes.TrueForAll(node => !node.IsUp || node.Engine.HistoryId == world.Chosen.HistoryId), "not all follow"); // a returning voter could otherwise complete the old majority
         victims.FindAll(victim => !victim.IsUp).ForEach(Return);
         world.Counts.Count(world.Setup.Disaster == Disaster.StoresLost ? Happening.Succession : Happening.Recovery);
         world.IsResting = false;
@@ -63,7 +63,7 @@ internal sealed class Losses(RegisterWorld world)
         {
             victim.RemoveStore();
             victim.Start(isFirst: true);
-            Require(Bound, () => !victim.Engine.Lineage.IsNone, "a founder hears of no cluster");
+            Require(Bound, () => !victim.Engine.HistoryId.IsNone, "a founder hears of no cluster");
         }
 
         Disturb(witness);
@@ -103,7 +103,7 @@ internal sealed class Losses(RegisterWorld world)
     private void Return(RegisterNode victim)
     {
         victim.Start();
-        Require(Bound, () => victim.Engine.Lineage == world.Chosen.Lineage, "one that comes back does not follow");
+        Require(Bound, () => victim.Engine.HistoryId == world.Chosen.HistoryId, "one that comes back does not follow");
     }
 
     private void Read(RegisterNode witness)
@@ -121,7 +121,7 @@ internal sealed class Losses(RegisterWorld world)
     {
         if (!world.Run(time, condition))
         {
-            throw new ViolationException(Rule, $"{otherwise}: {string.Join("; ", world.Nodes.Select(node => $"{node.Index} up {node.IsUp} of {node.Engine.Lineage}: {node.Engine.DescribeUnavailability(node.Clock.Now)}"))}");
+            throw new ViolationException(Rule, $"{otherwise}: {string.Join("; ", world.Nodes.Select(node => $"{node.Index} up {node.IsUp} of {node.Engine.HistoryId}: {node.Engine.DescribeUnavailability(node.Clock.Now)}"))}");
         }
     }
 }

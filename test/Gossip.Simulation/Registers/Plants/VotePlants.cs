@@ -42,7 +42,7 @@ internal sealed class WrongBase : Plant
                 state = state.Apply(change.Body.Span, out _);
             }
 
-            var forged = new RegisterValue { Lineage = held.Lineage, Configuration = held.Configuration, NextConfiguration = held.NextConfiguration, Position = news.After, Sessions = held.Sessions, State = state };
+            var forged = new RegisterValue { HistoryId = held.HistoryId, Configuration = held.Configuration, NextConfiguration = held.NextConfiguration, Position = news.After, Sessions = held.Sessions, State = state };
             return base.Handle(accept with { Delta = ValueDelta.Of(forged) }, out reply);
         }
     }
@@ -101,7 +101,7 @@ internal static class Unsealed
 {
     public static RegisterValue Of(RegisterValue value) => new()
     {
-        Lineage = value.Lineage,
+        HistoryId = value.HistoryId,
         Configuration = value.Configuration,
         Position = value.Position,
         Sessions = value.Sessions,
@@ -143,7 +143,7 @@ internal sealed class ServedTooEarly : Plant
 
             var value = new RegisterValue
             {
-                Lineage = new Lineage(request.Register.Id, Guid.Empty, 0),
+                HistoryId = new HistoryId(request.Register.Id, Guid.Empty, 0),
                 Configuration = epoch.Configuration,
                 Position = Position.Origin(epoch.Configuration.Acceptors), // that of an empty register
                 Sessions = Sessions.None,

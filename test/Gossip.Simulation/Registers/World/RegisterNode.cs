@@ -15,7 +15,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
     private long _tickAt = long.MaxValue;
     private bool _isFounding;
     private bool _hasVoted;
-    private bool _hasStore;
+    private bool _hasStorage;
 
     public int Index { get; } = index;
 
@@ -71,7 +71,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
         Clock.Begin();
         Instance = new NodeInstance(Id, Generation());
         _hasVoted = !isFirst && (_hasVoted || Acceptor.Value is not null);
-        var store = _hasStore && (IsDurable || world.Plant.ReusesStores) ? Acceptor.Self.Store : world.DrawGuid();
+        var store = _hasStorage && (IsDurable || world.Plant.ReusesStores) ? Acceptor.Self.ReplicaId : world.DrawGuid();
         if (!IsDurable)
         {
             RemoveStore();
@@ -86,7 +86,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
         _outbox = new AgreementOutbox();
         _tickAt = long.MaxValue;
         _isFounding = false;
-        _hasStore = true;
+        _hasStorage = true;
         Engine = new AgreementEngine(Setup(isFirst), Port.Acceptor, _outbox, Port.Handle);
         Client = new NodeClient(world, this);
         Gossip = new RegisterGossip(world, this);
@@ -113,7 +113,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
     }
 
     /// <summary>The next generation starts with an empty store.</summary>
-    public void RemoveStore() => (Disk, _hasStore) = (new RegisterDisk(world, IsDurable), false);
+    public void RemoveStore() => (Disk, _hasStorage) = (new RegisterDisk(world, IsDurable), false);
 
     public void Pause() => IsPaused = true;
 

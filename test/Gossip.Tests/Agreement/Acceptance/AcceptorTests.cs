@@ -84,7 +84,7 @@ public sealed class AcceptorTests
         foreach (var request in new AcceptorRequest[] { new Prepare(At(1, 1), Opening.Position), Accept(At(1, 1), Opening, "x"), new Query(Opening.Position, WantsDelta: true) })
         {
             Assert.Null(newcomer.Handle(request with { Register = Opening.GetRegisterId(default), To = newcomer.Self }, out var reply));
-            Assert.False(Assert.IsType<Absent>(reply).IsOtherStore);
+            Assert.False(Assert.IsType<Absent>(reply).IsOtherReplica);
         }
 
         newcomer.Handle(new Stage(Ballot.None, Opening) { Register = Opening.GetRegisterId(default), To = newcomer.Self }, out var staged);
@@ -101,7 +101,7 @@ public sealed class AcceptorTests
 
         other.Handle(new Prepare(At(1, 1), Opening.Position) { Register = Opening.GetRegisterId(default), To = Acceptor.Self }, out var reply);
 
-        Assert.True(Assert.IsType<Absent>(reply).IsOtherStore);
+        Assert.True(Assert.IsType<Absent>(reply).IsOtherReplica);
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class AcceptorTests
     [Fact]
     public void Install_of_an_unrelated_register_is_refused()
     {
-        var foreign = new RegisterValue { Lineage = new Lineage(Guid.AllBitsSet, Guid.Empty, 0), Configuration = Configuration.Of(9, _cluster.Ids), Position = Opening.Position, Sessions = Sessions.None, State = Notes.None };
+        var foreign = new RegisterValue { HistoryId = new HistoryId(Guid.AllBitsSet, Guid.Empty, 0), Configuration = Configuration.Of(9, _cluster.Ids), Position = Opening.Position, Sessions = Sessions.None, State = Notes.None };
 
         Assert.IsType<Absent>(Ask(new Install(Ballot.None, foreign), foreign.GetRegisterId(default)));
         Assert.Equal(Opening.Position, Acceptor.Value!.Position);

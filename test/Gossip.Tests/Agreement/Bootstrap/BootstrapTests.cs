@@ -8,7 +8,7 @@ namespace Gossip.Tests.Agreement;
 public sealed class BootstrapTests
 {
     private static readonly BootstrapTiming Timing = new();
-    private static readonly Lineage Other = new(new Guid(9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9), Guid.Empty, 0);
+    private static readonly HistoryId Other = new(new Guid(9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9), Guid.Empty, 0);
     private long _now = TimeSpan.FromHours(1).Ticks;
 
     [Fact]

@@ -13,8 +13,8 @@ public sealed class SingleBootstrapNodeTests
     private const string Name = "seed.example:7";
     private static readonly long Wait = new BootstrapTiming().MissingNodesTimeout.Ticks;
     private static readonly long Step = TimeSpan.FromMilliseconds(100).Ticks;
-    private static readonly Lineage Theirs = new(AgreementCluster.Incarnation, Guid.Empty, 0);
-    private static readonly Guid Seeds = AgreementCluster.Id(2).Store;
+    private static readonly HistoryId Theirs = new(AgreementCluster.Incarnation, Guid.Empty, 0);
+    private static readonly Guid Seeds = AgreementCluster.Id(2).ReplicaId;
     private readonly AgreementOutbox _outbox = new();
     private long _now = 1;
 
@@ -46,9 +46,9 @@ public sealed class SingleBootstrapNodeTests
     {
         var engine = Start(isDurable: false, Seed, Name);
         Pass(engine, Wait / 2);
-        engine.OnPeers(_now, [Peer(new AgreementNotice { Store = Seeds, Lineage = Theirs, Configuration = Configuration.Of(3, [AgreementCluster.Id(2)]) })]);
+        engine.OnPeers(_now, [Peer(new AgreementNotice { ReplicaId = Seeds, HistoryId = Theirs, Configuration = Configuration.Of(3, [AgreementCluster.Id(2)]) })]);
         Pass(engine, 2 * Wait);
-        Assert.Equal((Theirs, 3), (engine.Lineage, engine.Configuration?.Epoch));
+        Assert.Equal((Theirs, 3), (engine.HistoryId, engine.Configuration?.Epoch));
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class SingleBootstrapNodeTests
     {
         var engine = Start(isDurable: false, Seed);
         Pass(engine, Wait / 2);
-        engine.OnPeers(_now, [Peer(new AgreementNotice { Store = Seeds, Lineage = Theirs })]);
+        engine.OnPeers(_now, [Peer(new AgreementNotice { ReplicaId = Seeds, HistoryId = Theirs })]);
         Pass(engine, 2 * Wait);
         Assert.Null(engine.Configuration);
         Assert.Contains(Seed, engine.DescribeUnavailability(_now), StringComparison.Ordinal);
@@ -67,7 +67,7 @@ public sealed class SingleBootstrapNodeTests
     {
         var engine = Start(isDurable: false, Seed);
         Pass(engine, Wait / 4);
-        engine.OnPeers(_now, [Peer(new AgreementNotice { Store = Seeds })]);
+        engine.OnPeers(_now, [Peer(new AgreementNotice { ReplicaId = Seeds })]);
         Pass(engine, TimeSpan.FromSeconds(1).Ticks);
         Assert.Equal(1, engine.Configuration?.Epoch);
     }

@@ -144,7 +144,7 @@ public sealed class AgreementFormatTests
         var checkpoint = (CheckpointRecord)AllRecords()[^1];
         Assert.True(format.TryRead(RecordFormat.Encode(checkpoint), out var again));
         Assert.Equal((checkpoint.PreviousBallot, checkpoint.PreviousValue!.Position), (((CheckpointRecord)again).PreviousBallot, ((CheckpointRecord)again).PreviousValue!.Position));
-        Assert.Equal((checkpoint.FollowedRegister!.Lineage, checkpoint.FollowedRegister.Configuration), (((CheckpointRecord)again).FollowedRegister!.Lineage, ((CheckpointRecord)again).FollowedRegister!.Configuration));
+        Assert.Equal((checkpoint.FollowedRegister!.HistoryId, checkpoint.FollowedRegister.Configuration), (((CheckpointRecord)again).FollowedRegister!.HistoryId, ((CheckpointRecord)again).FollowedRegister!.Configuration));
     }
 
     internal static List<AcceptorRecord> AllRecords()
@@ -152,7 +152,7 @@ public sealed class AgreementFormatTests
         var ballot = new Ballot(3, AgreementCluster.Life(2, 9));
         var seats = Configuration.Of(0, [AgreementCluster.Id(4), AgreementCluster.Id(5)]);
         var empty = RegisterValue.CreateInitial(seats, TableState.Empty);
-        var leave = new LeaveRecord(new Lineage(new Guid(11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1), AgreementCluster.Incarnation, 1), Configuration.Of(4, [AgreementCluster.Id(6)]));
+        var leave = new LeaveRecord(new HistoryId(new Guid(11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1), AgreementCluster.Incarnation, 1), Configuration.Of(4, [AgreementCluster.Id(6)]));
         return
         [
             new PromiseRecord(ballot),
@@ -175,14 +175,14 @@ public sealed class AgreementFormatTests
     /// <summary>The first batch of a successor.</summary>
     internal static Batch AnHeirsBatch() => new()
     {
-        NewLineage = new Lineage(AgreementCluster.Incarnation, Guid.AllBitsSet, 3),
+        NewHistoryId = new HistoryId(AgreementCluster.Incarnation, Guid.AllBitsSet, 3),
         Inherited = SessionsWith(AgreementCluster.Change(9, 4, "won"), "kept"u8.ToArray()),
         Changes = [new Change(new ChangeId(AgreementCluster.Life(3), 4), 2, "body"u8.ToArray())],
     };
 
     private static Batch ABatch() => new()
     {
-        NewLineage = new Lineage(AgreementCluster.Incarnation, Guid.AllBitsSet, 3),
+        NewHistoryId = new HistoryId(AgreementCluster.Incarnation, Guid.AllBitsSet, 3),
         Changes = [new Change(new ChangeId(AgreementCluster.Life(3), 4), 2, "body"u8.ToArray())],
         Expired = [AgreementCluster.Life(5), AgreementCluster.Life(6, 7)],
         Seal = [AgreementCluster.Id(1), AgreementCluster.Id(2)],
@@ -193,7 +193,7 @@ public sealed class AgreementFormatTests
         var table = TableState.Empty.Apply(new InsertRow(default, "a", Encoding.UTF8.GetBytes("one"), IsTerminal: true, Floor: 5), out _);
         var value = new RegisterValue
         {
-            Lineage = new Lineage(AgreementCluster.Incarnation, Guid.Empty, 0),
+            HistoryId = new HistoryId(AgreementCluster.Incarnation, Guid.Empty, 0),
             Configuration = Configuration.Of(2, [AgreementCluster.Id(2), AgreementCluster.Id(1)]),
             Position = new Position(4, UInt128.MaxValue - 9),
             Sessions = Sessions.None,

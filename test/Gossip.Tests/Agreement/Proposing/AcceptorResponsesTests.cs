@@ -55,5 +55,5 @@ public sealed class AcceptorResponsesTests
         AgreementCluster.Id(node).Node,
         NodeEndpoint.From(IPAddress.Loopback, (ushort)node),
         PeerPresence.Present,
-        new AgreementNotice { Store = AgreementCluster.Id(node).Store, OffersVote = true, Lineage = new Lineage(AgreementCluster.Incarnation, Guid.Empty, 0), Configuration = configuration });
+        new AgreementNotice { ReplicaId = AgreementCluster.Id(node).ReplicaId, OffersVote = true, HistoryId = new HistoryId(AgreementCluster.Incarnation, Guid.Empty, 0), Configuration = configuration });
 }

@@ -21,7 +21,7 @@ public sealed class HistoryTests
             var batch = new Batch { Changes = [new Change(new ChangeId(AgreementCluster.Life(9), i), i, new byte[LargeBody])] };
             var next = new RegisterValue
             {
-                Lineage = value.Lineage,
+                HistoryId = value.HistoryId,
                 Configuration = value.Configuration,
                 Position = value.Position.After(batch),
                 Sessions = value.Sessions,

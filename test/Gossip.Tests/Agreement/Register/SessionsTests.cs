@@ -71,7 +71,7 @@ public sealed class SessionsTests
     {
         var value = new RegisterValue
         {
-            Lineage = new Lineage(AgreementCluster.Incarnation, Guid.Empty, 0),
+            HistoryId = new HistoryId(AgreementCluster.Incarnation, Guid.Empty, 0),
             Configuration = Configuration.Of(1, _cluster.Ids),
             Position = Position.None,
             Sessions = Sessions.None,

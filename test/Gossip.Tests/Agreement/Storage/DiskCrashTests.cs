@@ -19,14 +19,14 @@ public sealed class DiskCrashTests
         foreach (var (name, files, acknowledged, next) in crashes.All)
         {
             survivor.Restore(files);
-            var version = files.ContainsKey("identity") ? survivor.Version : StoreIdentity.SmallVersion;
+            var version = files.ContainsKey("identity") ? survivor.Version : ReplicaIdentity.SmallVersion;
             var found = await survivor.OpenAsync();
             Assert.True(found == StoredVoter.Describe(acknowledged) || found == StoredVoter.Describe(next), $"{name}: {found}");
 
             // Released versions open version 1, and call anything in it that they cannot read damage.
             var isLarge = LargeRecord.IsNeededFor(survivor.Acceptor.CreateCheckpoint());
-            Assert.Equal(isLarge ? StoreIdentity.LargeVersion : StoreIdentity.SmallVersion, survivor.Version);
-            Assert.True(version == StoreIdentity.LargeVersion ? LargeRecord.IsNeededFor(next) : !isLarge, name);
+            Assert.Equal(isLarge ? ReplicaIdentity.LargeVersion : ReplicaIdentity.SmallVersion, survivor.Version);
+            Assert.True(version == ReplicaIdentity.LargeVersion ? LargeRecord.IsNeededFor(next) : !isLarge, name);
             Assert.Equal(isLarge ? 1 : 0, survivor.Files().Count(static file => file.StartsWith("checkpoint-", StringComparison.Ordinal)));
             await survivor.CloseAsync();
         }
@@ -80,7 +80,7 @@ public sealed class DiskCrashTests
         await voter.OpenAsync();
         await voter.InstallAsync(StoredVoter.Large(3) with { IsLarge = isLarge });
         await voter.WriteAsync();
-        var (intact, id) = (await voter.OpenAsync(), voter.Store.Id);
+        var (intact, id) = (await voter.OpenAsync(), voter.Storage.Id);
         var (log, earlier) = voter.Read().Single(static file => file.Key.StartsWith("log-", StringComparison.Ordinal));
         await voter.WriteAsync();
         await voter.WriteAsync();
@@ -96,7 +96,7 @@ public sealed class DiskCrashTests
         {
             await voter.CloseAsync();
             voter.Restore(files);
-            Assert.Equal((intact, true, false), (await voter.OpenAsync(), voter.Store.ReplacesDamaged, voter.Store.Id == id));
+            Assert.Equal((intact, true, false), (await voter.OpenAsync(), voter.Storage.ReplacesDamaged, voter.Storage.Id == id));
         }
     }
 

@@ -52,7 +52,7 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
         Assert.InRange(_voter.SizeOf("log-*"), 300, 6000);
 
         // Its checkpoint has their common entries once.
-        _voter.Store.RunInBackground = static action => action();
+        _voter.Storage.RunInBackground = static action => action();
         while (!_voter.Files().Any(static name => name.StartsWith("checkpoint-", StringComparison.Ordinal) && name != "checkpoint-1"))
         {
             await _voter.AcceptAsync(StoredVoter.With(_voter.State, "k", 1, size: 20_000));
@@ -129,14 +129,14 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
         Assert.Equal(1, _voter.BackgroundFailures);
         Assert.DoesNotContain("checkpoint-2", _voter.Files());
 
-        var error = await Assert.ThrowsAsync<TableStoreException>(async () => await _voter.Store.RepairAsync());
+        var error = await Assert.ThrowsAsync<TableStoreException>(async () => await _voter.Storage.RepairAsync());
         Assert.IsType<CheckpointException>(error.InnerException);
         var logs = _voter.SizeOf("log-*");
-        await Assert.ThrowsAsync<TableStoreException>(async () => await _voter.Store.RepairAsync());
+        await Assert.ThrowsAsync<TableStoreException>(async () => await _voter.Storage.RepairAsync());
         Assert.Equal(logs, _voter.SizeOf("log-*"));
 
         _voter.BeforeStep = null;
-        await _voter.Store.RepairAsync();
+        await _voter.Storage.RepairAsync();
         Assert.Equal(["checkpoint", "checkpoint-3", "flushed", "identity", "lock", "log-3"], _voter.Files());
         await AssertReopensAsync();
     }
@@ -146,7 +146,7 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
     {
         await StartAsync(entries: 20);
         await _voter.WriteUntilCheckpointAsync();
-        var identity = StoreDirectory.PeekIdentity(_voter.Path)! with { OpenToken = Guid.AllBitsSet };
+        var identity = StorageDirectory.PeekIdentity(_voter.Path)! with { OpenToken = Guid.AllBitsSet };
         var list = _voter.Read()["checkpoint"];
         _voter.BeforeStep = _ => File.WriteAllBytes(_voter.Of("identity"), LogFrame.Encode(0, identity.Encode()));
         _voter.RunCheckpoint();
@@ -194,7 +194,7 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
     {
         await StartAsync(entries: 200);
         await _voter.OpenAsync(usesWorkers: true);
-        for (var writes = 0; !_voter.Store.HasLongLog; writes++)
+        for (var writes = 0; !_voter.Storage.HasLongLog; writes++)
         {
             Assert.InRange(writes, 0, 40);
             await _voter.WriteAsync();
@@ -203,9 +203,9 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
         using var stop = new CancellationTokenSource();
         var caller = Thread.CurrentThread;
         _voter.BeforeStep = _ => (isCancelled && Thread.CurrentThread != caller ? stop : null)?.Cancel();
-        _voter.Store.Compact(stop.Token);
+        _voter.Storage.Compact(stop.Token);
         _voter.BeforeStep = null;
-        Assert.Equal(isCancelled, _voter.Store.HasLongLog);
+        Assert.Equal(isCancelled, _voter.Storage.HasLongLog);
         await AssertReopensAsync();
     }
 
@@ -266,9 +266,9 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
 
         var caller = Environment.CurrentManagedThreadId;
         _voter.BeforeStep = step => _ = step == DiskStep.FlushDirectory && Environment.CurrentManagedThreadId == caller ? throw new IOException("planted") : 0;
-        Assert.Equal(TableStoreFailure.Unwritable, Assert.Throws<TableStoreException>(_voter.Store.MarkOutdated).Failure);
+        Assert.Equal(TableStoreFailure.Unwritable, Assert.Throws<TableStoreException>(_voter.Storage.MarkOutdated).Failure);
         _voter.BeforeStep = null;
-        _voter.Store.MarkOutdated();
+        _voter.Storage.MarkOutdated();
         Assert.Equal(TableStoreFailure.Superseded, (await Assert.ThrowsAsync<TableStoreException>(() => _voter.OpenAsync())).Failure);
     }
 
@@ -277,7 +277,7 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
     {
         await StartAsync(entries: 1);
         await _voter.CloseAsync();
-        File.WriteAllBytes(_voter.Of("identity"), LogFrame.Encode(0, (StoreDirectory.PeekIdentity(_voter.Path)! with { Version = 3 }).Encode()));
+        File.WriteAllBytes(_voter.Of("identity"), LogFrame.Encode(0, (StorageDirectory.PeekIdentity(_voter.Path)! with { Version = 3 }).Encode()));
         Assert.Equal(TableStoreFailure.TooNew, (await Assert.ThrowsAsync<TableStoreException>(() => _voter.OpenAsync())).Failure);
     }
 

@@ -16,7 +16,7 @@ internal sealed class StoredVoter : IAsyncDisposable
     public static readonly ValueFormat Values = new(new CoordinationFormat(CoordinationLimits.DefaultLeaseTime));
     private static readonly AcceptorId Self = new(NodeId.Derive("test", "one"), new Guid("11111111-2222-3333-4444-555555555555"));
 
-    private DirectoryStore? _store;
+    private DiskStorage? _storage;
     private Action? _background;
     private int _writes;
 
@@ -28,14 +28,14 @@ internal sealed class StoredVoter : IAsyncDisposable
 
     public DamagePolicy Policy { get; init; }
 
-    public DirectoryStore Store => _store!;
+    public DiskStorage Storage => _storage!;
 
     public Acceptor Acceptor { get; private set; } = new(Self);
 
     /// <summary>The state after the last write that returned.</summary>
     public CheckpointRecord Acknowledged { get; private set; } = CheckpointRecord.Empty;
 
-    /// <summary>The errors after which a call was repeated, as <c>StoreWriter</c> does.</summary>
+    /// <summary>The errors after which a call was repeated, as <c>StorageWriter</c> does.</summary>
     public List<TableStoreException> Errors { get; } = [];
 
     public int BackgroundFailures { get; private set; }
@@ -44,12 +44,12 @@ internal sealed class StoredVoter : IAsyncDisposable
 
     public bool IsCheckpointPending => _background is not null;
 
-    public int Version => StoreDirectory.PeekIdentity(Path)!.Version;
+    public int Version => StorageDirectory.PeekIdentity(Path)!.Version;
 
     public CoordinationState State => (CoordinationState)Acceptor.Value!.State;
 
     public static string Describe(CheckpointRecord record) =>
-        $"{record with { Value = null, PreviousValue = null, FollowedRegister = null }} {record.FollowedRegister?.Lineage} {Describe(record.Value)} {Describe(record.PreviousValue)}";
+        $"{record with { Value = null, PreviousValue = null, FollowedRegister = null }} {record.FollowedRegister?.HistoryId} {Describe(record.Value)} {Describe(record.PreviousValue)}";
 
     public static CoordinationState With(CoordinationState state, string prefix, int count, int size = 200) => Enumerable.Range(0, count)
         .Aggregate(state, (before, i) => (CoordinationState)((IRegisterState)before).Apply(Set($"{prefix}{i}", size, (byte)i), out _));
@@ -58,7 +58,7 @@ internal sealed class StoredVoter : IAsyncDisposable
 
     public static RegisterValue ValueOf(IRegisterState state, int epoch = 1) => new()
     {
-        Lineage = new Lineage { Incarnation = Self.Store },
+        HistoryId = new HistoryId { Incarnation = Self.ReplicaId },
         Configuration = Configuration.Of(epoch, [Self]),
         Position = new Position(epoch, default),
         Sessions = Sessions.None,
@@ -90,21 +90,21 @@ internal sealed class StoredVoter : IAsyncDisposable
         await CloseAsync();
         await RetryAsync(() =>
         {
-            _store = DirectoryStore.Open(Path, Self.Node, Self.Store, Values, minLogBytes, openToken: Policy == default ? null : Guid.NewGuid(), frameBytes: frameBytes, beforeStep: step => BeforeStep?.Invoke(step), policy: Policy);
+            _storage = DiskStorage.Open(Path, Self.Node, Self.ReplicaId, Values, minLogBytes, openToken: Policy == default ? null : Guid.NewGuid(), frameBytes: frameBytes, beforeStep: step => BeforeStep?.Invoke(step), policy: Policy);
             return default;
         });
-        Store.RunInBackground = usesWorkers ? Store.RunInBackground : action => (_background, Checkpoints) = (action, Checkpoints + 1);
-        Store.BackgroundFailed = () => BackgroundFailures++;
-        Acceptor = Store.Recovered ?? new Acceptor(Self);
+        Storage.RunInBackground = usesWorkers ? Storage.RunInBackground : action => (_background, Checkpoints) = (action, Checkpoints + 1);
+        Storage.BackgroundFailed = () => BackgroundFailures++;
+        Acceptor = Storage.Recovered ?? new Acceptor(Self);
         return Describe(Acceptor.CreateCheckpoint());
     }
 
     public async Task CloseAsync()
     {
-        var closing = _store?.DisposeAsync() ?? default;
+        var closing = _storage?.DisposeAsync() ?? default;
         RunCheckpoint();
         await closing;
-        _store = null;
+        _storage = null;
     }
 
     public void RunCheckpoint() => Interlocked.Exchange(ref _background, null)?.Invoke();
@@ -112,7 +112,7 @@ internal sealed class StoredVoter : IAsyncDisposable
     public async Task AppendAsync(params AcceptorRecord[] records)
     {
         Array.ForEach(records, Acceptor.Apply);
-        await RetryAsync(() => Store.AppendAsync(records, Acceptor.CreateCheckpoint, CancellationToken.None));
+        await RetryAsync(() => Storage.AppendAsync(records, Acceptor.CreateCheckpoint, CancellationToken.None));
         Acknowledged = Acceptor.CreateCheckpoint();
     }
 
@@ -121,7 +121,7 @@ internal sealed class StoredVoter : IAsyncDisposable
     /// <summary>Accepts a whole value, as a voter does that lags.</summary>
     public Task AcceptAsync(IRegisterState state) => AppendAsync(Accept(ValueDelta.Of(Acceptor.Value!.WithState(state))));
 
-    public Task BindAsync() => AppendAsync(new BindRecord(Self.Store, Self, RegisterValue.CreateInitial(Configuration.Of(0, [Self]), Values.States.Empty)));
+    public Task BindAsync() => AppendAsync(new BindRecord(Self.ReplicaId, Self, RegisterValue.CreateInitial(Configuration.Of(0, [Self]), Values.States.Empty)));
 
     /// <summary>Accepts a batch that writes one of ten entries.</summary>
     public Task WriteAsync(int size = 200)

@@ -25,7 +25,7 @@ public sealed class LateVoteTests
         Array.ForEach([0, 1, 2], node => cluster.Start(node, Listed(3), isDurable: true));
         cluster.Run(10);
         Assert.True(cluster.Insert(0, "a") && cluster[0].Engine.IsLeading);
-        var (lost, version) = (cluster[0].Engine.Lineage, cluster.Read(0)!.Version);
+        var (lost, version) = (cluster[0].Engine.HistoryId, cluster.Read(0)!.Version);
         cluster.Stop(1);
         cluster.Stop(2);
         sent.Clear();
@@ -34,7 +34,7 @@ public sealed class LateVoteTests
         Assert.Equal((late.Ballot, late.Delta.After), Vote(0));
         cluster.Recover(0);
         cluster.Run(5);
-        Assert.True(cluster[0].Engine.Lineage.Succeeds(lost));
+        Assert.True(cluster[0].Engine.HistoryId.Succeeds(lost));
 
         var back = cluster.Start(1, Listed(3), isDurable: true);
         back.GossipAt = cluster.Now + TimeSpan.FromSeconds(2).Ticks; // it reads before it hears of the successor
@@ -44,7 +44,7 @@ public sealed class LateVoteTests
         cluster.Run(15);
 
         Assert.DoesNotContain(late.Delta.After, learned);
-        Assert.Equal(cluster[0].Engine.Lineage, cluster.Results.Find(result => result.Ticket == read)!.Value!.Lineage);
+        Assert.Equal(cluster[0].Engine.HistoryId, cluster.Results.Find(result => result.Ticket == read)!.Value!.HistoryId);
 
         (Ballot, Position) Vote(int node) => (cluster[node].Engine.Acceptor.AcceptedBallot, cluster[node].Engine.Acceptor.Value!.Position);
     }

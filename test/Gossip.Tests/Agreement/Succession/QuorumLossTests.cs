@@ -17,7 +17,7 @@ public sealed class QuorumLossTests
         Assert.True(Of(Says(others, Seats.Epoch - 1)) is { IsProven: false });
         Assert.True(Of(Says(others, Seats.Epoch)) is { IsProven: true, Lost.Length: 2 });
 
-        var elsewhere = LonelyEngine.Lineage with { Incarnation = Guid.AllBitsSet };
+        var elsewhere = LonelyEngine.HistoryId with { Incarnation = Guid.AllBitsSet };
         Assert.True(Of([.. Says(others, Seats.Epoch).Select(peer => peer.Knows(elsewhere))]) is { IsProven: false });
     }
 
@@ -41,17 +41,17 @@ public sealed class QuorumLossTests
     {
         var engine = new LonelyEngine(3, hasSeat: false);
         engine.Hears(LonelyEngine.Here(0, tells: Seats));
-        Assert.Equal(0, engine.Engine.Notice.LostStoreEpoch);
+        Assert.Equal(0, engine.Engine.Notice.LostStorageEpoch);
 
         var former = Configuration.Of(4, [Acceptor(3, store: 9), Acceptor(1), Acceptor(2)]);
         engine.Hears(LonelyEngine.Here(0, tells: former));
-        Assert.Equal(4, engine.Engine.Notice.LostStoreEpoch);
-        Assert.Equal(4, AgreementNotice.Read(engine.Engine.Notice.Encode())!.LostStoreEpoch);
+        Assert.Equal(4, engine.Engine.Notice.LostStorageEpoch);
+        Assert.Equal(4, AgreementNotice.Read(engine.Engine.Notice.Encode())!.LostStorageEpoch);
     }
 
-    private static QuorumLoss Of(params AgreementPeer[] peers) => QuorumLoss.Assess(Seats, LonelyEngine.Lineage.Incarnation, Acceptor(2), peers.ToDictionary(peer => peer.Id));
+    private static QuorumLoss Of(params AgreementPeer[] peers) => QuorumLoss.Assess(Seats, LonelyEngine.HistoryId.Incarnation, Acceptor(2), peers.ToDictionary(peer => peer.Id));
 
-    private static AgreementPeer[] Says(AgreementPeer[] peers, long epoch) => [.. peers.Select(peer => peer with { Notice = peer.Notice! with { LostStoreEpoch = epoch } })];
+    private static AgreementPeer[] Says(AgreementPeer[] peers, long epoch) => [.. peers.Select(peer => peer with { Notice = peer.Notice! with { LostStorageEpoch = epoch } })];
 
     private static AgreementPeer Left(int node) => LonelyEngine.Here(node) with { Presence = PeerPresence.Left };
 }

@@ -91,7 +91,7 @@ public sealed class SuccessionTests
         _cluster.Cut([0, 1], [2, 3]);
         _cluster.Run(200);
 
-        Assert.Equal(parent.Incarnation, _cluster[2].Engine.Lineage.Incarnation);
+        Assert.Equal(parent.Incarnation, _cluster[2].Engine.HistoryId.Incarnation);
         Assert.Null(_cluster.Read(3));
         Assert.False(_cluster.Saw(2, AgreementEventKind.Lost));
 
@@ -186,8 +186,8 @@ public sealed class SuccessionTests
         Restart(0, 1, 2);
         _cluster.Run(20);
 
-        var lineage = AllAgree(0, 1, 2);
-        Assert.True(lineage.Parent == Guid.Empty && lineage.Incarnation != parent.Incarnation);
+        var historyId = AllAgree(0, 1, 2);
+        Assert.True(historyId.Parent == Guid.Empty && historyId.Incarnation != parent.Incarnation);
     }
 
     [Theory]
@@ -245,7 +245,7 @@ public sealed class SuccessionTests
         _cluster.Start(3, BootstrapPlan.Never);
         _cluster.Run(20);
         Assert.True(_cluster.Insert(0, "a"));
-        var parent = _cluster[0].Engine.Lineage;
+        var parent = _cluster[0].Engine.HistoryId;
         Restart(0, 1);
         for (var turn = 0; turn < 2000 && _cluster[2].Engine.Acceptor.PreviousValue is null; turn++)
         {
@@ -264,7 +264,7 @@ public sealed class SuccessionTests
     [Fact]
     public void Retry_in_the_successor_gets_the_answer_of_the_lost_register()
     {
-        var lineage = new Lineage(new Guid(3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3), Guid.NewGuid(), 1);
+        var historyId = new HistoryId(new Guid(3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3), Guid.NewGuid(), 1);
         var change = AgreementCluster.Change(9, 4, "won");
         var start = RegisterValue.CreateInitial(Configuration.Of(0, [Acceptor(0)]), TableState.Empty);
         var evaluation = new Evaluation(start);
@@ -277,8 +277,8 @@ public sealed class SuccessionTests
 
         sessions = AgreementFormatTests.SessionsWith(AgreementCluster.Change(99, 1, ""), new byte[Sessions.MaxBytes - sessions.Bytes - 100], sessions); // there is no room for one more
         evaluation.Inherit(sessions);
-        Assert.Equal(ChangeOutcome.Applied, evaluation.Run(new SuccessorContent(sessions, TableState.Empty.CreateSuccessorChange(5), "").CreateChange(lineage), out _));
-        var (batch, value) = evaluation.Finish(lineage, [], [Acceptor(0)]);
+        Assert.Equal(ChangeOutcome.Applied, evaluation.Run(new SuccessorContent(sessions, TableState.Empty.CreateSuccessorChange(5), "").CreateChange(historyId), out _));
+        var (batch, value) = evaluation.Finish(historyId, [], [Acceptor(0)]);
 
         Assert.True(Batch.TryRead(batch.Encoded.Span, out var read));
         Assert.Equal(value.Position, start.Apply(read)!.Position);
@@ -288,7 +288,7 @@ public sealed class SuccessionTests
     }
 
     /// <summary>Three seeds in memory and a member that is none; the table has two rows.</summary>
-    private Lineage Found(ulong seed)
+    private HistoryId Found(ulong seed)
     {
         _cluster = new EngineCluster(seed);
         for (var node = 0; node < 3; node++)
@@ -318,5 +318,5 @@ public sealed class SuccessionTests
         }
     }
 
-    private Lineage AllAgree(params int[] nodes) => Assert.Single(nodes.Select(node => _cluster[node].Engine.Lineage).Distinct());
+    private HistoryId AllAgree(params int[] nodes) => Assert.Single(nodes.Select(node => _cluster[node].Engine.HistoryId).Distinct());
 }

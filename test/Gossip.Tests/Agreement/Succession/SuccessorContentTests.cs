@@ -24,17 +24,17 @@ public sealed class SuccessorContentTests
     [Fact]
     public void Later_epoch_wins_over_a_higher_ballot()
     {
-        var opened = Tells(3, Ballot.None, revision: 8) with { Register = new RegisterId(LonelyEngine.Lineage.Incarnation, 2) };
+        var opened = Tells(3, Ballot.None, revision: 8) with { Register = new RegisterId(LonelyEngine.HistoryId.Incarnation, 2) };
         Assert.Equal(opened, Search(Tells(2, High, revision: 9), opened));
     }
 
     [Fact]
     public void Successor_voter_keeps_the_ballot_of_its_earlier_value()
     {
-        var list = new BootstrapList("cluster", ["a", "b"], LonelyEngine.Lineage.Incarnation);
+        var list = new BootstrapList("cluster", ["a", "b"], LonelyEngine.HistoryId.Incarnation);
         var acceptor = new Acceptor(Acceptor(2));
         acceptor.Apply(new InstallRecord(High, LonelyEngine.Value));
-        Assert.NotNull(acceptor.Bind(list.Id, list.VoterAt(0), RegisterValue.CreateInitial(list.Configuration, TableState.Empty), LonelyEngine.Lineage));
+        Assert.NotNull(acceptor.Bind(list.Id, list.VoterAt(0), RegisterValue.CreateInitial(list.Configuration, TableState.Empty), LonelyEngine.HistoryId));
         Assert.Equal((LonelyEngine.Value, High, Ballot.None), (acceptor.PreviousValue, acceptor.PreviousBallot, acceptor.AcceptedBallot));
 
         var again = Gossip.Agreement.Acceptor.Restore(Acceptor(2), [acceptor.CreateCheckpoint()]);
@@ -56,7 +56,7 @@ public sealed class SuccessorContentTests
         Assert.Equal("a", cluster.Keys(3));
 
         var reader = cluster[3];
-        var inquiry = new RegisterCopyRequest(WantsValue: true) { Register = new RegisterId(reader.Engine.Lineage.Incarnation, 0), To = reader.Setup.Acceptor, Tag = 1 };
+        var inquiry = new RegisterCopyRequest(WantsValue: true) { Register = new RegisterId(reader.Engine.HistoryId.Incarnation, 0), To = reader.Setup.Acceptor, Tag = 1 };
         reader.Engine.OnRequest(cluster.Now, cluster[0].Setup.Self, inquiry);
         var testimony = reader.Outbox.Replies.Select(reply => reply.Reply).OfType<RegisterCopy>().Single();
         Assert.False(testimony.Accepted.IsNone);
@@ -82,7 +82,7 @@ public sealed class SuccessorContentTests
     [Fact]
     public void Search_waits_for_a_slow_member_and_for_its_later_copy()
     {
-        var search = new RegisterCopySearch(LonelyEngine.Lineage.Incarnation, LonelyEngine.Value.Configuration, 1, new SuccessionTiming(), Tells(2, default, 1));
+        var search = new RegisterCopySearch(LonelyEngine.HistoryId.Incarnation, LonelyEngine.Value.Configuration, 1, new SuccessionTiming(), Tells(2, default, 1));
         var (slow, later, hours) = (LonelyEngine.Here(3), Tells(3, default, 2), 0);
 
         Assert.All([Update(), Update(), Update()], Assert.Null);
@@ -100,7 +100,7 @@ public sealed class SuccessorContentTests
 
     private static RegisterCopy? Search(RegisterCopy own, RegisterCopy other)
     {
-        var search = new RegisterCopySearch(LonelyEngine.Lineage.Incarnation, LonelyEngine.Value.Configuration, 1, new SuccessionTiming(), own);
+        var search = new RegisterCopySearch(LonelyEngine.HistoryId.Incarnation, LonelyEngine.Value.Configuration, 1, new SuccessionTiming(), own);
         AgreementPeer[] peers = [LonelyEngine.Here(2), LonelyEngine.Here(3)];
         Assert.Null(search.Update(0, peers, [], fetch: true));
         Assert.True(search.OnReply(other));

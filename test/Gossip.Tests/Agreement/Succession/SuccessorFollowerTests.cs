@@ -22,11 +22,11 @@ public sealed class SuccessorFollowerTests
         _cluster.Run(1);
         _cluster.Start(1, Listed(3), isDurable: true);
         _cluster.Start(2, Listed(3), isDurable: true);
-        Assert.Equal(child, _cluster[1].Engine.Lineage);
+        Assert.Equal(child, _cluster[1].Engine.HistoryId);
         Assert.Equal("a b new", _cluster.Keys(1));
         Assert.Equal("a b new", _cluster.Keys(2));
         _cluster.Run(20);
-        Assert.Single(_cluster.Members.Values.Select(member => member.Engine.Lineage).Distinct());
+        Assert.Single(_cluster.Members.Values.Select(member => member.Engine.HistoryId).Distinct());
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class SuccessorFollowerTests
         Assert.False(_cluster.Insert(2, "lost"));
         _cluster.Heal();
         _cluster.Run(10);
-        Assert.Single(_cluster.Members.Values.Select(member => member.Engine.Lineage).Distinct());
+        Assert.Single(_cluster.Members.Values.Select(member => member.Engine.HistoryId).Distinct());
         Assert.Equal("a b", _cluster.Keys(2));
     }
 
@@ -62,8 +62,8 @@ public sealed class SuccessorFollowerTests
         Recover(0);
         _cluster.Run(30);
 
-        Assert.Equal(first.Incarnation, _cluster[0].Engine.Lineage.Parent);
-        Assert.Single(new[] { 0, 1, 2 }.Select(node => _cluster[node].Engine.Lineage).Distinct());
+        Assert.Equal(first.Incarnation, _cluster[0].Engine.HistoryId.Parent);
+        Assert.Single(new[] { 0, 1, 2 }.Select(node => _cluster[node].Engine.HistoryId).Distinct());
         Assert.Equal(3, _cluster[0].Engine.Configuration!.Acceptors.Length);
         Assert.True(_cluster[1].Engine.IsVoter && _cluster[2].Engine.IsVoter);
         Assert.True(_cluster.Insert(2, "d"));
@@ -76,7 +76,7 @@ public sealed class SuccessorFollowerTests
     {
         var acceptor = new Acceptor(Acceptor(1));
         acceptor.Apply(new InstallRecord(Ballot.None, LonelyEngine.Value));
-        var stranger = Value(new Lineage(Guid.NewGuid(), Guid.NewGuid(), 2));
+        var stranger = Value(new HistoryId(Guid.NewGuid(), Guid.NewGuid(), 2));
         Assert.Null(acceptor.Handle(new Stage(Ballot.None, stranger) { Register = stranger.GetRegisterId(default), To = acceptor.Self }, out var reply));
         Assert.IsType<Absent>(reply);
 
@@ -97,7 +97,7 @@ public sealed class SuccessorFollowerTests
         var acceptor = new Acceptor(Acceptor(1));
         List<AcceptorRecord> log = [new InstallRecord(Ballot.None, LonelyEngine.Value)];
         log.ForEach(acceptor.Apply);
-        var child = new Lineage(Guid.NewGuid(), LonelyEngine.Lineage.Incarnation, 1);
+        var child = new HistoryId(Guid.NewGuid(), LonelyEngine.HistoryId.Incarnation, 1);
         log.Add(acceptor.Leave(child, Configuration.Of(1, [Acceptor(3)]))!);
         acceptor = Gossip.Agreement.Acceptor.Restore(acceptor.Self, fromCheckpoint ? [acceptor.CreateCheckpoint()] : log);
 
@@ -106,8 +106,8 @@ public sealed class SuccessorFollowerTests
         Assert.Null(acceptor.Leave(child, Configuration.Of(2, [Acceptor(3)])));
         Assert.IsType<Absent>(Ask(new Query(Position.None, WantsDelta: false) { Register = LonelyEngine.Value.GetRegisterId(default) }));
         Assert.IsType<Absent>(Ask(Install(LonelyEngine.Value)));
-        Assert.IsType<Absent>(Ask(Install(Value(new Lineage(Guid.NewGuid(), LonelyEngine.Lineage.Incarnation, 1))))); // a sibling
-        Assert.IsType<Gossip.Agreement.Installed>(Ask(Install(Value(new Lineage(Guid.NewGuid(), child.Incarnation, 2)))));
+        Assert.IsType<Absent>(Ask(Install(Value(new HistoryId(Guid.NewGuid(), LonelyEngine.HistoryId.Incarnation, 1))))); // a sibling
+        Assert.IsType<Gossip.Agreement.Installed>(Ask(Install(Value(new HistoryId(Guid.NewGuid(), child.Incarnation, 2)))));
         Assert.Null(acceptor.FollowedRegister);
 
         AcceptorReply Ask(AcceptorRequest request)
@@ -119,9 +119,9 @@ public sealed class SuccessorFollowerTests
         static Install Install(RegisterValue value) => new(Ballot.None, value) { Register = value.GetRegisterId(default) };
     }
 
-    private static RegisterValue Value(Lineage lineage) => new()
+    private static RegisterValue Value(HistoryId historyId) => new()
     {
-        Lineage = lineage,
+        HistoryId = historyId,
         Configuration = Configuration.Of(1, [Acceptor(1)]),
         Position = LonelyEngine.Value.Position,
         Sessions = Sessions.None,
@@ -129,7 +129,7 @@ public sealed class SuccessorFollowerTests
     };
 
     /// <summary>1 and 2 are lost, and 0 is recovered with 3 and 4 as new voters. Then 1 and 2 return one by one, and do not become voters.</summary>
-    private Lineage FoundSuccessorWithoutSeatsFor12()
+    private HistoryId FoundSuccessorWithoutSeatsFor12()
     {
         var parent = Found();
         _cluster.Stop(1);
@@ -142,12 +142,12 @@ public sealed class SuccessorFollowerTests
         _cluster.Run(2);
         _cluster.Start(2, Listed(3), isDurable: true);
         _cluster.Run(10);
-        Assert.Equal(parent.Incarnation, _cluster[1].Engine.Lineage.Parent);
+        Assert.Equal(parent.Incarnation, _cluster[1].Engine.HistoryId.Parent);
         Assert.False(_cluster[1].Engine.IsVoter || _cluster[2].Engine.IsVoter);
-        return _cluster[0].Engine.Lineage;
+        return _cluster[0].Engine.HistoryId;
     }
 
-    private Lineage Found()
+    private HistoryId Found()
     {
         for (var node = 0; node < 3; node++)
         {
@@ -158,7 +158,7 @@ public sealed class SuccessorFollowerTests
         _cluster.Start(4, BootstrapPlan.Never, isDurable: true);
         _cluster.Run(10);
         Assert.True(_cluster.Insert(0, "a") && _cluster.Insert(3, "b"));
-        return _cluster[0].Engine.Lineage;
+        return _cluster[0].Engine.HistoryId;
     }
 
     private void Recover(int node)

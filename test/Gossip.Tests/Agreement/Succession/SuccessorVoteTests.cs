@@ -9,7 +9,7 @@ namespace Gossip.Tests.Agreement.Succession;
 /// <summary>A store that voted for a successor never returns to the lost register or to an earlier list: it has forgotten its promises there.</summary>
 public sealed class SuccessorVoteTests
 {
-    private static readonly Guid Lost = LonelyEngine.Lineage.Incarnation;
+    private static readonly Guid Lost = LonelyEngine.HistoryId.Incarnation;
     private static readonly BootstrapList Successors = BootstrapList.Of(Cluster, Endpoints[..3], Lost);
     private static readonly Ballot Vote = new(7, new NodeInstance(BootstrapSetup.Acceptor(1).Node, 1));
     private static readonly BootstrapList Other = new(Cluster, ["recovered"], Lost);
@@ -20,12 +20,12 @@ public sealed class SuccessorVoteTests
     public void Successor_voter_never_rejoins_the_lost_register(long epoch)
     {
         var acceptor = Pledged(Successors);
-        var value = Value(LonelyEngine.Lineage, epoch);
+        var value = Value(LonelyEngine.HistoryId, epoch);
         Assert.Null(acceptor.Handle(new Install(Ballot.None, value) { Register = value.GetRegisterId(default), To = acceptor.Self }, out var reply));
         Assert.IsType<Absent>(reply);
         Assert.Equal(new RegisterId(Successors.Id, 0), acceptor.Register);
 
-        var child = Value(new Lineage(Guid.AllBitsSet, Lost, 1), 1);
+        var child = Value(new HistoryId(Guid.AllBitsSet, Lost, 1), 1);
         Assert.NotNull(acceptor.Handle(new Install(Ballot.None, child) { Register = child.GetRegisterId(default), To = acceptor.Self }, out reply));
         Assert.IsType<Gossip.Agreement.Installed>(reply);
         Assert.Null(acceptor.PreviousValue);
@@ -104,7 +104,7 @@ public sealed class SuccessorVoteTests
         cluster.Start(0, corrected, isDurable: true);
         cluster.Start(2, corrected, isDurable: true);
         cluster.Run(15);
-        Assert.Equal(hasPromised, cluster[0].Engine.Lineage.IsNone);
+        Assert.Equal(hasPromised, cluster[0].Engine.HistoryId.IsNone);
         if (hasPromised)
         {
             Assert.Contains("remove its data directory", cluster[0].Engine.DescribeUnavailability(cluster.Now), StringComparison.Ordinal);
@@ -120,7 +120,7 @@ public sealed class SuccessorVoteTests
         return engine;
 
         static AgreementPeer Founder(int node) => LonelyEngine.Here(node, store: 2) is var peer
-            ? peer with { Notice = peer.Notice! with { LostStoreEpoch = LonelyEngine.Seats.Epoch, BootstrapList = Successors.Id, BootstrapIndex = node } }
+            ? peer with { Notice = peer.Notice! with { LostStorageEpoch = LonelyEngine.Seats.Epoch, BootstrapList = Successors.Id, BootstrapIndex = node } }
             : peer;
     }
 
@@ -133,11 +133,11 @@ public sealed class SuccessorVoteTests
     }
 
     private static AcceptorRecord? Bind(Acceptor acceptor, BootstrapList list) =>
-        acceptor.Bind(list.Id, list.VoterAt(0), RegisterValue.CreateInitial(list.Configuration, TableState.Empty), LonelyEngine.Lineage);
+        acceptor.Bind(list.Id, list.VoterAt(0), RegisterValue.CreateInitial(list.Configuration, TableState.Empty), LonelyEngine.HistoryId);
 
-    private static RegisterValue Value(Lineage lineage, long epoch) => new()
+    private static RegisterValue Value(HistoryId historyId, long epoch) => new()
     {
-        Lineage = lineage,
+        HistoryId = historyId,
         Configuration = Configuration.Of(epoch, [BootstrapSetup.Acceptor(2)]),
         Position = LonelyEngine.Value.Position,
         Sessions = Sessions.None,

@@ -9,7 +9,7 @@ namespace Gossip.Tests.Agreement.Succession;
 /// <summary>The nodes that may create the successor of a lost register, and the copies that they ask for.</summary>
 public sealed class SuccessorVotersTests
 {
-    private static readonly BootstrapList Successors = BootstrapList.Of(Cluster, Endpoints[..3], LonelyEngine.Lineage.Incarnation);
+    private static readonly BootstrapList Successors = BootstrapList.Of(Cluster, Endpoints[..3], LonelyEngine.HistoryId.Incarnation);
     private long _now = TimeSpan.FromHours(1).Ticks;
 
     /// <summary>The seeds were changed when all nodes restarted: 0 and 2 had [0, 1, 2], and 1 and 3 had [0, 1, 3]. Each list has its majority.</summary>
@@ -27,7 +27,7 @@ public sealed class SuccessorVotersTests
         cluster.Start(4, BootstrapPlan.Never);
         cluster.Run(10);
         Assert.True(cluster.Insert(4, "a"));
-        var parent = cluster[4].Engine.Lineage;
+        var parent = cluster[4].Engine.HistoryId;
         Assert.Equal("a", cluster.Keys(4)); // it does not vote, and will be the only node that remembers the table
         for (var node = 0; node < 4; node++)
         {
@@ -41,7 +41,7 @@ public sealed class SuccessorVotersTests
         }
 
         cluster.Run(120);
-        Assert.All(cluster.Members.Values, member => Assert.Equal(parent.Incarnation, member.Engine.Lineage.Incarnation));
+        Assert.All(cluster.Members.Values, member => Assert.Equal(parent.Incarnation, member.Engine.HistoryId.Incarnation));
         Assert.Contains("has different bootstrap nodes", cluster[0].Engine.DescribeUnavailability(cluster.Now), StringComparison.Ordinal);
 
         // Corrected, the table is saved.
@@ -49,27 +49,27 @@ public sealed class SuccessorVotersTests
         cluster.Start(1, Listed(3));
         cluster.Start(3, BootstrapPlan.Never);
         cluster.Run(30);
-        Assert.Equal(parent.Incarnation, cluster[0].Engine.Lineage.Parent);
+        Assert.Equal(parent.Incarnation, cluster[0].Engine.HistoryId.Parent);
         Assert.Equal("a", cluster.Keys(3));
     }
 
     [Fact]
     public void Member_unaware_of_the_loss_only_delays_the_successor()
     {
-        var foundation = new BootstrapVote(Founder(0, Listed(3)), LonelyEngine.Lineage);
+        var foundation = new BootstrapVote(Founder(0, Listed(3)), LonelyEngine.HistoryId);
         var voter = Peer(1, Listed(3));
         voter = voter with { Notice = voter.Notice! with { BootstrapList = foundation.List!.Id } };
-        Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.Lineage)], isBound: false));
+        Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.HistoryId)], isBound: false));
         _now += new BootstrapTiming().MissingNodesTimeout.Ticks;
-        Assert.Equal(BootstrapStep.Bind, foundation.Decide(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.Lineage)], isBound: false));
-        Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [voter, Peer(2, Listed(5)).Knows(LonelyEngine.Lineage)], isBound: false));
+        Assert.Equal(BootstrapStep.Bind, foundation.Decide(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.HistoryId)], isBound: false));
+        Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [voter, Peer(2, Listed(5)).Knows(LonelyEngine.HistoryId)], isBound: false));
     }
 
     /// <summary>Six nodes are two of three: behind a cut each half would have its three.</summary>
     [Fact]
     public void No_successor_is_created_if_more_nodes_are_known_than_expected()
     {
-        var foundation = new BootstrapVote(Founder(0, Expected(2, 3)), LonelyEngine.Lineage);
+        var foundation = new BootstrapVote(Founder(0, Expected(2, 3)), LonelyEngine.HistoryId);
         var here = new[] { 1, 2 }.Select(node => Peer(node, Expected(2, 3))).Select(peer => peer with { Notice = peer.Notice! with { BootstrapList = foundation.List!.Id } }).ToList();
         Assert.Equal(BootstrapStep.Bind, foundation.Decide(_now, here, isBound: false));
 
@@ -87,7 +87,7 @@ public sealed class SuccessorVotersTests
     public void Successor_voter_proposes_after_a_restart_despite_old_notices()
     {
         var engine = new LonelyEngine(2, hasSeat: false, then: acceptor =>
-            Assert.NotNull(acceptor.Bind(Successors.Id, Successors.VoterAt(2), RegisterValue.CreateInitial(Successors.Configuration, TableState.Empty), LonelyEngine.Lineage)));
+            Assert.NotNull(acceptor.Bind(Successors.Id, Successors.VoterAt(2), RegisterValue.CreateInitial(Successors.Configuration, TableState.Empty), LonelyEngine.HistoryId)));
         AssertProposes(engine, seats: LonelyEngine.Seats);
     }
 
@@ -95,7 +95,7 @@ public sealed class SuccessorVotersTests
     public void Successor_voter_proposes_if_a_later_epoch_is_lost_as_well()
     {
         var engine = new LonelyEngine(2, then: acceptor =>
-            Assert.NotNull(acceptor.Bind(Successors.Id, Successors.VoterAt(2), RegisterValue.CreateInitial(Successors.Configuration, TableState.Empty), LonelyEngine.Lineage)));
+            Assert.NotNull(acceptor.Bind(Successors.Id, Successors.VoterAt(2), RegisterValue.CreateInitial(Successors.Configuration, TableState.Empty), LonelyEngine.HistoryId)));
         AssertProposes(engine, seats: Configuration.Of(2, [Acceptor(0), Acceptor(1), Acceptor(3)]));
     }
 
@@ -126,7 +126,7 @@ public sealed class SuccessorVotersTests
     }
 
     private static AgreementPeer Voter(int node) => LonelyEngine.Here(node, store: 2) is var peer
-        ? peer with { Notice = peer.Notice! with { LostStoreEpoch = 9, BootstrapList = Successors.Id, BootstrapIndex = node } }
+        ? peer with { Notice = peer.Notice! with { LostStorageEpoch = 9, BootstrapList = Successors.Id, BootstrapIndex = node } }
         : peer;
 
     private static void AssertProposes(LonelyEngine engine, Configuration seats)

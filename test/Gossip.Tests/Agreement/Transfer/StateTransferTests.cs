@@ -106,7 +106,7 @@ public sealed class StateTransferTests
 
     private static RegisterValue ValueOf(long revision, CoordinationState before, IEnumerable<int> keys) => new()
     {
-        Lineage = default,
+        HistoryId = default,
         Configuration = Configuration.Of(1, [new AcceptorId(AgreementCluster.Life(1).Id, Guid.NewGuid())]),
         Position = new Position(revision, default),
         Sessions = Sessions.None,

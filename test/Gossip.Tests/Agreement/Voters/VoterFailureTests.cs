@@ -284,7 +284,7 @@ public sealed class VoterFailureTests
                 _cluster[node].HasHungDisk = true;
                 break;
             case Failure.FailedDisk:
-                _cluster[node].Engine.OnStoreFailed(_cluster.Now);
+                _cluster[node].Engine.OnStorageFailed(_cluster.Now);
                 break;
             case Failure.RefusingFirewall:
                 _cluster[node].RefusesConnections = true; // gossip still reaches the node

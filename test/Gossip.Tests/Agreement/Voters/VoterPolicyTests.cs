@@ -120,7 +120,7 @@ public sealed class VoterPolicyTests
         [.. Split(candidates).Select(name => Candidate(name))]));
 
     private static string? Text(ImmutableArray<AcceptorId>? seats) =>
-        seats is null ? null : string.Join(' ', seats.Value.Select(seat => (char)seat.Store.ToByteArray(bigEndian: true)[^1]).Order());
+        seats is null ? null : string.Join(' ', seats.Value.Select(seat => (char)seat.ReplicaId.ToByteArray(bigEndian: true)[^1]).Order());
 
     private static Configuration Of(string seats) => Configuration.Of(0, Split(seats).Select(Acceptor));
 

@@ -48,6 +48,6 @@ public sealed class VoterSelectionTests
             setup.Self.Id,
             setup.Address,
             PeerPresence.Present,
-            new AgreementNotice { Store = setup.Acceptor.Store, OffersVote = true, IsDurable = setup.IsDurable, BootstrapList = list.Id, BootstrapIndex = slot });
+            new AgreementNotice { ReplicaId = setup.Acceptor.ReplicaId, OffersVote = true, IsDurable = setup.IsDurable, BootstrapList = list.Id, BootstrapIndex = slot });
     }
 }

@@ -86,7 +86,7 @@ internal sealed class BootstrapWorld
     private double Seconds => TimeSpan.FromTicks(_cluster.Now).TotalSeconds;
 
     /// <summary>All nodes know one table.</summary>
-    private bool IsKnown => Enumerable.Range(0, _nodes).Where(node => _counts[node]).Select(node => _cluster[node].Engine.Lineage).Distinct().ToList() is [{ IsNone: false }];
+    private bool IsKnown => Enumerable.Range(0, _nodes).Where(node => _counts[node]).Select(node => _cluster[node].Engine.HistoryId).Distinct().ToList() is [{ IsNone: false }];
 
     public static BootstrapWorld Play(ulong seed, Func<BootstrapPlan, BootstrapPlan>? plant = null, FoundingAdvice? advice = null)
     {
@@ -161,7 +161,7 @@ internal sealed class BootstrapWorld
 
         if (Violation is null && IsFounded && !IsKnown)
         {
-            Break($"not all know the table: {string.Join("; ", Enumerable.Range(0, _nodes).Select(node => $"{node} {_cluster[node].Engine.Lineage} {_cluster[node].Engine.DescribeUnavailability(_cluster.Now)}"))}");
+            Break($"not all know the table: {string.Join("; ", Enumerable.Range(0, _nodes).Select(node => $"{node} {_cluster[node].Engine.HistoryId} {_cluster[node].Engine.DescribeUnavailability(_cluster.Now)}"))}");
         }
     }
 
@@ -226,14 +226,14 @@ internal sealed class BootstrapWorld
     {
         foreach (var (node, member) in _cluster.Members)
         {
-            var lineage = member.Engine.Lineage;
-            if (!lineage.IsNone)
+            var historyId = member.Engine.HistoryId;
+            if (!historyId.IsNone)
             {
-                var first = lineage.Parent == Guid.Empty ? lineage.Incarnation : _first.GetValueOrDefault(lineage.Parent, lineage.Parent);
-                _first[lineage.Incarnation] = first;
+                var first = historyId.Parent == Guid.Empty ? historyId.Incarnation : _first.GetValueOrDefault(historyId.Parent, historyId.Parent);
+                _first[historyId.Incarnation] = first;
                 if (_kept.GetValueOrDefault(node) != first)
                 {
-                    Say($"{node} knows {lineage}");
+                    Say($"{node} knows {historyId}");
                 }
 
                 _kept[node] = first;

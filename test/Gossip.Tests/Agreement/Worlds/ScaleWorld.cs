@@ -202,15 +202,15 @@ internal sealed class ScaleWorld
     {
         foreach (var member in _cluster.Members.Values)
         {
-            var lineage = member.Engine.Lineage;
-            if (lineage.IsNone || !member.IsRunning)
+            var historyId = member.Engine.HistoryId;
+            if (historyId.IsNone || !member.IsRunning)
             {
                 continue;
             }
 
-            _table = _table == Guid.Empty ? lineage.Incarnation : _table;
+            _table = _table == Guid.Empty ? historyId.Incarnation : _table;
             Epochs = Math.Max(Epochs, (int)(member.Engine.Configuration?.Epoch ?? 0));
-            if (lineage.Incarnation != _table)
+            if (historyId.Incarnation != _table)
             {
                 Break($"{member.Node} has another table");
             }

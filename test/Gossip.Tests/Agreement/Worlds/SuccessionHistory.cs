@@ -11,7 +11,7 @@ internal sealed class SuccessionHistory
 {
     private readonly Dictionary<int, string> _written = [];
     private readonly Dictionary<int, HashSet<string>> _inherited = [];
-    private readonly Dictionary<Guid, Lineage> _registers = [];
+    private readonly Dictionary<Guid, HistoryId> _registers = [];
     private readonly List<string> _order = [];
 
     /// <summary>The first violation, or null.</summary>
@@ -27,16 +27,16 @@ internal sealed class SuccessionHistory
     public int Highest { get; private set; }
 
     /// <summary>A member belongs to a register. Of each there is one at most, and one successor.</summary>
-    public bool IsNew(Lineage lineage)
+    public bool IsNew(HistoryId historyId)
     {
-        if (lineage.IsNone || !_registers.TryAdd(lineage.Incarnation, lineage))
+        if (historyId.IsNone || !_registers.TryAdd(historyId.Incarnation, historyId))
         {
             return false;
         }
 
-        if (_registers.Values.FirstOrDefault(other => other.Ordinal == lineage.Ordinal && other.Incarnation != lineage.Incarnation) is { IsNone: false } rival)
+        if (_registers.Values.FirstOrDefault(other => other.Ordinal == historyId.Ordinal && other.Incarnation != historyId.Incarnation) is { IsNone: false } rival)
         {
-            Break($"{lineage} stands beside {rival}");
+            Break($"{historyId} stands beside {rival}");
         }
 
         return true;

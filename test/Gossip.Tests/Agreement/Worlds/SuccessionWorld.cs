@@ -57,7 +57,7 @@ internal sealed class SuccessionWorld
     private double Seconds => TimeSpan.FromTicks(_cluster.Now).TotalSeconds;
 
     /// <summary>Whether all nodes know the voters.</summary>
-    private bool IsCalm => Running.Select(node => (_cluster[node].Engine.Lineage, _cluster[node].Engine.Configuration)).Distinct().Count() == 1;
+    private bool IsCalm => Running.Select(node => (_cluster[node].Engine.HistoryId, _cluster[node].Engine.Configuration)).Distinct().Count() == 1;
 
     private IEnumerable<int> Running => Enumerable.Range(0, Nodes).Where(IsRunning);
 
@@ -190,7 +190,7 @@ internal sealed class SuccessionWorld
     private void Return()
     {
         int[] stopped = [.. Enumerable.Range(0, Nodes).Where(node => !IsRunning(node))];
-        if (_isCut || stopped.Length == 0 || !Running.Any(node => !_cluster[node].Engine.Lineage.IsNone))
+        if (_isCut || stopped.Length == 0 || !Running.Any(node => !_cluster[node].Engine.HistoryId.IsNone))
         {
             return;
         }
@@ -264,7 +264,7 @@ internal sealed class SuccessionWorld
         for (var end = Seconds + seconds; Seconds < end;)
         {
             Run(2);
-            if (History.Violation is not null || (HasMajority() && Running.Select(node => _cluster[node].Engine.Lineage).Distinct().Count() == 1))
+            if (History.Violation is not null || (HasMajority() && Running.Select(node => _cluster[node].Engine.HistoryId).Distinct().Count() == 1))
             {
                 return true;
             }
@@ -297,16 +297,16 @@ internal sealed class SuccessionWorld
     /// <summary>Once a member belongs to a successor, all that members had seen that lived on until then is owed.</summary>
     private void Look(int node)
     {
-        var lineage = _cluster[node].Engine.Lineage;
-        if (!History.IsNew(lineage))
+        var historyId = _cluster[node].Engine.HistoryId;
+        if (!History.IsNew(historyId))
         {
             return;
         }
 
-        Say($"{node} is of {lineage}");
-        if (lineage.Ordinal > 0 && !_isCut)
+        Say($"{node} is of {historyId}");
+        if (historyId.Ordinal > 0 && !_isCut)
         {
-            History.Inherits(lineage.Ordinal, Running.SelectMany(other => _clients[other].Seen?.Rows.Keys ?? []).Distinct());
+            History.Inherits(historyId.Ordinal, Running.SelectMany(other => _clients[other].Seen?.Rows.Keys ?? []).Distinct());
         }
     }
 

@@ -229,7 +229,7 @@ public sealed class ReadQuestionTests
 
     private RegisterValue Value() => new()
     {
-        Lineage = new Lineage(AgreementCluster.Incarnation, Guid.Empty, 0),
+        HistoryId = new HistoryId(AgreementCluster.Incarnation, Guid.Empty, 0),
         Configuration = Configuration.Of(1, [AgreementCluster.Id(1)]),
         Position = new Position(_state.Version, (ulong)_state.Version),
         Sessions = Sessions.None,

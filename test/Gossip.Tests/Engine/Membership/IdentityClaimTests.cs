@@ -6,9 +6,9 @@ namespace Gossip.Tests.Engine.Membership;
 /// <summary>The rows of the table in docs/internals/identity.md.</summary>
 public sealed class IdentityClaimTests
 {
-    private static readonly Guid Store = Guid.AllBitsSet;
-    private static readonly Guid OtherStore = new("00000000-0000-0000-0000-000000000001");
-    private static readonly DuplicateNode RunningCopy = new(TestNodes.Endpoint('z'), Store, Precedence: 0);
+    private static readonly Guid ReplicaId = Guid.AllBitsSet;
+    private static readonly Guid OtherReplicaId = new("00000000-0000-0000-0000-000000000001");
+    private static readonly DuplicateNode RunningCopy = new(TestNodes.Endpoint('z'), ReplicaId, Precedence: 0);
     private static readonly SeedRound Quiet = new(TimeSpan.Zero, IsRefused: false, AwaitsSeeds: false, IsAccepted: false, HasMembers: false);
 
     [Fact]
@@ -82,10 +82,10 @@ public sealed class IdentityClaimTests
         var holder = Open();
         holder.OnSeedsTried(Quiet with { IsAccepted = true, HasMembers = true });
         var newcomer = new IdentityClaim();
-        newcomer.Open(new ClaimGrounds(isCopy ? Store : OtherStore, Rank: 0), random: 0);
+        newcomer.Open(new ClaimGrounds(isCopy ? ReplicaId : OtherReplicaId, Rank: 0), random: 0);
 
-        var answer = holder.AnswerTo(newcomer.Statement.Store, isLeaving);
-        newcomer.OnDuplicate(new DuplicateNode(TestNodes.Endpoint('a'), answer.Store, answer.Precedence));
+        var answer = holder.AnswerTo(newcomer.Statement.ReplicaId, isLeaving);
+        newcomer.OnDuplicate(new DuplicateNode(TestNodes.Endpoint('a'), answer.ReplicaId, answer.Precedence));
 
         Assert.Equal(passes, newcomer.IsOpen);
     }
@@ -98,9 +98,9 @@ public sealed class IdentityClaimTests
     public void Openings_of_one_store_decide_after_the_rank_and_before_chance(byte rank, ulong openings, bool isCopy, bool wins)
     {
         var unlucky = new IdentityClaim();
-        unlucky.Open(new ClaimGrounds(Store, rank) { Openings = openings }, random: 0);
+        unlucky.Open(new ClaimGrounds(ReplicaId, rank) { Openings = openings }, random: 0);
         var lucky = new IdentityClaim();
-        lucky.Open(new ClaimGrounds(isCopy ? Store : OtherStore, Rank: 1) { Openings = 4 }, ulong.MaxValue);
+        lucky.Open(new ClaimGrounds(isCopy ? ReplicaId : OtherReplicaId, Rank: 1) { Openings = 4 }, ulong.MaxValue);
 
         unlucky.OnDuplicate(Describe(lucky.Statement));
         lucky.OnDuplicate(Describe(unlucky.Statement));
@@ -112,19 +112,19 @@ public sealed class IdentityClaimTests
     public void Copy_that_sends_no_openings_is_judged_by_its_precedence()
     {
         var claim = new IdentityClaim();
-        claim.Open(new ClaimGrounds(Store, Rank: 1) { Openings = 5 }, random: 0);
+        claim.Open(new ClaimGrounds(ReplicaId, Rank: 1) { Openings = 5 }, random: 0);
 
         claim.OnDuplicate(RunningCopy with { Precedence = claim.Statement.Precedence + 1 });
 
         Assert.True(claim.IsLost);
     }
 
-    private static DuplicateNode Describe(ClaimStatement said) => new(TestNodes.Endpoint('a'), said.Store, said.Precedence, said.Openings, said.Token);
+    private static DuplicateNode Describe(ClaimStatement said) => new(TestNodes.Endpoint('a'), said.ReplicaId, said.Precedence, said.Openings, said.Token);
 
     private static IdentityClaim Open(bool mayBeCopy = false, bool isNew = false)
     {
         var claim = new IdentityClaim();
-        claim.Open(new ClaimGrounds(Store, Rank: 2, mayBeCopy, isNew), random: 7);
+        claim.Open(new ClaimGrounds(ReplicaId, Rank: 2, mayBeCopy, isNew), random: 7);
         return claim;
     }
 }

@@ -70,7 +70,7 @@ public sealed class BothRegistersTests
     public async Task Voter_that_is_opening_the_lock_store_blocks_its_recovery_unless_its_directory_is_new()
     {
         await using var cluster = await LoseMajorityAsync();
-        var (survivor, store) = (cluster["a"], cluster["b"].Coordination.Host!.Agreement.Setup.Acceptor.Store);
+        var (survivor, store) = (cluster["a"], cluster["b"].Coordination.Host!.Agreement.Setup.Acceptor.ReplicaId);
         await cluster.KillAsync("b");
         await cluster.KillAsync("c");
         await cluster.UntilAsync(() => !survivor.View.Find(cluster.IdOf("c"))!.IsPresent, cancellationToken: Token);
@@ -78,12 +78,12 @@ public sealed class BothRegistersTests
 
         // A voter that replays its lock store announces only its store for the table.
         await cluster.AddAsync("b", static options => options.Table = null, Token);
-        await AnnounceAsync(cluster, "b", NodeTable.Role, new AgreementNotice { Store = store, OffersVote = true, IsDurable = true });
+        await AnnounceAsync(cluster, "b", NodeTable.Role, new AgreementNotice { ReplicaId = store, OffersVote = true, IsDurable = true });
         await UntilEngineAsync(cluster, engine => engine.Peers.GetValueOrDefault(cluster.IdOf("b")) is { IsPresent: true, Notice: null });
         var refusal = await Assert.ThrowsAsync<TableRecoveryException>(() => cluster.RunAsync(survivor.CoordinationRecovery.RecoverAsync(Token), Token));
         Assert.Contains("is still opening the lock store", refusal.Message, StringComparison.Ordinal);
 
-        await AnnounceAsync(cluster, "b", NodeTable.Role, new AgreementNotice { Store = Guid.NewGuid(), OffersVote = true, IsDurable = true });
+        await AnnounceAsync(cluster, "b", NodeTable.Role, new AgreementNotice { ReplicaId = Guid.NewGuid(), OffersVote = true, IsDurable = true });
         Assert.Equal(1, (await cluster.RunAsync(survivor.CoordinationRecovery.RecoverAsync(Token), Token)).Ordinal);
     }
 
@@ -94,7 +94,7 @@ public sealed class BothRegistersTests
         var ordinal = 0;
         foreach (var name in new[] { "b", "c", "b" })
         {
-            var notice = new AgreementNotice { Store = Guid.NewGuid(), Lineage = new Lineage(Guid.NewGuid(), Guid.NewGuid(), ++ordinal) };
+            var notice = new AgreementNotice { ReplicaId = Guid.NewGuid(), HistoryId = new HistoryId(Guid.NewGuid(), Guid.NewGuid(), ++ordinal) };
             await AnnounceAsync(cluster, name, NodeCoordination.Role, notice);
 
             var refusal = await Assert.ThrowsAsync<TableRecoveryException>(() => cluster.RunAsync(cluster["a"].RecoverAsync(Token), Token));
@@ -108,7 +108,7 @@ public sealed class BothRegistersTests
         await cluster.RunAsync(cluster[name].Context.AnnounceAsync(role.Facts.Notice, notice.Encode(), Token), Token);
         await cluster.UntilAsync(
             () => new PeerDirectory(role.Facts).Read(cluster["a"].View)
-                .Any(peer => peer.IsPresent && peer.Notice is { } read && (read.Store, read.Lineage) == (notice.Store, notice.Lineage)),
+                .Any(peer => peer.IsPresent && peer.Notice is { } read && (read.ReplicaId, read.HistoryId) == (notice.ReplicaId, notice.HistoryId)),
             cancellationToken: Token);
     }
 

@@ -184,7 +184,7 @@ public sealed class NodeVotersTests
     private static Task<bool> FailStoreAsync(AgreementHost register) => register.Pump.InvokeAsync(
         static (engine, now) =>
         {
-            engine.OnStoreFailed(now, "the disk is full");
+            engine.OnStorageFailed(now, "the disk is full");
             return true;
         },
         Token);

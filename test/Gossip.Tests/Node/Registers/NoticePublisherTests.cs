@@ -18,7 +18,7 @@ public sealed class NoticePublisherTests
         var refusals = 0;
         using var stop = new CancellationTokenSource();
         var publisher = new NoticePublisher(new RegisterFacts("notice", "height"), facts, _ => refusals++, stop.Token);
-        publisher.SetNotice(new AgreementNotice { Store = Guid.AllBitsSet }, height: -1);
+        publisher.SetNotice(new AgreementNotice { ReplicaId = Guid.AllBitsSet }, height: -1);
         await Awaiting.UntilAsync(() => AfterAWhile() && facts.Refused > 2);
         Assert.Equal(1, refusals); // it is reported once
         facts.HasRoom = true;

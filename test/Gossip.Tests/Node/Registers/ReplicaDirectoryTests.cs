@@ -95,7 +95,7 @@ public sealed class ReplicaDirectoryTests : IAsyncDisposable
     [Fact]
     public void Directory_of_an_earlier_release_is_taken_first_and_gets_no_sibling_while_it_runs()
     {
-        var identity = new StoreIdentity(StoreIdentity.SmallVersion, Guid.NewGuid(), new NodeId(1), OpenCount: 1, IsOutdated: false, Guid.NewGuid(), null);
+        var identity = new ReplicaIdentity(ReplicaIdentity.SmallVersion, Guid.NewGuid(), new NodeId(1), OpenCount: 1, IsOutdated: false, Guid.NewGuid(), null);
         var earlier = new ReplicaDirectory("root", 1, Identity: identity);
         var standby = new ReplicaDirectory("root/replica-2", 2, Identity: identity, Note: new ReplicaNote("", HasTable: true, 0, Epoch: 1, IsVoter: false, ""));
 

@@ -44,7 +44,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         var third = await FounderAsync(2);
         await WriteAsync(third, "third");
 
-        var tables = await Task.WhenAll(new[] { first, second, third }.Select(LineageAsync));
+        var tables = await Task.WhenAll(new[] { first, second, third }.Select(HistoryIdAsync));
         Assert.Single(tables.Distinct());
         Assert.Equal(["first", "third"], await KeysAsync(second));
     }
@@ -54,7 +54,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
     {
         var (voters, reader) = await FoundAsync(isDurable: false);
         var version = await WriteAsync(reader, "before");
-        var before = await LineageAsync(reader);
+        var before = await HistoryIdAsync(reader);
         var successions = reader.TableRecovery.NextSuccessionAsync(Token);
 
         await _cluster.KillAsync(voters[0]);
@@ -67,7 +67,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         var after = await WriteAsync(reader, "after");
         Assert.True(after > version + TableState.SuccessorJump, $"{version}, then {after}");
         Assert.Equal(["after", "before"], await KeysAsync(reader));
-        await Awaiting.UntilAsync(async () => (await Task.WhenAll(_cluster.Nodes.Select(LineageAsync))).Distinct().Count() == 1);
+        await Awaiting.UntilAsync(async () => (await Task.WhenAll(_cluster.Nodes.Select(HistoryIdAsync))).Distinct().Count() == 1);
     }
 
     /// <summary>The seeds forgot the table and find each other at once. The node that remembers it is in no list.</summary>
@@ -80,12 +80,12 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         var reader = await ReaderAsync(isDurable: false);
         await WriteAsync(reader, "before");
         Assert.Equal(["before"], await KeysAsync(reader));
-        var before = await LineageAsync(reader);
+        var before = await HistoryIdAsync(reader);
 
         await Task.WhenAll(seeds.Select(_cluster.KillAsync));
         await Task.WhenAll(addresses.Select(address => SeedAsync(address, addresses)));
 
-        await Awaiting.UntilAsync(async () => (await Task.WhenAll(_cluster.Nodes.Select(LineageAsync))).All(lineage => lineage.Parent == before.Incarnation));
+        await Awaiting.UntilAsync(async () => (await Task.WhenAll(_cluster.Nodes.Select(HistoryIdAsync))).All(historyId => historyId.Parent == before.Incarnation));
         Assert.Equal(["before"], await KeysAsync(reader));
     }
 
@@ -98,13 +98,13 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         GossipNode[] others = [await _cluster.AddAsync(Voter), await _cluster.AddAsync(Voter)];
         await Awaiting.UntilAsync(async () => (await Task.WhenAll(others.Select(other => other.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Acceptors.Length: 3 }));
         await WriteAsync(others[0], "before");
-        var before = await LineageAsync(others[0]);
+        var before = await HistoryIdAsync(others[0]);
 
         await _cluster.KillAsync(seed);
         seed = await SeedAsync(addresses[0], addresses);
 
         await Awaiting.UntilAsync(async () => (await seed.GetTableStatusAsync(Token)).IsFounded);
-        Assert.Equal(before.Incarnation, (await LineageAsync(seed)).Incarnation);
+        Assert.Equal(before.Incarnation, (await HistoryIdAsync(seed)).Incarnation);
         Assert.Equal(["before"], await KeysAsync(seed));
 
         static void Voter(GossipOptions options) => options.Table = new TableOptions { Founding = TableFounding.Never, OperationTimeout = Patience };
@@ -129,7 +129,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
 
         var succession = await voters[2].TableRecovery.RecoverAsync(Token).WaitAsync(Patience, VirtualRun.TimeOfTest, Token);
         Assert.Equal(1, succession.Ordinal);
-        await Awaiting.UntilAsync(async () => (await LineageAsync(reader)).Incarnation == succession.Successor);
+        await Awaiting.UntilAsync(async () => (await HistoryIdAsync(reader)).Incarnation == succession.Successor);
         var after = await WriteAsync(reader, "after");
         Assert.True(after > version + TableState.SuccessorJump, $"{version}, then {after}");
         Assert.Equal(["after", "before"], await KeysAsync(reader));
@@ -137,7 +137,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
 
         // A node that missed a succession follows the successor.
         var back = await FounderAsync(0, isDurable: true);
-        await Awaiting.UntilAsync(async () => (await LineageAsync(back)).Incarnation == succession.Successor);
+        await Awaiting.UntilAsync(async () => (await HistoryIdAsync(back)).Incarnation == succession.Successor);
         Assert.Equal(["after", "before"], await KeysAsync(back));
 
         // A node that missed two successors, and meets no member that knows the first one, cannot recognise the second one.
@@ -228,7 +228,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
 
     private static async Task<string[]> KeysAsync(GossipNode node) => [.. (await node.Table.ReadAllAsync(Token)).Rows.Select(row => row.Key).Order(StringComparer.Ordinal)];
 
-    private static Task<Lineage> LineageAsync(GossipNode node) => node.TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.Lineage, Token);
+    private static Task<HistoryId> HistoryIdAsync(GossipNode node) => node.TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.HistoryId, Token);
 
     private static Task<string?> SupersessionAsync(GossipNode node) => node.TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.DescribeSupersedingRegister(), Token);
 }

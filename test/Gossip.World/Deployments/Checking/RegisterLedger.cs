@@ -56,7 +56,7 @@ internal sealed class RegisterLedger
         HasDamagedTable |= isTable;
         foreach (var register in _registers.Values.Where(register => register.IsTable == isTable))
         {
-            _copies.Remove((disk, register.Lineage.Incarnation));
+            _copies.Remove((disk, register.HistoryId.Incarnation));
         }
     }
 
@@ -70,7 +70,7 @@ internal sealed class RegisterLedger
         _replicas.RemoveAll(static replica => replica.Process.HasCrashed || replica.Process.Ended.IsCompleted);
         foreach (var replica in _replicas)
         {
-            if (replica.Engine is not { Lineage.IsNone: false, Configuration: { } voters } engine)
+            if (replica.Engine is not { HistoryId.IsNone: false, Configuration: { } voters } engine)
             {
                 continue;
             }
@@ -78,13 +78,13 @@ internal sealed class RegisterLedger
             if (!ReferenceEquals(voters, replica.Voters))
             {
                 (replica.Voters, replica.KnownSince) = (voters, replica.KnownSince ?? _world.Time.Now);
-                var register = _registers.GetValueOrDefault(engine.Lineage.Incarnation) ?? OnCreated(replica, engine.Lineage, voters);
+                var register = _registers.GetValueOrDefault(engine.HistoryId.Incarnation) ?? OnCreated(replica, engine.HistoryId, voters);
                 register.Voters = voters.Epoch > register.Voters.Epoch ? voters : register.Voters;
             }
 
             if (engine.Acceptor.Value is { } copy && !ReferenceEquals(copy, replica.Copy) && replica.Process.Disk?.IsWriting != true)
             {
-                _copies[(replica.Medium, copy.Lineage.Incarnation)] = replica.Copy = copy;
+                _copies[(replica.Medium, copy.HistoryId.Incarnation)] = replica.Copy = copy;
             }
         }
     }
@@ -94,21 +94,21 @@ internal sealed class RegisterLedger
 
     /// <summary>Whether a running node has a register or a later one. One that ended with the only process that knew it is no rival.</summary>
     private bool IsStillKnown(RegisterRecord register) => _replicas.Exists(replica => replica.IsTable == register.IsTable
-        && replica.Engine?.Lineage is { } known && known.Ordinal >= register.Lineage.Ordinal && _registers.ContainsKey(known.Incarnation));
+        && replica.Engine?.HistoryId is { } known && known.Ordinal >= register.HistoryId.Ordinal && _registers.ContainsKey(known.Incarnation));
 
-    private RegisterRecord OnCreated(Replica creator, Lineage lineage, Configuration voters)
+    private RegisterRecord OnCreated(Replica creator, HistoryId historyId, Configuration voters)
     {
-        var (now, parent) = (_world.Time.Now, _registers.GetValueOrDefault(lineage.Parent));
+        var (now, parent) = (_world.Time.Now, _registers.GetValueOrDefault(historyId.Parent));
         var since = (parent is null ? creator.Process.StartedAt : now) - Margin;
         var isSeparated = _faults.CountSince(since, FaultKinds.Separating) > 0;
         var near = _replicas.FindAll(other => !isSeparated && other.IsTable == creator.IsTable && other.Process is { IsRunning: true, Node.Options.Client: false });
-        var register = new RegisterRecord(creator.IsTable, voters) { Lineage = lineage, CreatedAt = now };
+        var register = new RegisterRecord(creator.IsTable, voters) { HistoryId = historyId, CreatedAt = now };
         if (parent is not null)
         {
             var members = near.Where(other => other.Process.RunningSince < since && creator.Process.Node.View.Find(other.Process.Node.Id)?.IsPresent == true);
-            var best = FindBestCounter(lineage.Parent, [.. members]);
+            var best = FindBestCounter(historyId.Parent, [.. members]);
             var isRival = parent.HasSuccessor || (isSeparated && HasMajority(parent));
-            if (_registers.Values.FirstOrDefault(other => other.Lineage.Parent == lineage.Parent) is { } sibling && IsStillKnown(sibling)
+            if (_registers.Values.FirstOrDefault(other => other.HistoryId.Parent == historyId.Parent) is { } sibling && IsStillKnown(sibling)
                 && _faults.CountSince(sibling.CreatedAt - Margin, FaultKinds.Separating) == 0)
             {
                 throw new ViolationException("one-successor", $"{creator.Process} has a second successor, although nothing has separated the nodes");
@@ -133,7 +133,7 @@ internal sealed class RegisterLedger
             _registers.Values.ToList().ForEach(old => old.IsExtinct |= !mayReturn);
         }
 
-        return _registers[lineage.Incarnation] = register;
+        return _registers[historyId.Incarnation] = register;
     }
 
     private void Excuse(bool maySplit, string reason)
@@ -148,13 +148,13 @@ internal sealed class RegisterLedger
     /// <summary>Gets the counter in the latest copy of a register or else of its nearest ancestor. A pod that stopped cleanly must have handed its copy over.</summary>
     private long FindBestCounter(Guid incarnation, List<Replica> members)
     {
-        var handedOver = _copiesAtStops.Where(stop => stop.Copy.Lineage.Incarnation == incarnation
+        var handedOver = _copiesAtStops.Where(stop => stop.Copy.HistoryId.Incarnation == incarnation
             && members.Exists(member => member.Process.RunningSince < stop.At - Margin && member.Process.Node.Options.SeedProviders is [ICompleteSeedProvider])
             && _faults.CountSince(stop.At, FaultKinds.Crash) + _faults.CountSince(stop.At - Margin, FaultKinds.Separating) == 0);
         var copies = members.Select(member => _copies.GetValueOrDefault((member.Medium, incarnation))).OfType<RegisterValue>()
             .Concat(handedOver.Select(static stop => stop.Copy)).ToList();
         return copies.Count > 0 ? copies.Max(ReadCounter)
-            : _registers.GetValueOrDefault(incarnation)?.Lineage is { Ordinal: > 0 } lineage ? FindBestCounter(lineage.Parent, members)
+            : _registers.GetValueOrDefault(incarnation)?.HistoryId is { Ordinal: > 0 } historyId ? FindBestCounter(historyId.Parent, members)
             : 0;
     }
 
@@ -188,7 +188,7 @@ internal sealed class RegisterRecord(bool isTable, Configuration voters)
 {
     public bool IsTable => isTable;
 
-    public Lineage Lineage { get; init; }
+    public HistoryId HistoryId { get; init; }
 
     public TimeSpan CreatedAt { get; init; }
 

@@ -34,13 +34,13 @@ internal sealed class IdentityClaim
     public bool IsLost => State is ClaimState.Outranked or ClaimState.Yielded;
 
     /// <summary>Whether the winner runs on a copy of this node's data directory, or on its original.</summary>
-    public bool IsLostToCopy => Winner is { } winner && IsCopy(winner.Store) && !IsLostOnSameDirectory;
+    public bool IsLostToCopy => Winner is { } winner && IsCopy(winner.ReplicaId) && !IsLostOnSameDirectory;
 
     /// <summary>Whether the winner has found this start's token in its own directory. Both have then opened one directory, and there is no copy.</summary>
     public bool IsLostOnSameDirectory => Winner?.Token == _grounds.Token && _grounds.Token != Guid.Empty;
 
     /// <summary>What this node says in its join requests.</summary>
-    public ClaimStatement Statement => new(_grounds.Store, State == ClaimState.Held ? Unbeatable : _openPrecedence, _grounds.Openings);
+    public ClaimStatement Statement => new(_grounds.ReplicaId, State == ClaimState.Held ? Unbeatable : _openPrecedence, _grounds.Openings);
 
     /// <summary>Opens the claim of a starting node that may vote.</summary>
     /// <param name="grounds">What the node knows of its directory.</param>
@@ -53,9 +53,9 @@ internal sealed class IdentityClaim
     }
 
     /// <summary>Gets the answer to a duplicate node. A leaving node lets its successor pass, but no copy of its directory, because it may still vote.</summary>
-    public ClaimStatement AnswerTo(Guid otherStore, bool isLeaving)
+    public ClaimStatement AnswerTo(Guid otherReplicaId, bool isLeaving)
     {
-        if (IsCopy(otherStore))
+        if (IsCopy(otherReplicaId))
         {
             return Statement with { Token = _grounds.ReadToken?.Invoke() ?? Guid.Empty };
         }
@@ -65,7 +65,7 @@ internal sealed class IdentityClaim
     }
 
     /// <summary>Whether a duplicate node's request must be followed by a request to that node. Only its answer tells a copy from the same directory.</summary>
-    public bool MustAskBack(Guid otherStore, ulong precedence) => IsOpen && precedence == Unbeatable && IsCopy(otherStore);
+    public bool MustAskBack(Guid otherReplicaId, ulong precedence) => IsOpen && precedence == Unbeatable && IsCopy(otherReplicaId);
 
     /// <summary>Handles a meeting with a process that has this node's id.</summary>
     public void OnDuplicate(DuplicateNode duplicate)
@@ -113,7 +113,7 @@ internal sealed class IdentityClaim
         }
     }
 
-    private bool IsCopy(Guid store) => store != Guid.Empty && store == _grounds.Store;
+    private bool IsCopy(Guid replicaId) => replicaId != Guid.Empty && replicaId == _grounds.ReplicaId;
 
     private bool IsOutrankedBy(DuplicateNode duplicate)
     {
@@ -122,7 +122,7 @@ internal sealed class IdentityClaim
             return true;
         }
 
-        var areCountsComparable = IsCopy(duplicate.Store) && duplicate.Openings > 0 && _grounds.Openings > 0;
+        var areCountsComparable = IsCopy(duplicate.ReplicaId) && duplicate.Openings > 0 && _grounds.Openings > 0;
         var isRankEqual = duplicate.Precedence >> RandomBits == _grounds.Rank;
         if (isRankEqual && areCountsComparable && duplicate.Openings != _grounds.Openings)
         {
@@ -149,25 +149,25 @@ internal sealed class IdentityClaim
 
 /// <summary>Another running process with this node's id, as its join request or reply describes it.</summary>
 /// <param name="Endpoint">Its address.</param>
-/// <param name="Store">See <see cref="ClaimStatement.Store"/>.</param>
+/// <param name="ReplicaId">See <see cref="ClaimStatement.ReplicaId"/>.</param>
 /// <param name="Precedence">See <see cref="ClaimStatement.Precedence"/>.</param>
 /// <param name="Openings">See <see cref="ClaimStatement.Openings"/>.</param>
 /// <param name="Token">See <see cref="ClaimStatement.Token"/>.</param>
-internal readonly record struct DuplicateNode(NodeEndpoint Endpoint, Guid Store, ulong Precedence, ulong Openings = 0, Guid Token = default);
+internal readonly record struct DuplicateNode(NodeEndpoint Endpoint, Guid ReplicaId, ulong Precedence, ulong Openings = 0, Guid Token = default);
 
 /// <summary>What a join message says of its sender's claim.</summary>
-/// <param name="Store">The id of the table's store in the node's data directory, or empty.</param>
+/// <param name="ReplicaId">The id of the table's store in the node's data directory, or empty.</param>
 /// <param name="Precedence">The higher number wins, and zero wins against all others.</param>
 /// <param name="Openings">That store's count of openings when it last took part. Zero for a new store, and from versions before 0.9.</param>
 /// <param name="Token">In an answer to a node with the same store: the token of the latest opening of the sender's directory. Otherwise empty.</param>
-internal readonly record struct ClaimStatement(Guid Store, ulong Precedence, ulong Openings = 0, Guid Token = default);
+internal readonly record struct ClaimStatement(Guid ReplicaId, ulong Precedence, ulong Openings = 0, Guid Token = default);
 
 /// <summary>What a starting node knows of its data directory.</summary>
-/// <param name="Store">See <see cref="ClaimStatement.Store"/>.</param>
+/// <param name="ReplicaId">See <see cref="ClaimStatement.ReplicaId"/>.</param>
 /// <param name="Rank">How much of the place where the directory was last used is this node's: none, the machine's name or the address, or both.</param>
 /// <param name="MayBeCopy">Whether the directory comes from another machine, which may be about to start at one of the seeds.</param>
 /// <param name="IsNew">Whether the node has no stored data. It may then be the successor of a process that is about to stop.</param>
-internal readonly record struct ClaimGrounds(Guid Store, byte Rank, bool MayBeCopy = false, bool IsNew = false)
+internal readonly record struct ClaimGrounds(Guid ReplicaId, byte Rank, bool MayBeCopy = false, bool IsNew = false)
 {
     /// <inheritdoc cref="ClaimStatement.Openings"/>
     public ulong Openings { get; init; }

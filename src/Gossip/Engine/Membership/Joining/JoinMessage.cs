@@ -31,9 +31,9 @@ internal readonly ref partial struct JoinMessage
     [Field(7)]
     public ulong Generation { get; private init; }
 
-    /// <inheritdoc cref="ClaimStatement.Store"/>
+    /// <inheritdoc cref="ClaimStatement.ReplicaId"/>
     [Field(40, IsOptional = true)]
-    public Guid Store { get; private init; }
+    public Guid ReplicaId { get; private init; }
 
     /// <inheritdoc cref="ClaimStatement.Precedence"/>
     [Field(41)]
@@ -90,7 +90,7 @@ internal readonly ref partial struct JoinMessage
             ApplicationVersion = applicationVersion,
             EncodedStatement = self is { } statement ? WireEncoding.Encode(statement, MemberStatement.Write) : null,
             EncodedNames = names?.Encode(),
-            Store = claim.Store,
+            ReplicaId = claim.ReplicaId,
             Precedence = claim.Precedence,
             Openings = claim.Openings,
             OpenToken = claim.Token,

@@ -155,7 +155,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             context.Options.ApplicationVersion,
             described,
             status == JoinStatus.ClusterMismatch && request.Names is not null ? context.Options.Names : null, // no more bytes than the request had
-            status == JoinStatus.DuplicateId ? Claim.AnswerTo(request.Store, isLeaving) : default);
+            status == JoinStatus.DuplicateId ? Claim.AnswerTo(request.ReplicaId, isLeaving) : default);
         context.Packets.Reply(ref writer, source, null);
     }
 
@@ -254,7 +254,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
             return;
         }
 
-        Claim.OnDuplicate(new DuplicateNode(endpoint, message.Store, message.Precedence, message.Openings, message.OpenToken));
+        Claim.OnDuplicate(new DuplicateNode(endpoint, message.ReplicaId, message.Precedence, message.Openings, message.OpenToken));
         if (Claim.State == ClaimState.Yielded)
         {
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityLost));
@@ -367,7 +367,7 @@ internal sealed class JoinProtocol(EngineContext context, MembershipRules rules,
         if (duplicate.Subject.Id == context.Self.Id)
         {
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityConflict) { Subject = duplicate.Subject, Endpoint = duplicate.Endpoint });
-            if (Claim.MustAskBack(request.Store, request.Precedence))
+            if (Claim.MustAskBack(request.ReplicaId, request.Precedence))
             {
                 Join(duplicate.Endpoint, HolderToken);
             }

@@ -35,7 +35,7 @@ internal sealed class CreationRun
     private IEnumerable<EngineCluster.Member> Running => _cluster.Members.Values.Where(static member => member.IsRunning);
 
     private bool IsSettled => Running.All(member => member.Engine is { IsVoter: true, IsQuorate: true, Acceptor.IsVoter: true } engine
-        && engine.Lineage == Running.First().Engine.Lineage);
+        && engine.HistoryId == Running.First().Engine.HistoryId);
 
     /// <exception cref="ViolationException">The run breaks a promise.</exception>
     public void Play(ImmutableList<TimedMishap> path)
@@ -134,7 +134,7 @@ internal sealed class CreationRun
     {
         Self = new NodeInstance(setup.Self.Id, (ulong)_cluster.Now),
         Acceptor = _scene.Mode.Proof != LossProof.Unlisted ? setup.Acceptor
-            : setup.Acceptor with { Store = UnlistedVoters.Mark(new Guid([.. Enumerable.Reverse(setup.Acceptor.Store.ToByteArray())])) },
+            : setup.Acceptor with { ReplicaId = UnlistedVoters.Mark(new Guid([.. Enumerable.Reverse(setup.Acceptor.ReplicaId.ToByteArray())])) },
     };
 
     private void Observe(EngineCluster.Member member)
@@ -166,7 +166,7 @@ internal sealed class CreationRun
         var awaitsOperator = _scene.Faults.Contains(Mishap.Recover) && !_cluster.Surveys.Exists(static survey => survey.Refusal is null);
         if (awaitsOperator)
         {
-            Demand(Running.All(static member => member.Engine.Lineage.Ordinal == 0), "proof", "silent voters were given up without an operator");
+            Demand(Running.All(static member => member.Engine.HistoryId.Ordinal == 0), "proof", "silent voters were given up without an operator");
             return;
         }
 
@@ -192,7 +192,7 @@ internal sealed class CreationRun
     private readonly record struct Phase(int Ordinal, bool IsQuorate, string Wait, long StoreEpoch, bool HasPromised, bool HasAccepted, bool IsStaged)
     {
         public static Phase Of(AgreementEngine engine) => new(
-            engine.Lineage.IsNone ? -1 : engine.Lineage.Ordinal,
+            engine.HistoryId.IsNone ? -1 : engine.HistoryId.Ordinal,
             engine.IsQuorate,
             engine.IsQuorate ? "" : engine.WaitReason,
             engine.Acceptor.Value?.Configuration.Epoch ?? -1,

@@ -79,7 +79,7 @@ internal sealed class EngineSteps
         var seats = Names[.._bounds.Acceptors];
         var opening = new RegisterValue
         {
-            Lineage = new Lineage(Incarnation, Guid.Empty, 0),
+            HistoryId = new HistoryId(Incarnation, Guid.Empty, 0),
             Configuration = Configuration.Of(1, seats),
             Position = Position.Origin(seats),
             Sessions = Sessions.None,

@@ -6,7 +6,7 @@ namespace Gossip.Agreement;
 /// </summary>
 /// <param name="File">The name of the damaged file.</param>
 /// <param name="Problem">What is wrong with it, as the rest of a sentence.</param>
-internal sealed record StoreDamage(string File, string Problem)
+internal sealed record StorageDamage(string File, string Problem)
 {
     /// <summary>Whether only the last write is missing, as after a power failure on a disk that reports its flushes too early.</summary>
     public bool IsOnlyLastWrite { get; init; }

@@ -7,14 +7,14 @@ namespace Gossip.Agreement;
 /// backup lacks the votes cast after the copy was made. Such a copy must not vote again. A node learns that its copy is outdated from members that have seen
 /// the other copy. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class StoreObserver
+internal sealed class ReplicaObserver
 {
-    private readonly Dictionary<NodeId, StoreObservation> _seen = [];
+    private readonly Dictionary<NodeId, ReplicaObservation> _seen = [];
 
     /// <summary>
     /// This node's observations of the voters' stores, which it announces by gossip. The same array is returned until the observations change.
     /// </summary>
-    public ImmutableArray<StoreObservation> Observations { get; private set; } = [];
+    public ImmutableArray<ReplicaObservation> Observations { get; private set; } = [];
 
     /// <summary>Updates the observations from the notices that the members announce by gossip.</summary>
     public void Update(IReadOnlyDictionary<NodeId, AgreementPeer> peers, Configuration? configuration)
@@ -23,7 +23,7 @@ internal sealed class StoreObserver
         {
             if (peer is { IsPresent: true, Notice: { IsDurable: true } notice })
             {
-                var current = new StoreObservation(notice.Store, notice.OpenCount, notice.Generation);
+                var current = new ReplicaObservation(notice.ReplicaId, notice.OpenCount, notice.Generation);
                 _seen[peer.Id] = _seen.TryGetValue(peer.Id, out var before) ? before.Merge(current) : current;
             }
         }
@@ -36,8 +36,8 @@ internal sealed class StoreObserver
             }
         }
 
-        ImmutableArray<StoreObservation> reported = [.. (configuration?.Acceptors ?? [])
-            .Where(voter => _seen.TryGetValue(voter.Node, out var seen) && seen.Store == voter.Store)
+        ImmutableArray<ReplicaObservation> reported = [.. (configuration?.Acceptors ?? [])
+            .Where(voter => _seen.TryGetValue(voter.Node, out var seen) && seen.ReplicaId == voter.ReplicaId)
             .Select(voter => _seen[voter.Node])];
         if (!reported.SequenceEqual(Observations))
         {
@@ -49,5 +49,5 @@ internal sealed class StoreObserver
     public static AgreementPeer? FindWitness(IEnumerable<AgreementPeer> peers, AgreementSetup setup) => !setup.IsDurable
         ? null
         : peers.FirstOrDefault(peer => peer is { IsPresent: true, Notice: { } notice }
-            && notice.StoreObservations.Any(seen => seen.ProvesOutdated(setup.Acceptor.Store, setup.OpenCount, setup.Self.Generation)));
+            && notice.ReplicaObservations.Any(seen => seen.ProvesOutdated(setup.Acceptor.ReplicaId, setup.OpenCount, setup.Self.Generation)));
 }

@@ -9,7 +9,7 @@ namespace Gossip.Agreement;
 /// log has outgrown the checkpoint, a new checkpoint replaces both, so the cost of a write does not grow with the state. A small checkpoint is written at
 /// once. In a directory that has held a large value, it is written in the background, while records go into the next log.
 /// </summary>
-internal sealed class DirectoryStore : IAcceptorStore
+internal sealed class DiskStorage : IAcceptorStorage
 {
     /// <summary>The least size of the log, in bytes, at which a checkpoint replaces it.</summary>
     private const long MinLogBytes = 1024 * 1024;
@@ -28,7 +28,7 @@ internal sealed class DirectoryStore : IAcceptorStore
 
     private const int Overhead = 16;
 
-    private readonly StoreDirectory _directory;
+    private readonly StorageDirectory _directory;
     private readonly RecordFormat _format;
     private readonly CheckpointWriter _checkpoints;
     private readonly FlushMark _mark;
@@ -40,11 +40,11 @@ internal sealed class DirectoryStore : IAcceptorStore
     private CheckpointRecord _durable; // what the files lead to
     private bool _mustReplaceLog;
 
-    private DirectoryStore(StoreDirectory directory, RecordFormat format, StoreContents contents, long minLogBytes, bool defersCount)
+    private DiskStorage(StorageDirectory directory, RecordFormat format, StorageContents contents, long minLogBytes, bool defersCount)
     {
         (_directory, _format, _minLogBytes) = (directory, format, minLogBytes);
         (_checkpoints, _mark) = (new CheckpointWriter(directory, format), new FlushMark(directory));
-        Id = directory.Identity.Store;
+        Id = directory.Identity.ReplicaId;
         (Recovered, _files, _checkpointBytes, var log, var sequence) = contents;
         _durable = Recovered?.CreateCheckpoint() ?? CheckpointRecord.Empty;
         OpenCount = directory.Identity.OpenCount + 1;
@@ -65,13 +65,13 @@ internal sealed class DirectoryStore : IAcceptorStore
 
     public required string Path { get; init; }
 
-    /// <inheritdoc cref="StoreRecovery.Cut"/>
+    /// <inheritdoc cref="StorageRecovery.Cut"/>
     public string? Cut { get; private init; }
 
-    /// <inheritdoc cref="StoreRecovery.Damage"/>
-    public StoreDamage? Damage { get; private init; }
+    /// <inheritdoc cref="StorageRecovery.Damage"/>
+    public StorageDamage? Damage { get; private init; }
 
-    /// <inheritdoc cref="AgreementSetup.ReplacesDamagedStore"/>
+    /// <inheritdoc cref="AgreementSetup.ReplacesDamagedStorage"/>
     public bool ReplacesDamaged => _directory.Identity.ReplacesDamaged;
 
     public bool IsDurable => true;
@@ -91,7 +91,7 @@ internal sealed class DirectoryStore : IAcceptorStore
     /// <summary>The number of times that this store was opened, including this time.</summary>
     public long OpenCount { get; }
 
-    /// <summary>The <see cref="StoreIdentity.OpenToken"/> that this process has written.</summary>
+    /// <summary>The <see cref="ReplicaIdentity.OpenToken"/> that this process has written.</summary>
     public Guid OpenToken => _directory.Identity.OpenToken;
 
     /// <summary>Whether new files survive a power failure on this file system.</summary>
@@ -112,41 +112,41 @@ internal sealed class DirectoryStore : IAcceptorStore
     /// <param name="minLogBytes">The least size of the log, in bytes, at which a checkpoint replaces it.</param>
     /// <param name="label">The configured names of the node and its cluster.</param>
     /// <param name="openToken">
-    /// A random value that identifies this opening of the store. See <see cref="StoreIdentity.OpenToken"/>. Default: <paramref name="newId"/>.
+    /// A random value that identifies this opening of the store. See <see cref="ReplicaIdentity.OpenToken"/>. Default: <paramref name="newId"/>.
     /// </param>
     /// <param name="frameBytes">See <see cref="RecordFormat.FrameBytes"/>.</param>
-    /// <param name="beforeStep">See <see cref="StoreDirectory.BeforeStep"/>.</param>
+    /// <param name="beforeStep">See <see cref="StorageDirectory.BeforeStep"/>.</param>
     /// <param name="policy">What to do with a damaged store. One that replaces it has <paramref name="openToken"/> as its identity.</param>
     /// <param name="defersCount">Whether the opening counts only with <see cref="CountOpening"/>.</param>
     /// <exception cref="TableStoreException">The directory cannot be used. The message names the cause and what to do.</exception>
-    public static DirectoryStore Open(
+    public static DiskStorage Open(
         string path,
         NodeId node,
         Guid newId,
         ValueFormat values,
         long minLogBytes = MinLogBytes,
-        StoreLabel? label = null,
+        ReplicaLabel? label = null,
         Guid? openToken = null,
         int frameBytes = RecordFormat.UsualFrameBytes,
         Action<DiskStep>? beforeStep = null,
         DamagePolicy policy = DamagePolicy.Refuse,
         bool defersCount = false)
     {
-        var directory = StoreDirectory.Open(path, node, newId, openToken ?? newId, label, policy);
-        DirectoryStore? store = null;
+        var directory = StorageDirectory.Open(path, node, newId, openToken ?? newId, label, policy);
+        DiskStorage? storage = null;
         try
         {
             directory.BeforeStep = beforeStep;
             var format = new RecordFormat(values, frameBytes);
-            var recovery = new StoreRecovery(directory, format, minLogBytes);
+            var recovery = new StorageRecovery(directory, format, minLogBytes);
             var contents = recovery.Run(policy, openToken ?? newId);
-            store = new DirectoryStore(directory, format, contents, minLogBytes, defersCount) { Path = path, Cut = recovery.Cut, Damage = recovery.Damage };
-            store.FinishOpening();
-            return store;
+            storage = new DiskStorage(directory, format, contents, minLogBytes, defersCount) { Path = path, Cut = recovery.Cut, Damage = recovery.Damage };
+            storage.FinishOpening();
+            return storage;
         }
         catch (Exception e)
         {
-            store?.CloseFiles();
+            storage?.CloseFiles();
             directory.Dispose();
             if (e is not (IOException or UnauthorizedAccessException))
             {
@@ -186,7 +186,7 @@ internal sealed class DirectoryStore : IAcceptorStore
     {
         try
         {
-            return StoreDirectory.PeekIdentity(Path)?.OpenToken ?? Guid.Empty;
+            return StorageDirectory.PeekIdentity(Path)?.OpenToken ?? Guid.Empty;
         }
         catch (TableStoreException)
         {
@@ -407,7 +407,7 @@ internal sealed class DirectoryStore : IAcceptorStore
     {
         _directory.CheckOwner(); // so that another process's files are not overwritten
         var number = _log.Written.Number + 1;
-        while (_directory.Exists(StoreDirectory.CheckpointFile(number)))
+        while (_directory.Exists(StorageDirectory.CheckpointFile(number)))
         {
             number++; // after a failed attempt, the list may name that checkpoint
         }

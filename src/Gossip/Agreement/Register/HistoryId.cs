@@ -11,12 +11,12 @@ namespace Gossip.Agreement;
 /// <param name="Parent">The incarnation that this one replaced. Empty for a first register.</param>
 /// <param name="Ordinal">The number of predecessors.</param>
 [WireMessage]
-internal readonly partial record struct Lineage([Field(1, IsRequired = true)] Guid Incarnation, [Field(2)] Guid Parent, [Field(3)] int Ordinal)
+internal readonly partial record struct HistoryId([Field(1, IsRequired = true)] Guid Incarnation, [Field(2)] Guid Parent, [Field(3)] int Ordinal)
 {
     public bool IsNone => Incarnation == Guid.Empty;
 
     /// <summary>Whether this register is the direct successor of <paramref name="other"/>.</summary>
-    public bool Succeeds(Lineage other) => Parent == other.Incarnation && Ordinal > other.Ordinal;
+    public bool Succeeds(HistoryId other) => Parent == other.Incarnation && Ordinal > other.Ordinal;
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Incarnation:N} (number {Ordinal})");
 }

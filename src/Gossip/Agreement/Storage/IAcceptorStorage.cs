@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>Stores the state of an acceptor (a voter). Not thread-safe.</summary>
-internal interface IAcceptorStore : IAsyncDisposable
+internal interface IAcceptorStorage : IAsyncDisposable
 {
     /// <summary>The identity of the store, chosen at random when it was created. A node with a different store counts as a different acceptor.</summary>
     Guid Id { get; }

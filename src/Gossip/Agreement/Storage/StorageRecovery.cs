@@ -11,20 +11,20 @@ namespace Gossip.Agreement;
 /// <param name="directory">The files.</param>
 /// <param name="format">Decodes the records.</param>
 /// <param name="shortLogBytes">The size up to which a log is copied whole, so that many starts do not leave many files.</param>
-internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat format, long shortLogBytes)
+internal sealed class StorageRecovery(StorageDirectory directory, RecordFormat format, long shortLogBytes)
 {
     /// <summary>Describes the incomplete write that was cut off, or is null.</summary>
     public string? Cut { get; private set; }
 
     /// <summary>The damage for which the store was replaced, or null.</summary>
-    public StoreDamage? Damage { get; private set; }
+    public StorageDamage? Damage { get; private set; }
 
     /// <param name="policy">What to do with a damaged store.</param>
     /// <param name="newId">The identity of a store that replaces it.</param>
     /// <returns>The contents. After <see cref="Damage"/>, the caller must write the acceptor's state as a checkpoint.</returns>
-    public StoreContents Run(DamagePolicy policy, Guid newId)
+    public StorageContents Run(DamagePolicy policy, Guid newId)
     {
-        var acceptor = new Acceptor(new AcceptorId(directory.Identity.Node, directory.Identity.Store));
+        var acceptor = new Acceptor(new AcceptorId(directory.Identity.Node, directory.Identity.ReplicaId));
         try
         {
             var contents = Read(acceptor);
@@ -36,11 +36,11 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
             Damage = damage with { Folder = directory.SetAside(newId), IsOnlyLastWrite = damage.IsOnlyLastWrite && acceptor.KnowsRegister };
             var log = new StoredFile(directory.GetUnusedNumber(), FlushMark.Read(directory) ?? 0, 0);
             directory.WriteLog(log.Number, []);
-            return new StoreContents(Acceptor.Restore(acceptor.Self with { Store = newId }, [StoreDamage.Salvage(acceptor)]), null, 0, log, log.Sequence);
+            return new StorageContents(Acceptor.Restore(acceptor.Self with { ReplicaId = newId }, [StorageDamage.Salvage(acceptor)]), null, 0, log, log.Sequence);
         }
     }
 
-    private StoreContents Read(Acceptor acceptor)
+    private StorageContents Read(Acceptor acceptor)
     {
         var checkpoint = directory.ReadCheckpoint();
         if (checkpoint is null)
@@ -68,19 +68,19 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
     }
 
     /// <summary>Creates an empty store. This loses nothing, because no record is written before the first checkpoint.</summary>
-    private StoreContents Create()
+    private StorageContents Create()
     {
         directory.WriteLog(0, []);
         directory.WriteCheckpoint(0, 0, RecordFormat.Encode(CheckpointRecord.Empty));
-        return new StoreContents(null, null, 0, new StoredFile(0, 0, 0), 0);
+        return new StorageContents(null, null, 0, new StoredFile(0, 0, 0), 0);
     }
 
     /// <summary>Reads a directory of version 1, and writes both of its files anew.</summary>
-    private StoreContents RecoverSmall(Acceptor acceptor, ReadOnlySpan<byte> record, StoredFile log)
+    private StorageContents RecoverSmall(Acceptor acceptor, ReadOnlySpan<byte> record, StoredFile log)
     {
         LogEnd end;
         byte[] intact;
-        using (var file = Open(StoreDirectory.LogFile(log.Number)))
+        using (var file = Open(StorageDirectory.LogFile(log.Number)))
         {
             end = ReplayCurrent(acceptor, file, log.Sequence);
             (intact, file.Position) = (new byte[end.Bytes], 0);
@@ -89,23 +89,23 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
 
         directory.WriteLog(log.Number, intact);
         directory.WriteCheckpoint(log.Number, log.Sequence, record);
-        directory.SetVersion(StoreIdentity.SmallVersion); // a crash may have interrupted the change to version 2
+        directory.SetVersion(ReplicaIdentity.SmallVersion); // a crash may have interrupted the change to version 2
         directory.DeleteFiles((isLog, number) => !isLog || number != log.Number);
-        return new StoreContents(acceptor, null, record.Length, log with { Bytes = end.Bytes }, end.Sequence);
+        return new StorageContents(acceptor, null, record.Length, log with { Bytes = end.Bytes }, end.Sequence);
     }
 
     /// <summary>Reads a directory of version 2. Only the list and the last write may not have been flushed, so that write moves to a new log.</summary>
-    private StoreContents RecoverLarge(Acceptor acceptor, FileList files, StoredFile log)
+    private StorageContents RecoverLarge(Acceptor acceptor, FileList files, StoredFile log)
     {
-        ReplayListed(acceptor, StoreDirectory.CheckpointFile(files.Checkpoint.Number), files.Checkpoint);
+        ReplayListed(acceptor, StorageDirectory.CheckpointFile(files.Checkpoint.Number), files.Checkpoint);
         var sequence = files.Checkpoint.Sequence;
         foreach (var listed in files.Logs)
         {
-            sequence = ReplayListed(acceptor, StoreDirectory.LogFile(Follow(listed, sequence).Number), listed);
+            sequence = ReplayListed(acceptor, StorageDirectory.LogFile(Follow(listed, sequence).Number), listed);
         }
 
         LogEnd end;
-        using (var file = Open(StoreDirectory.LogFile(Follow(log, sequence).Number)))
+        using (var file = Open(StorageDirectory.LogFile(Follow(log, sequence).Number)))
         {
             end = ReplayCurrent(acceptor, file, log.Sequence);
             var isShort = end.LastStart < shortLogBytes;
@@ -119,11 +119,11 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
         directory.DeleteFiles((isLog, number) => isLog
             ? number != log.Number && !files.Logs.Any(listed => listed.Number == number)
             : number != files.Checkpoint.Number);
-        return new StoreContents(acceptor, files, files.Checkpoint.Bytes, log, end.Sequence);
+        return new StorageContents(acceptor, files, files.Checkpoint.Bytes, log, end.Sequence);
     }
 
     private StoredFile Follow(StoredFile log, long sequence) =>
-        log.Sequence == sequence ? log : throw directory.Damaged(StoreDirectory.LogFile(log.Number), "does not continue the file before it");
+        log.Sequence == sequence ? log : throw directory.Damaged(StorageDirectory.LogFile(log.Number), "does not continue the file before it");
 
     /// <summary>Replays a file whose length is known, so that no frame of it may be damaged. Returns the next sequence number.</summary>
     private long ReplayListed(Acceptor acceptor, string name, StoredFile listed)
@@ -165,7 +165,7 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
     private void Copy(FileStream source, StoredFile log)
     {
         var buffer = new byte[Math.Min(log.Bytes, format.FrameBytes)];
-        using var target = directory.CreateFile(StoreDirectory.LogFile(log.Number));
+        using var target = directory.CreateFile(StorageDirectory.LogFile(log.Number));
         var position = 0L;
         do
         {
@@ -186,4 +186,4 @@ internal sealed class StoreRecovery(StoreDirectory directory, RecordFormat forma
 /// <param name="CheckpointBytes">The size of the checkpoint.</param>
 /// <param name="Log">The current log.</param>
 /// <param name="Sequence">The sequence number for the next frame in the log.</param>
-internal sealed record StoreContents(Acceptor? Acceptor, FileList? Files, long CheckpointBytes, StoredFile Log, long Sequence);
+internal sealed record StorageContents(Acceptor? Acceptor, FileList? Files, long CheckpointBytes, StoredFile Log, long Sequence);

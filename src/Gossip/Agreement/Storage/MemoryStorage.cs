@@ -4,7 +4,7 @@ namespace Gossip.Agreement;
 /// An acceptor store that does not survive the process. A restarted node has a new store, so it counts as a new acceptor. It cannot vote until it is added to
 /// the voters again.
 /// </summary>
-internal sealed class MemoryStore(Guid id) : IAcceptorStore
+internal sealed class MemoryStorage(Guid id) : IAcceptorStorage
 {
     public Guid Id { get; } = id;
 

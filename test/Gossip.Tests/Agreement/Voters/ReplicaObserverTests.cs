@@ -7,19 +7,19 @@ using Xunit;
 namespace Gossip.Tests.Agreement;
 
 /// <summary>Members detect a copied or restored data directory when they have seen the other copy.</summary>
-public sealed class StoreObserverTests
+public sealed class ReplicaObserverTests
 {
     private static readonly AcceptorId Seat = AgreementCluster.Id(1);
     private static readonly Configuration Seats = Configuration.Of(1, [Seat, AgreementCluster.Id(2), AgreementCluster.Id(3)]);
 
-    private readonly StoreObserver _watch = new();
+    private readonly ReplicaObserver _watch = new();
 
     [Fact]
     public void Restart_is_not_taken_for_a_copy()
     {
         See(boots: 5, life: 1);
         See(boots: 6, life: 2);
-        Assert.False(Told().ProvesOutdated(Seat.Store, 6, 2));
+        Assert.False(Told().ProvesOutdated(Seat.ReplicaId, 6, 2));
         Assert.False(Told().ProvesOutdated(Guid.NewGuid(), 1, 9)); // of another store
     }
 
@@ -30,7 +30,7 @@ public sealed class StoreObserverTests
     {
         See(boots: 5, life: 1);
         See(boots, (ulong)life);
-        Assert.True(Told().ProvesOutdated(Seat.Store, boots, (ulong)life));
+        Assert.True(Told().ProvesOutdated(Seat.ReplicaId, boots, (ulong)life));
     }
 
     [Fact]
@@ -40,8 +40,8 @@ public sealed class StoreObserverTests
         See(boots: 6, life: 2); // copied while it ran, so this one knows less
         See(boots: 5, life: 1);
         Assert.True(Told().IsDuplicated);
-        Assert.True(Told().ProvesOutdated(Seat.Store, 6, 2));
-        Assert.True(Told().ProvesOutdated(Seat.Store, 5, 1));
+        Assert.True(Told().ProvesOutdated(Seat.ReplicaId, 6, 2));
+        Assert.True(Told().ProvesOutdated(Seat.ReplicaId, 5, 1));
         See(boots: 7, life: 3);
         Assert.True(Told().IsDuplicated);
     }
@@ -64,10 +64,10 @@ public sealed class StoreObserverTests
         var engine = Engine(outbox, boots: 4);
         engine.Start(1);
         outbox.Clear();
-        engine.OnPeers(2, [Witness(new StoreObservation(Seat.Store, 3, 77))]);
-        Assert.False(engine.HasStoreFailed);
-        engine.OnPeers(3, [Witness(new StoreObservation(Seat.Store, 4, 77))]);
-        Assert.True(engine.HasStoreFailed);
+        engine.OnPeers(2, [Witness(new ReplicaObservation(Seat.ReplicaId, 3, 77))]);
+        Assert.False(engine.HasStorageFailed);
+        engine.OnPeers(3, [Witness(new ReplicaObservation(Seat.ReplicaId, 4, 77))]);
+        Assert.True(engine.HasStorageFailed);
         Assert.False(engine.Notice.OffersVote);
         Assert.Single(outbox.Events, happening => happening.Kind == AgreementEventKind.StoreSuperseded);
         engine.OnRequest(4, AgreementCluster.Life(2), new Query(Position.None, WantsDelta: false) { To = Seat });
@@ -90,11 +90,11 @@ public sealed class StoreObserverTests
         new Acceptor(Seat),
         outbox);
 
-    private static AgreementPeer Witness(StoreObservation seen) => new(
+    private static AgreementPeer Witness(ReplicaObservation seen) => new(
         AgreementCluster.Id(2).Node,
         NodeEndpoint.From(IPAddress.Loopback, 2),
         PeerPresence.Present,
-        AgreementNotice.Read(new AgreementNotice { Store = Guid.AllBitsSet, StoreObservations = [seen] }.Encode()));
+        AgreementNotice.Read(new AgreementNotice { ReplicaId = Guid.AllBitsSet, ReplicaObservations = [seen] }.Encode()));
 
     private static Dictionary<NodeId, AgreementPeer> Peers(long boots, ulong life) => new()
     {
@@ -102,10 +102,10 @@ public sealed class StoreObserverTests
             Seat.Node,
             NodeEndpoint.From(IPAddress.Loopback, 1),
             PeerPresence.Present,
-            new AgreementNotice { Store = Seat.Store, IsDurable = true, OpenCount = boots, Generation = life }),
+            new AgreementNotice { ReplicaId = Seat.ReplicaId, IsDurable = true, OpenCount = boots, Generation = life }),
     };
 
     private void See(long boots, ulong life) => _watch.Update(Peers(boots, life), Seats);
 
-    private StoreObservation Told() => Assert.Single(_watch.Observations);
+    private ReplicaObservation Told() => Assert.Single(_watch.Observations);
 }

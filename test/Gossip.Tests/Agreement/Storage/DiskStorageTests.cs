@@ -4,16 +4,16 @@ using Xunit;
 
 namespace Gossip.Tests.Agreement.Storage;
 
-/// <summary>Tests the store on disk, and the files that <c>StoreDirectory</c> keeps for it.</summary>
+/// <summary>Tests the store on disk, and the files that <c>StorageDirectory</c> keeps for it.</summary>
 [Real]
-public sealed partial class DirectoryStoreTests : IDisposable
+public sealed partial class DiskStorageTests : IDisposable
 {
     private const long SmallLog = 600;
 
     private static readonly ValueFormat Values = new(TableFormat.Instance);
     private static readonly NodeId Node = NodeId.Derive("test", "one");
     private static readonly NodeId OtherNode = NodeId.Derive("test", "two");
-    private static readonly Guid StoreId = new("11111111-2222-3333-4444-555555555555");
+    private static readonly Guid ReplicaId = new("11111111-2222-3333-4444-555555555555");
 
     private readonly string _path = Path.Combine(Path.GetTempPath(), "gossip-store-" + Guid.NewGuid().ToString("N"));
 
@@ -31,7 +31,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
         var written = await WriteAsync(5);
         await using var store = Open();
         Assert.Equal(3, store.OpenCount);
-        Assert.Equal(StoreId, store.Id);
+        Assert.Equal(ReplicaId, store.Id);
         Assert.Equal(written.PromisedBallot, Restore(store).PromisedBallot);
     }
 
@@ -50,7 +50,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
     public async Task Append_within_the_reserve_keeps_the_file_size()
     {
         await using var store = Open();
-        var written = new Acceptor(new AcceptorId(Node, StoreId));
+        var written = new Acceptor(new AcceptorId(Node, ReplicaId));
         await AppendAsync(store, written);
         var size = new FileInfo(Log()).Length;
         await AppendAsync(store, written);
@@ -61,7 +61,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
     public async Task Appends_beyond_the_reserve_are_recovered()
     {
         var written = await WriteAsync(1);
-        await using (var growing = DirectoryStore.Open(_path, Node, StoreId, Values))
+        await using (var growing = DiskStorage.Open(_path, Node, ReplicaId, Values))
         {
             await AppendAsync(growing, written);
             for (var size = new FileInfo(Log()).Length; new FileInfo(Log()).Length == size;)
@@ -86,7 +86,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
     public async Task Directory_of_another_node_is_refused()
     {
         await WriteAsync(1);
-        var refused = Assert.Throws<TableStoreException>(() => DirectoryStore.Open(_path, OtherNode, StoreId, Values));
+        var refused = Assert.Throws<TableStoreException>(() => DiskStorage.Open(_path, OtherNode, ReplicaId, Values));
         Assert.Equal(TableStoreFailure.OfAnotherNode, refused.Failure);
     }
 
@@ -111,7 +111,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
     {
         await using var store = Open();
         Directory.Delete(_path, recursive: true);
-        var failed = await Assert.ThrowsAsync<TableStoreException>(() => AppendAsync(store, new Acceptor(new AcceptorId(Node, StoreId))));
+        var failed = await Assert.ThrowsAsync<TableStoreException>(() => AppendAsync(store, new Acceptor(new AcceptorId(Node, ReplicaId))));
         Assert.Equal(TableStoreFailure.Damaged, failed.Failure);
     }
 
@@ -123,9 +123,9 @@ public sealed partial class DirectoryStoreTests : IDisposable
     {
         Skipping.Unless(!OperatingSystem.IsWindows(), "Windows does not delete a file that is locked.");
         var written = await WriteAsync(3);
-        await using var first = DirectoryStore.Open(_path, Node, Guid.NewGuid(), Values, checkpointBytes);
+        await using var first = DiskStorage.Open(_path, Node, Guid.NewGuid(), Values, checkpointBytes);
         File.Delete(Path.Combine(_path, "lock"));
-        await using (var second = DirectoryStore.Open(_path, Node, Guid.NewGuid(), Values))
+        await using (var second = DiskStorage.Open(_path, Node, Guid.NewGuid(), Values))
         {
             var failed = await Assert.ThrowsAsync<TableStoreException>(() => AppendAsync(first, Restore(first)));
             Assert.Equal(TableStoreFailure.InUse, failed.Failure);
@@ -142,7 +142,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
     {
         Skipping.Unless(!OperatingSystem.IsWindows(), "Windows does not move a directory with open files.");
         await using var store = Open();
-        var acceptor = new Acceptor(new AcceptorId(Node, StoreId));
+        var acceptor = new Acceptor(new AcceptorId(Node, ReplicaId));
         var moved = _path + "-moved";
         Directory.Move(_path, moved);
         File.CreateSymbolicLink(_path, _path); // a loop, which is an error other than a missing file
@@ -164,7 +164,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
     public async Task A_directory_without_file_locks_is_refused()
     {
         var (exitCode, output) = await ChildTest.RunAsync(
-            typeof(DirectoryStoreTests), nameof(In_a_child_without_file_locks_no_store_opens), ("DOTNET_SYSTEM_IO_DISABLEFILELOCKING", "1"));
+            typeof(DiskStorageTests), nameof(In_a_child_without_file_locks_no_store_opens), ("DOTNET_SYSTEM_IO_DISABLEFILELOCKING", "1"));
         Assert.True(exitCode == 0, output);
     }
 
@@ -179,7 +179,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
         await WriteAsync(3);
         await using var before = new FileStream(Log(), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
         var bytes = await File.ReadAllBytesAsync(Log(), TestContext.Current.CancellationToken);
-        await AppendAsync(new Acceptor(new AcceptorId(Node, StoreId)), 1);
+        await AppendAsync(new Acceptor(new AcceptorId(Node, ReplicaId)), 1);
         using var oldFile = new MemoryStream();
         await before.CopyToAsync(oldFile, TestContext.Current.CancellationToken);
         Assert.Equal(bytes, oldFile.ToArray());
@@ -208,7 +208,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
         await using var store = Open();
 
         Assert.True(File.Exists(Path.Combine(lockStore, "use-anyway")));
-        Assert.False(new StoreObservation(store.Id, OpenCount: 500, Generation: 1).ProvesOutdated(store.Id, store.OpenCount, generation: 2));
+        Assert.False(new ReplicaObservation(store.Id, OpenCount: 500, Generation: 1).ProvesOutdated(store.Id, store.OpenCount, generation: 2));
     }
 
     [Fact]
@@ -255,7 +255,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
         var written = await WriteAsync(3);
         var log = Log();
         var link = Path.Combine(_path, "checkpoint.tmp");
-        await using (var store = DirectoryStore.Open(_path, Node, StoreId, Values, minLogBytes: 1))
+        await using (var store = DiskStorage.Open(_path, Node, ReplicaId, Values, minLogBytes: 1))
         {
             File.CreateSymbolicLink(link, "/dev/full");
             await FailAsync();
@@ -283,7 +283,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
     {
         FailingFsync.SkipIfMissing();
         var written = await WriteAsync(3);
-        await using (var store = DirectoryStore.Open(_path, Node, StoreId, Values))
+        await using (var store = DiskStorage.Open(_path, Node, ReplicaId, Values))
         {
             await using var failed = OpenShared(Log());
             for (var attempt = 0; attempt < 2; attempt++) // the second attempt writes a checkpoint
@@ -335,7 +335,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
     [Fact]
     public async Task File_system_without_fsync_is_used_and_reported_as_unsafe()
     {
-        DirectoryStore? store = null;
+        DiskStorage? store = null;
         Assert.Null(FailingFsync.OnThread(FailingFsync.InvalidArgument, () => store = Open()));
         Assert.False(store!.IsSafeFromPowerLoss);
         await store.DisposeAsync();
@@ -360,9 +360,9 @@ public sealed partial class DirectoryStoreTests : IDisposable
         Assert.Equal(expected.Value!.Position, actual.Value!.Position);
     }
 
-    private static Acceptor Restore(DirectoryStore store) => store.Recovered ?? new Acceptor(new AcceptorId(Node, store.Id));
+    private static Acceptor Restore(DiskStorage store) => store.Recovered ?? new Acceptor(new AcceptorId(Node, store.Id));
 
-    private DirectoryStore Open() => DirectoryStore.Open(_path, Node, StoreId, Values, SmallLog);
+    private DiskStorage Open() => DiskStorage.Open(_path, Node, ReplicaId, Values, SmallLog);
 
     /// <summary>Reads the log without the zeros at its end, which opening the store removes.</summary>
     private async Task<byte[]> ReadFramesAsync()
@@ -380,8 +380,8 @@ public sealed partial class DirectoryStoreTests : IDisposable
     {
         var store = Open();
         var acceptor = Restore(store);
-        var founders = Configuration.Of(0, [new AcceptorId(Node, StoreId)]);
-        await store.AppendAsync([acceptor.Bind(StoreId, founders.Acceptors[0], RegisterValue.CreateInitial(founders, TableState.Empty))!], acceptor.CreateCheckpoint, TestContext.Current.CancellationToken);
+        var founders = Configuration.Of(0, [new AcceptorId(Node, ReplicaId)]);
+        await store.AppendAsync([acceptor.Bind(ReplicaId, founders.Acceptors[0], RegisterValue.CreateInitial(founders, TableState.Empty))!], acceptor.CreateCheckpoint, TestContext.Current.CancellationToken);
         await store.DisposeAsync();
         await AppendAsync(acceptor, promises);
         return acceptor;
@@ -397,7 +397,7 @@ public sealed partial class DirectoryStoreTests : IDisposable
     }
 
     /// <summary>Has an acceptor promise one more ballot.</summary>
-    private static async Task AppendAsync(DirectoryStore store, Acceptor acceptor)
+    private static async Task AppendAsync(DiskStorage store, Acceptor acceptor)
     {
         var record = new PromiseRecord(Ballot((int)acceptor.PromisedBallot.Round + 1));
         acceptor.Apply(record);

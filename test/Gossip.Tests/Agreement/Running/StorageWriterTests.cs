@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Agreement.Running;
 
 [Real]
-public sealed class StoreWriterTests
+public sealed class StorageWriterTests
 {
     private static readonly PromiseRecord Record = new(new Ballot(1, AgreementCluster.Life(1)));
     private static readonly CheckpointRecord Checkpoint = new(default, default, default, default, null);
@@ -15,8 +15,8 @@ public sealed class StoreWriterTests
     [Fact]
     public async Task Answer_is_sent_only_after_its_record_and_earlier_ones_are_stored()
     {
-        var store = new GatedStore();
-        await using var writer = new StoreWriter(store, _ => { }, TimeProvider.System);
+        var store = new GatedStorage();
+        await using var writer = new StorageWriter(store, _ => { }, TimeProvider.System);
         List<int> left = [];
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         writer.Append(Record, Checkpoint, () => left.Add(1));
@@ -37,9 +37,9 @@ public sealed class StoreWriterTests
     [InlineData(false)]
     public async Task No_answer_is_sent_after_a_permanent_store_failure(bool isKnown)
     {
-        var store = new GatedStore();
+        var store = new GatedStorage();
         var failed = new TaskCompletionSource<DiskCondition>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var writer = new StoreWriter(store, condition => failed.TrySetResult(condition), TimeProvider.System);
+        var writer = new StorageWriter(store, condition => failed.TrySetResult(condition), TimeProvider.System);
         var left = 0;
         writer.Append(Record, Checkpoint, () => left++);
         Exception error = isKnown ? new TableStoreException(TableStoreFailure.InUse, "taken") : new InvalidOperationException("unexpected");
@@ -60,11 +60,11 @@ public sealed class StoreWriterTests
     public async Task Failed_write_is_retried_and_reported_if_it_takes_long_or_a_flush_failed(int failures, int told, bool isFlush = false)
     {
         var clock = new TestClock();
-        var store = new GatedStore { Failures = failures, Cause = isFlush ? new DiskFlushException(5) : null };
+        var store = new GatedStorage { Failures = failures, Cause = isFlush ? new DiskFlushException(5) : null };
         store.Gate.SetResult();
         List<DiskCondition> conditions = [];
         var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var writer = new StoreWriter(store, conditions.Add, clock);
+        await using var writer = new StorageWriter(store, conditions.Add, clock);
         writer.Append(Record, Checkpoint, answered.SetResult);
         await Awaiting.UntilAsync(() =>
         {
@@ -81,10 +81,10 @@ public sealed class StoreWriterTests
     public async Task Failed_checkpoint_is_reported_at_once_and_holds_replies_until_it_is_repaired()
     {
         var clock = new TestClock();
-        var store = new GatedStore { Failures = 1, Cause = new CheckpointException(new IOException("full")) };
+        var store = new GatedStorage { Failures = 1, Cause = new CheckpointException(new IOException("full")) };
         var conditions = System.Threading.Channels.Channel.CreateUnbounded<DiskCondition>();
         var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var writer = new StoreWriter(store, condition => conditions.Writer.TryWrite(condition), clock);
+        await using var writer = new StorageWriter(store, condition => conditions.Writer.TryWrite(condition), clock);
         writer.Repair();
         Assert.Same(store.Cause, (await NextAsync()).Error!.InnerException);
         writer.Append(null, null, answered.SetResult);
@@ -104,8 +104,8 @@ public sealed class StoreWriterTests
     [Fact]
     public async Task Full_disk_does_not_block_a_stop()
     {
-        var store = new GatedStore { Failures = int.MaxValue };
-        var writer = new StoreWriter(store, _ => { }, new TestClock());
+        var store = new GatedStorage { Failures = int.MaxValue };
+        var writer = new StorageWriter(store, _ => { }, new TestClock());
         var left = 0;
         writer.Append(Record, Checkpoint, () => left++);
         await store.Asked.Task.InTime();
@@ -116,9 +116,9 @@ public sealed class StoreWriterTests
     [Fact]
     public async Task Superseded_store_records_it_and_sends_no_more_answers()
     {
-        var store = new GatedStore();
+        var store = new GatedStorage();
         store.Gate.SetResult();
-        var writer = new StoreWriter(store, _ => { }, TimeProvider.System);
+        var writer = new StorageWriter(store, _ => { }, TimeProvider.System);
         var left = 0;
         writer.MarkOutdated();
         writer.Append(Record, Checkpoint, () => left++);
@@ -131,8 +131,8 @@ public sealed class StoreWriterTests
     public async Task Hanging_disk_does_not_block_a_stop()
     {
         var clock = new TestClock();
-        var store = new GatedStore();
-        var writer = new StoreWriter(store, _ => { }, clock);
+        var store = new GatedStorage();
+        var writer = new StorageWriter(store, _ => { }, clock);
         writer.Append(Record, Checkpoint, () => { });
         await store.Asked.Task.InTime();
         var closed = writer.DisposeAsync().AsTask();
@@ -148,8 +148,8 @@ public sealed class StoreWriterTests
     public async Task Stop_begins_a_checkpoint_of_a_long_log_and_cancels_it_if_it_is_slow()
     {
         var clock = new TestClock();
-        var store = new GatedStore { HasLongLog = true };
-        var closed = new StoreWriter(store, _ => { }, clock).DisposeAsync().AsTask();
+        var store = new GatedStorage { HasLongLog = true };
+        var closed = new StorageWriter(store, _ => { }, clock).DisposeAsync().AsTask();
         await store.Asked.Task.InTime();
         Assert.False(closed.IsCompleted);
         clock.AdvanceToNext();
@@ -157,7 +157,7 @@ public sealed class StoreWriterTests
         Assert.True(store.IsDisposed);
     }
 
-    private sealed class GatedStore : IAcceptorStore
+    private sealed class GatedStorage : IAcceptorStorage
     {
         public TaskCompletionSource Gate { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

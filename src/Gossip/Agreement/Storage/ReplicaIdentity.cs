@@ -4,7 +4,7 @@ namespace Gossip.Agreement;
 
 /// <summary>The contents of a data directory's identity file: which store the directory holds, and which node owns it.</summary>
 /// <param name="Version">The version of the file layout.</param>
-/// <param name="Store">The identity of the store, chosen at random when it was created.</param>
+/// <param name="ReplicaId">The identity of the store, chosen at random when it was created.</param>
 /// <param name="Node">The node that created the store.</param>
 /// <param name="OpenCount">The number of times that the store has been opened. Of two copies of one store, the one with the lower number is outdated.</param>
 /// <param name="IsOutdated">Whether another copy of the store has been in use. If so, this copy must not vote; see <see cref="OutdatedMark"/>.</param>
@@ -15,14 +15,14 @@ namespace Gossip.Agreement;
 /// The configured names of the node and its cluster. Null if the directory was written by a library version that did not store them.
 /// </param>
 [WireMessage]
-internal sealed partial record StoreIdentity(
+internal sealed partial record ReplicaIdentity(
     [Field(1, IsRequired = true)] int Version,
-    [Field(2)] Guid Store,
+    [Field(2)] Guid ReplicaId,
     [Field(3)] NodeId Node,
     [Field(4, IsSigned = true)] long OpenCount,
     [Field(5)] bool IsOutdated = false,
     [Field(6)] Guid OpenToken = default,
-    [Inline] StoreLabel? Label = null)
+    [Inline] ReplicaLabel? Label = null)
 {
     /// <summary>The layout with the whole checkpoint in one frame, which all library versions read.</summary>
     public const int SmallVersion = 1;
@@ -30,7 +30,7 @@ internal sealed partial record StoreIdentity(
     /// <summary>The layout of a directory that has held a large value. See <see cref="FileList"/>.</summary>
     public const int LargeVersion = 2;
 
-    /// <inheritdoc cref="AgreementSetup.ReplacesDamagedStore"/>
+    /// <inheritdoc cref="AgreementSetup.ReplacesDamagedStorage"/>
     [Field(40)]
     public bool ReplacesDamaged { get; init; }
 

@@ -8,12 +8,12 @@ namespace Gossip.Registers;
 /// Writes the records of an acceptor (a voter) to its store. Each reply is held back until its record and all earlier records are durable. All waiting
 /// records are flushed together (group commit). A disk that hangs delays only this acceptor's replies.
 /// </summary>
-/// <param name="store">The store for the records.</param>
+/// <param name="storage">The store for the records.</param>
 /// <param name="onConditionChanged">
 /// Called when the store becomes unwritable, and again when it recovers. The acceptor sends no replies while the store is unwritable.
 /// </param>
 /// <param name="time">The clock.</param>
-internal sealed class StoreWriter(IAcceptorStore store, Action<DiskCondition> onConditionChanged, TimeProvider time) : IAsyncDisposable
+internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskCondition> onConditionChanged, TimeProvider time) : IAsyncDisposable
 {
     /// <summary>The largest number of replies that can wait for the disk. Further requests are ignored, as if the network had lost them.</summary>
     private const int MaxWaiting = 4096;
@@ -59,7 +59,7 @@ internal sealed class StoreWriter(IAcceptorStore store, Action<DiskCondition> on
     /// </summary>
     public void Append(AcceptorRecord? record, CheckpointRecord? checkpoint, Action onDurable)
     {
-        if (!store.IsDurable || (record is null && Volatile.Read(ref _waiting) == 0 && !_areRepliesStopped))
+        if (!storage.IsDurable || (record is null && Volatile.Read(ref _waiting) == 0 && !_areRepliesStopped))
         {
             onDurable(); // there is no write to wait for
             return;
@@ -82,7 +82,7 @@ internal sealed class StoreWriter(IAcceptorStore store, Action<DiskCondition> on
 
     public async ValueTask DisposeAsync()
     {
-        if (store.HasLongLog && !_areRepliesStopped)
+        if (storage.HasLongLog && !_areRepliesStopped)
         {
             Enqueue(new Write(null, null, () => { }, WriteKind.Compact));
             await Task.WhenAny(_run, Task.Delay(CloseTimeout, _scheduler.Time)).ConfigureAwait(false);
@@ -96,7 +96,7 @@ internal sealed class StoreWriter(IAcceptorStore store, Action<DiskCondition> on
     private async Task CloseAsync()
     {
         await _run.ConfigureAwait(false);
-        await store.DisposeAsync().ConfigureAwait(false);
+        await storage.DisposeAsync().ConfigureAwait(false);
         _closing.Dispose();
     }
 
@@ -160,17 +160,17 @@ internal sealed class StoreWriter(IAcceptorStore store, Action<DiskCondition> on
         {
             if (write.Kind == WriteKind.Repair && !_areRepliesStopped)
             {
-                await RetryAsync(store.RepairAsync).ConfigureAwait(false);
+                await RetryAsync(storage.RepairAsync).ConfigureAwait(false);
             }
             else if (write.Kind == WriteKind.Compact && !_areRepliesStopped)
             {
-                store.Compact(_closing.Token);
+                storage.Compact(_closing.Token);
             }
             else if (write.Kind == WriteKind.OutdatedMark)
             {
                 await RetryAsync(() =>
                 {
-                    store.MarkOutdated();
+                    storage.MarkOutdated();
                     return ValueTask.CompletedTask;
                 }).ConfigureAwait(false);
             }
@@ -186,7 +186,7 @@ internal sealed class StoreWriter(IAcceptorStore store, Action<DiskCondition> on
         Flushes?.OnBegun();
         try
         {
-            await store.AppendAsync(records, () => checkpoint, CancellationToken.None).ConfigureAwait(false);
+            await storage.AppendAsync(records, () => checkpoint, CancellationToken.None).ConfigureAwait(false);
         }
         finally
         {

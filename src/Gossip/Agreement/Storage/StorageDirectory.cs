@@ -8,7 +8,7 @@ namespace Gossip.Agreement;
 /// Manages the files of an acceptor's store: the identity file, the lock file, checkpoints, and the logs of later records. To replace a file, this class
 /// writes and flushes a temporary file, renames it, and then flushes the directory. A crash therefore leaves either the old file or the new one.
 /// </summary>
-internal sealed class StoreDirectory : IDisposable
+internal sealed class StorageDirectory : IDisposable
 {
     private const string IdentityName = "identity";
     private const string CheckpointName = "checkpoint";
@@ -20,9 +20,9 @@ internal sealed class StoreDirectory : IDisposable
     private readonly string _path;
     private readonly FileStream _lock;
 
-    private StoreDirectory(string path, FileStream lockFile, StoreIdentity identity) => (_path, _lock, Identity) = (path, lockFile, identity);
+    private StorageDirectory(string path, FileStream lockFile, ReplicaIdentity identity) => (_path, _lock, Identity) = (path, lockFile, identity);
 
-    public StoreIdentity Identity { get; private set; }
+    public ReplicaIdentity Identity { get; private set; }
 
     /// <summary>Why the identity file could not be read, if a new identity stands in for it.</summary>
     public TableStoreException? IdentityError { get; private init; }
@@ -44,10 +44,10 @@ internal sealed class StoreDirectory : IDisposable
     /// <param name="path">The directory.</param>
     /// <param name="node">The node that owns the directory.</param>
     /// <param name="newId">The identity for a new store.</param>
-    /// <param name="openToken">A random value that identifies this opening of the store. See <see cref="StoreIdentity.OpenToken"/>.</param>
+    /// <param name="openToken">A random value that identifies this opening of the store. See <see cref="ReplicaIdentity.OpenToken"/>.</param>
     /// <param name="label">The configured names of the node and its cluster.</param>
     /// <param name="policy">What to do if the identity file is damaged.</param>
-    public static StoreDirectory Open(string path, NodeId node, Guid newId, Guid openToken, StoreLabel? label = null, DamagePolicy policy = default)
+    public static StorageDirectory Open(string path, NodeId node, Guid newId, Guid openToken, ReplicaLabel? label = null, DamagePolicy policy = default)
     {
         path = Path.GetFullPath(path);
         FileStream? lockFile = null;
@@ -55,16 +55,16 @@ internal sealed class StoreDirectory : IDisposable
         {
             Create(path);
             lockFile = DirectoryLock.Acquire(path);
-            StoreDirectory opened;
+            StorageDirectory opened;
             try
             {
                 var stored = ReadOrCreateIdentity(path, node, newId, out var isOverridden);
-                opened = new StoreDirectory(path, lockFile, stored) { IsOverridden = isOverridden };
+                opened = new StorageDirectory(path, lockFile, stored) { IsOverridden = isOverridden };
             }
             catch (TableStoreException e) when (e.Damage is not null && policy == DamagePolicy.Replace)
             {
-                var standIn = new StoreIdentity(StoreIdentity.LargeVersion, openToken, node, OpenCount: 1) { ReplacesDamaged = true };
-                opened = new StoreDirectory(path, lockFile, standIn) { IdentityError = e };
+                var standIn = new ReplicaIdentity(ReplicaIdentity.LargeVersion, openToken, node, OpenCount: 1) { ReplacesDamaged = true };
+                opened = new StorageDirectory(path, lockFile, standIn) { IdentityError = e };
             }
 
             // Claim the directory before reading its records, so that any other process that still has it open fails its next write.
@@ -85,7 +85,7 @@ internal sealed class StoreDirectory : IDisposable
     }
 
     /// <summary>Reads a directory's identity file without locking the directory. Returns null if the directory has no store yet.</summary>
-    public static StoreIdentity? PeekIdentity(string path)
+    public static ReplicaIdentity? PeekIdentity(string path)
     {
         path = Path.GetFullPath(path);
         try
@@ -133,7 +133,7 @@ internal sealed class StoreDirectory : IDisposable
     /// <remarks>The files stay until the next checkpoint replaces them, so a start after a crash in between finds the same damage.</remarks>
     public string SetAside(Guid newId)
     {
-        var folder = Path.Combine(_path, $"damaged-{Identity.Store:N}");
+        var folder = Path.Combine(_path, $"damaged-{Identity.ReplicaId:N}");
         Create(folder);
         string[] patterns = [IdentityName, CheckpointName + "*", LogPrefix + "*", FlushMark.FileName];
         foreach (var file in patterns.SelectMany(pattern => Directory.GetFiles(_path, pattern)))
@@ -145,14 +145,14 @@ internal sealed class StoreDirectory : IDisposable
         }
 
         DiskFlush.FlushDirectory(folder);
-        WriteIdentity(Identity with { Store = newId, ReplacesDamaged = true });
+        WriteIdentity(Identity with { ReplicaId = newId, ReplacesDamaged = true });
         return folder;
     }
 
     /// <summary>Gets a number above those of all logs and numbered checkpoints.</summary>
     public long GetUnusedNumber() => ListNumbered().Select(static file => file.Number).DefaultIfEmpty().Max() + 1;
 
-    /// <summary>Lets the store that was set aside count as lost. See <see cref="AgreementSetup.ReplacesDamagedStore"/>.</summary>
+    /// <summary>Lets the store that was set aside count as lost. See <see cref="AgreementSetup.ReplacesDamagedStorage"/>.</summary>
     public void GiveUpDamaged() => WriteIdentity(Identity with { ReplacesDamaged = false });
 
     /// <summary>Stores the number of times that the store has been opened. Call it after the contents have been recovered or created.</summary>
@@ -173,7 +173,7 @@ internal sealed class StoreDirectory : IDisposable
         }
 
         // This process itself changes the version and the mark. The file has the change already if only the last flush of that attempt failed.
-        if (!LogFrame.TryRead(bytes, out _, out var payload) || !StoreIdentity.TryRead(payload, out var found)
+        if (!LogFrame.TryRead(bytes, out _, out var payload) || !ReplicaIdentity.TryRead(payload, out var found)
             || found with { Version = Identity.Version, IsOutdated = Identity.IsOutdated } != Identity)
         {
             throw DirectoryLock.InUse(_path);
@@ -288,7 +288,7 @@ internal sealed class StoreDirectory : IDisposable
         }
     }
 
-    private static StoreIdentity? ReadIdentity(string path)
+    private static ReplicaIdentity? ReadIdentity(string path)
     {
         var bytes = ReadIfExists(Path.Combine(path, IdentityName));
         if (bytes is null)
@@ -296,20 +296,20 @@ internal sealed class StoreDirectory : IDisposable
             return File.Exists(Path.Combine(path, CheckpointName)) ? throw Damaged(path, IdentityName, "is missing, but the other files exist") : null;
         }
 
-        if (!LogFrame.TryRead(bytes, out _, out var payload) || !StoreIdentity.TryRead(payload, out var identity))
+        if (!LogFrame.TryRead(bytes, out _, out var payload) || !ReplicaIdentity.TryRead(payload, out var identity))
         {
             throw Damaged(path, IdentityName, "cannot be read");
         }
 
-        return identity.Version <= StoreIdentity.LargeVersion ? identity : throw new TableStoreException(
+        return identity.Version <= ReplicaIdentity.LargeVersion ? identity : throw new TableStoreException(
             TableStoreFailure.TooNew,
             $"The data directory '{path}' was written by a newer version of this library. Start that version, or give the node an empty directory. "
             + $"{DataLoss.OfDirectory}.");
     }
 
-    private static StoreIdentity ReadOrCreateIdentity(string path, NodeId node, Guid newId, out bool isOverridden)
+    private static ReplicaIdentity ReadOrCreateIdentity(string path, NodeId node, Guid newId, out bool isOverridden)
     {
-        var identity = ReadIdentity(path) ?? new StoreIdentity(StoreIdentity.SmallVersion, newId, node, OpenCount: 0);
+        var identity = ReadIdentity(path) ?? new ReplicaIdentity(ReplicaIdentity.SmallVersion, newId, node, OpenCount: 0);
         if (identity.Node != node)
         {
             throw new TableStoreException(
@@ -353,10 +353,10 @@ internal sealed class StoreDirectory : IDisposable
         + "voting with the remaining data could undo the cluster's decisions. Move the directory away and start the node with an empty one. "
         + $"The node then gets the data from the other members. {DataLoss.OfDirectory}.")
     {
-        Damage = new StoreDamage(file, problem) { IsOnlyLastWrite = isOnlyLastWrite },
+        Damage = new StorageDamage(file, problem) { IsOnlyLastWrite = isOnlyLastWrite },
     };
 
-    private void WriteIdentity(StoreIdentity identity)
+    private void WriteIdentity(ReplicaIdentity identity)
     {
         Replace(IdentityName, LogFrame.Encode(0, identity.Encode()));
         Identity = identity;
