@@ -29,7 +29,8 @@ public static class GossipDashboardEndpointRouteBuilderExtensions
         ArgumentNullException.ThrowIfNull(pattern);
         var options = new GossipDashboardOptions();
         configure?.Invoke(options);
-        var (services, events) = (endpoints.ServiceProvider, new RecentEvents());
+        var services = endpoints.ServiceProvider;
+        var events = new RecentEvents();
         services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(() => events.Follow(services.GetRequiredService<GossipNode>()));
         var dashboard = new DashboardRequests(services, new DashboardReader(options, events));
         var group = endpoints.MapGroup(pattern);

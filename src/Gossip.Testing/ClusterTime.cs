@@ -25,7 +25,8 @@ internal sealed class ClusterTime : IClusterTime
 
     public ClusterTime(InMemoryNetwork network, IEnumerable<GossipNode> nodes)
     {
-        (_network, _nodes) = (network, nodes);
+        _network = network;
+        _nodes = nodes;
         _realTimeLoop = Task.Run(FollowRealTimeAsync);
     }
 
@@ -83,8 +84,9 @@ internal sealed class ClusterTime : IClusterTime
         }
     }
 
-    private bool AreNodesBusy() =>
-        _network.InFlight > 0 || _clock.PendingCallbacks > 0 || _nodes.Any(static node => node.Messages.Service.IsBusy || node.RuntimeOrNull?.IsBusy == true);
+    private static bool IsBusy(GossipNode node) => node.Messages.Service.IsBusy || node.RuntimeOrNull?.IsBusy == true;
+
+    private bool AreNodesBusy() => _network.InFlight > 0 || _clock.PendingCallbacks > 0 || _nodes.Any(IsBusy);
 
     private async Task FollowRealTimeAsync()
     {

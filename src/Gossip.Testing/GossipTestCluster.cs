@@ -41,7 +41,9 @@ public sealed class GossipTestCluster : IAsyncDisposable
 
     private GossipTestCluster(string[] names, Action<GossipOptions>? configure, ILoggerFactory? loggerFactory, IClusterTime? time)
     {
-        (_initialNames, _configure, _loggerFactory) = (names, configure, loggerFactory);
+        _initialNames = names;
+        _configure = configure;
+        _loggerFactory = loggerFactory;
         _time = time ?? new ClusterTime(_network, _nodes.Select(static pair => pair.Value).Concat(_stopping.Select(static pair => pair.Key)));
     }
 

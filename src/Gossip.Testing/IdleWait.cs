@@ -94,7 +94,8 @@ internal sealed class IdleWait(TimeProvider clock, Func<bool> areNodesBusy)
         {
             // A period without a sample, in which the nodes were always busy, shows nothing.
             _blockedThreads = _fewestInPeriod == int.MaxValue ? 0 : Math.Min(_fewestInPeriod, occupied);
-            (_periodStart, _fewestInPeriod) = (now, int.MaxValue);
+            _periodStart = now;
+            _fewestInPeriod = int.MaxValue;
         }
 
         _fewestInPeriod = Math.Min(_fewestInPeriod, occupied);

@@ -71,7 +71,8 @@ internal sealed class DashboardRequests(IServiceProvider services, DashboardRead
             return;
         }
 
-        var (node, text) = (services.GetRequiredService<GossipNode>(), context.Request.RouteValues["id"] as string ?? "");
+        var node = services.GetRequiredService<GossipNode>();
+        var text = context.Request.RouteValues["id"] as string ?? "";
         var id = NodeId.TryParse(text, null, out var parsed) ? parsed : node.View.FindByName(text)?.Id ?? default;
         if (!context.Request.Headers.ContainsKey(CsrfHeader) || id.IsNone)
         {

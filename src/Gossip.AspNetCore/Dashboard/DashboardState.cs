@@ -133,6 +133,14 @@ internal sealed partial class DashboardJson : JsonSerializerContext
 
     public static string FormatId(NodeId id) => id.ToString(null, CultureInfo.InvariantCulture);
 
-    public static string Shorten(string text, int length) =>
-        text.Length <= length ? text : text[..(char.IsHighSurrogate(text[length - 1]) ? length - 1 : length)] + "…";
+    public static string Shorten(string text, int length)
+    {
+        if (text.Length <= length)
+        {
+            return text;
+        }
+
+        var end = char.IsHighSurrogate(text[length - 1]) ? length - 1 : length;
+        return text[..end] + "…";
+    }
 }

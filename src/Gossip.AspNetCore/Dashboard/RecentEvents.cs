@@ -81,7 +81,7 @@ internal sealed class RecentEvents
     {
         lock (_gate)
         {
-            // Only the latest warning of each kind stays, because a stranger can cause any number of some.
+            // Only the latest warning of each kind stays, because a sender outside the cluster can cause some kinds without limit.
             _entries.RemoveAll(other => entry.Warning is not null && other.Warning == entry.Warning);
             if (_entries.Count == Capacity)
             {

@@ -214,21 +214,34 @@ internal sealed class GossipHealthCheck(
             }
         }
 
-        var summary = string.Create(CultureInfo.InvariantCulture, $"Members present: {present}.");
         var expectsOthers = !node.Options.GuessesSeeds() && (!node.Options.HasSilosAsSeeds || node.Options.Client);
         if (present == 1 && expectsOthers && !await IsOnlyNodeAsync(runtime, view, cancellationToken).ConfigureAwait(false))
         {
             return HealthCheckResult.Degraded("The node has seeds, but is the only member. See the log for the result of contacting each seed.", data: data);
         }
 
-        return node.StorageError is { } storageError ? HealthCheckResult.Degraded($"This node cannot vote. {storageError.Message}", storageError, data)
-            : view.Local.IsUdpBlocked && BlockedUdp.Describe(view) is { } blocked ? HealthCheckResult.Degraded($"{summary} {blocked}", data: data)
-            : score >= DegradedHealthScore
-            ? HealthCheckResult.Degraded($"{summary} This node's probes go unanswered. It may be overloaded, or its network may be failing.", data: data)
-            : HealthCheckResult.Healthy(summary, data);
+        return JudgeLocalNode(view, present, isProbingDegraded: score >= DegradedHealthScore, data);
 
         ValueTask<HealthCheckResult?> CheckQuorumAsync(string subject, TableStatus status) =>
             JudgeQuorumAsync(context, runtime, subject, status, data, cancellationToken);
+    }
+
+    private HealthCheckResult JudgeLocalNode(ClusterView view, int present, bool isProbingDegraded, Dictionary<string, object> data)
+    {
+        if (node.StorageError is { } storageError)
+        {
+            return HealthCheckResult.Degraded($"This node cannot vote. {storageError.Message}", storageError, data);
+        }
+
+        var summary = string.Create(CultureInfo.InvariantCulture, $"Members present: {present}.");
+        if (view.Local.IsUdpBlocked && BlockedUdp.Describe(view) is { } blocked)
+        {
+            return HealthCheckResult.Degraded($"{summary} {blocked}", data: data);
+        }
+
+        return isProbingDegraded
+            ? HealthCheckResult.Degraded($"{summary} This node's probes go unanswered. It may be overloaded, or its network may be failing.", data: data)
+            : HealthCheckResult.Healthy(summary, data);
     }
 
     private async ValueTask<HealthCheckResult?> JudgeQuorumAsync(

@@ -30,7 +30,8 @@ internal sealed class HostedStart(GossipNode node)
         {
             if (_start is null || (_start.IsCompleted && node.State == GossipNodeState.Created))
             {
-                return _start = node.StartAsync(cancellationToken);
+                _start = node.StartAsync(cancellationToken);
+                return _start;
             }
 
             return _start.WaitAsync(cancellationToken);

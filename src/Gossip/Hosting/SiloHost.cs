@@ -18,7 +18,7 @@ internal sealed partial class SiloHost(IServiceCollection services)
     /// <summary>Lets the Orleans provider give the node to the silo, if the program has that package.</summary>
     public static void OfferNode(IHostApplicationBuilder builder)
     {
-        if (RuntimeFeature.IsDynamicCodeSupported) // Orleans needs that
+        if (RuntimeFeature.IsDynamicCodeSupported) // Orleans cannot run without dynamic code
         {
             Type.GetType("Orleans.Clustering.Gossip.HostNode, Orleans.Clustering.Gossip")?.GetMethod("Offer")?.Invoke(null, [builder]);
         }

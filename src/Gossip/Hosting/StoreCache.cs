@@ -27,12 +27,13 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
         ArgumentNullException.ThrowIfNull(value);
         ArgumentNullException.ThrowIfNull(options);
         var now = time.GetUtcNow();
-        var absoluteExpiration = options.AbsoluteExpirationRelativeToNow is { } relativeExpiration
-            ? now + (relativeExpiration < GossipStore.MaxTimeToLive ? relativeExpiration : GossipStore.MaxTimeToLive)
-            : options.AbsoluteExpiration ?? (options.SlidingExpiration is null ? now + DefaultLifetime : default);
-        return absoluteExpiration != default && absoluteExpiration <= now
-            ? throw new ArgumentOutOfRangeException(nameof(options), absoluteExpiration, "The absolute expiration must be in the future.")
-            : WriteAsync(key, value, options.SlidingExpiration ?? default, absoluteExpiration.UtcTicks, ifVersion: null, token);
+        var absoluteExpiration = GetAbsoluteExpiration(options, now);
+        if (absoluteExpiration != default && absoluteExpiration <= now)
+        {
+            throw new ArgumentOutOfRangeException(nameof(options), absoluteExpiration, "The absolute expiration must be in the future.");
+        }
+
+        return WriteAsync(key, value, options.SlidingExpiration ?? default, absoluteExpiration.UtcTicks, ifVersion: null, token);
     }
 
     public byte[]? Get(string key) => BlockingCall.Run(() => GetAsync(key));
@@ -65,6 +66,15 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
     /// <summary>Gets how long after a write a sliding expiration begins to count. So reads in that time need no write to renew it.</summary>
     private static long GetGrace(TimeSpan sliding) => Math.Min(sliding.Ticks, GossipStore.MaxTimeToLive.Ticks) / 10;
 
+    /// <summary>Returns the default value for an entry that has only a sliding expiration.</summary>
+    private static DateTimeOffset GetAbsoluteExpiration(DistributedCacheEntryOptions options, DateTimeOffset now) => options switch
+    {
+        { AbsoluteExpirationRelativeToNow: { } relative } => now + (relative < GossipStore.MaxTimeToLive ? relative : GossipStore.MaxTimeToLive),
+        { AbsoluteExpiration: { } absolute } => absolute,
+        { SlidingExpiration: null } => now + DefaultLifetime,
+        _ => default,
+    };
+
     /// <summary>Reads an entry and renews its sliding expiration, if it has one.</summary>
     private async Task<ReadOnlyMemory<byte>?> GetAndRefreshAsync(string key, CancellationToken token)
     {
@@ -73,11 +83,15 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
             return null;
         }
 
-        var (header, value) = (CacheHeader.Read(entry.Value.Encoded.Span), entry.Value.Encoded[CacheHeader.Size..]);
-        var (sliding, absoluteExpiration) = (TimeSpan.FromTicks(header.Sliding), header.Absolute);
+        var header = CacheHeader.Read(entry.Value.Encoded.Span);
+        var value = entry.Value.Encoded[CacheHeader.Size..];
+        var sliding = TimeSpan.FromTicks(header.Sliding);
+        var absoluteExpiration = header.Absolute;
         var now = time.GetUtcNow().Ticks;
         var age = now - header.Renewed;
-        if ((absoluteExpiration > 0 && now >= absoluteExpiration) || (sliding > TimeSpan.Zero && age >= sliding.Ticks))
+        var isPastAbsolute = absoluteExpiration > 0 && now >= absoluteExpiration;
+        var isPastSliding = sliding > TimeSpan.Zero && age >= sliding.Ticks;
+        if (isPastAbsolute || isPastSliding)
         {
             return null; // the store may still hold an expired entry, because its clock stops while it has no majority
         }
@@ -99,9 +113,19 @@ internal sealed class StoreCache(GossipStore store, TimeProvider time) : IDistri
             await store.MakeRoomForCacheAsync(CoordinationLimits.Overhead + storeKey.Length + CacheHeader.Size + value.Length, token).ConfigureAwait(false);
         }
 
-        var (now, grace, lifetime) = (time.GetUtcNow().Ticks, GetGrace(sliding), GossipStore.MaxTimeToLive.Ticks);
-        lifetime = sliding > TimeSpan.Zero ? Math.Min(lifetime - grace, sliding.Ticks) + grace : lifetime;
-        lifetime = absoluteExpiration > 0 ? Math.Clamp(absoluteExpiration - now, 1, lifetime) : lifetime;
+        var now = time.GetUtcNow().Ticks;
+        var grace = GetGrace(sliding);
+        var lifetime = GossipStore.MaxTimeToLive.Ticks;
+        if (sliding > TimeSpan.Zero)
+        {
+            lifetime = Math.Min(lifetime - grace, sliding.Ticks) + grace;
+        }
+
+        if (absoluteExpiration > 0)
+        {
+            lifetime = Math.Clamp(absoluteExpiration - now, 1, lifetime);
+        }
+
         var entry = new byte[CacheHeader.Size + value.Length];
         new CacheHeader(sliding.Ticks, absoluteExpiration, now + grace).Write(entry);
         value.CopyTo(entry.AsMemory(CacheHeader.Size));

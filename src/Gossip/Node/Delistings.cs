@@ -31,14 +31,24 @@ internal sealed class Delistings
             }
             else if (SiloMetadata.AddressOf(member) is not null)
             {
-                offSince[member.Instance] = now + NodeList.MaxLag; // it may be too new for the list, and any other member may be a mere client
+                // A silo that was never listed may be too new for the list. Other such members may be clients, which no list contains.
+                offSince[member.Instance] = now + NodeList.MaxLag;
             }
         }
 
-        // Nodes that are all being deleted must not give each other up.
         var unlisted = offSince.Where(member => now - member.Value >= NodeList.StableTime).Select(static member => member.Key).ToHashSet();
-        unlisted = unlisted.Contains(view.Local.Instance) ? [] : unlisted;
+        if (unlisted.Contains(view.Local.Instance))
+        {
+            unlisted = []; // nodes that are all being deleted must not declare each other dead
+        }
+
         _offSince = offSince;
-        return unlisted.SetEquals(_unlisted) ? null : _unlisted = unlisted;
+        if (unlisted.SetEquals(_unlisted))
+        {
+            return null;
+        }
+
+        _unlisted = unlisted;
+        return unlisted;
     }
 }

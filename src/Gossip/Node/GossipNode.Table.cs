@@ -46,7 +46,8 @@ public sealed partial class GossipNode
     public async Task<bool> RemoveVoterAsync(NodeId node, CancellationToken cancellationToken = default)
     {
         _context.GetRunningRuntime(nameof(RemoveVoterAsync));
-        var (table, timeout) = (GetTable().Agreement, _options.Table!.OperationTimeout);
+        var table = GetTable().Agreement;
+        var timeout = _options.Table!.OperationTimeout;
         await table.ReadAsync(timeout, cancellationToken).ConfigureAwait(false); // first, so that an error names the table if that has no majority
         AgreementHost[] registers = await CoordinationOrNull!.FindHostAsync(cancellationToken).ConfigureAwait(false) is { } locks
             ? [table, locks.Agreement]
@@ -75,7 +76,8 @@ public sealed partial class GossipNode
     public async Task<RecoveryResult> RecoverAsync(CancellationToken cancellationToken = default)
     {
         _context.GetRunningRuntime(nameof(RecoverAsync));
-        var (host, timeout) = (GetTable().Agreement, _options.Table!.OperationTimeout);
+        var host = GetTable().Agreement;
+        var timeout = _options.Table!.OperationTimeout;
 
         // The table comes first, because a node may need it to find the lock store.
         var table = await RegisterRecovery.RunAsync(host, timeout, Time, cancellationToken).ConfigureAwait(false);

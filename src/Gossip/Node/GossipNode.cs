@@ -50,7 +50,8 @@ public sealed partial class GossipNode : IGossipMembers, IAsyncDisposable, IDisp
         Func<CancellationToken, Task>? beforeServing = null)
     {
         GossipOptionsValidator.ThrowIfInvalid(options);
-        (_options, RandomSeed) = (options, options.Machine?.RandomSeed ?? CreateRandomSeed());
+        _options = options;
+        RandomSeed = options.Machine?.RandomSeed ?? CreateRandomSeed();
         var time = options.Machine?.Time ?? timeProvider ?? TimeProvider.System;
         _context = new NodeContext((loggerFactory ?? NullLoggerFactory.Instance).CreateLogger("Gossip"), time, meterFactory)
         {

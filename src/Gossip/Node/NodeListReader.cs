@@ -30,7 +30,8 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, Port
     {
         while (true)
         {
-            var (before, time) = (_list, Now);
+            var before = _list;
+            var time = Now;
             try
             {
                 _list = before.With(time, await seeds.LookUpAsync(node.Endpoint, node.Stopped).WaitAsync(node.Stopped).ConfigureAwait(false), node.Endpoint);
@@ -47,7 +48,7 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, Port
 
             if (_list.Problem is null && !_list.Nodes.SetEquals(before.Nodes) && !_list.Nodes.Any(listed => node.Runtime.Seeds.IsAlive(node.View, listed)))
             {
-                // No seed leads the listed nodes to a member. With fresh seeds, this node calls them before they create a second table.
+                // No listed node is a member, so the list cannot lead them to this cluster. This node must contact them before they create a second table.
                 await node.Runtime.Seeds.PollProvidersAsync(node.Stopped).ConfigureAwait(false);
                 await node.Runtime.Seeds.ResolveAsync(node.Stopped).ConfigureAwait(false);
             }

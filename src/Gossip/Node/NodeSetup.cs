@@ -21,7 +21,8 @@ internal static class NodeSetup
     public static NodeRuntime CreateRuntime(
         GossipOptions options, ReplicaDirectory? directory, AddressPlan plan, GossipKeys keys, SeededRandom random, NodeContext node, Action onFailed)
     {
-        var (time, logger) = (node.TimeProvider, node.Logger);
+        var time = node.TimeProvider;
+        var logger = node.Logger;
         var identity = new NodeIdentity(
             directory?.Identity?.Node ?? NewId(options, plan.Advertised, isFurtherReplica: directory?.Number > 1, random),
             plan.Advertised,

@@ -6,8 +6,8 @@ using Gossip.Silos;
 namespace Gossip.Node;
 
 /// <summary>
-/// Lets the numbered instances of a set (<c>app-0</c>, <c>app-1</c>) stop from the highest number down. Stopping voters pass their seats to those that still
-/// run, so the seats end on the lowest numbers, which a StatefulSet of any size starts again.
+/// Lets the numbered instances of a set (<c>app-0</c>, <c>app-1</c>) stop from the highest number down. Stopping voters pass their votes to those that still
+/// run, so the votes end on the lowest numbers, which a StatefulSet of any size starts again.
 /// </summary>
 internal static class StopOrder
 {
@@ -16,12 +16,16 @@ internal static class StopOrder
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// Waits while a higher instance stops, unless a lower one stays. Returns false if that lasts until the deadline. This node then keeps its seat.
+    /// Waits while a higher instance stops, unless a lower one stays. Returns false if that lasts until the deadline. This node then stays a voter.
     /// </summary>
     public static async Task<bool> WaitForTurnAsync(INodeContext node, TimeSpan stopTimeout, CancellationToken deadline)
     {
         var listensUntil = node.TimeProvider.GetTicks() + Math.Min(SignalTime.Ticks, stopTimeout.Ticks / 4);
-        var own = Split(node.View.Local.Name);
+        if (Split(node.View.Local.Name) is not { } own)
+        {
+            return true;
+        }
+
         while (Find(isHigher: true).Any(MayStop) && Find(isHigher: false).All(MayStop))
         {
             if (deadline.IsCancellationRequested)
@@ -34,8 +38,10 @@ internal static class StopOrder
 
         return true;
 
-        IEnumerable<ClusterMember> Find(bool isHigher) => node.View.Present.Where(
-            member => !member.IsLocal && Split(member.Name) is var (set, number) && set == own?.Set && isHigher == (number > own.Value.Number));
+        IEnumerable<ClusterMember> Find(bool isHigher) =>
+            node.View.Present.Where(member => !member.IsLocal && NumberInOwnSet(member) is { } number && isHigher == (number > own.Number));
+
+        int? NumberInOwnSet(ClusterMember member) => Split(member.Name) is { } other && other.Set == own.Set ? other.Number : null;
 
         bool MayStop(ClusterMember member) => node.TimeProvider.GetTicks() < listensUntil || SiloMetadata.IsStopping(member);
     }

@@ -15,7 +15,7 @@ internal delegate Task PortCheck(IPEndPoint port, CancellationToken cancellation
 /// <summary>Finds the listed addresses at which no node runs. See <see cref="NodeList.Vacant"/>.</summary>
 /// <remarks>
 /// A firewall that lacks the gossip port refuses too. Silos cannot work without their silo port, so that port must refuse as well, while it accepts at a
-/// member. Only Orleans' default port counts, because strangers with ports of their own would each find the other's port closed.
+/// member. Only Orleans' default port counts, because silos with different ports would each find the other's port closed.
 /// </remarks>
 internal sealed class Vacancies(PortCheck check)
 {
@@ -34,17 +34,22 @@ internal sealed class Vacancies(PortCheck check)
         if (unused.Count == 0 || FindControl(view) is not { } control)
         {
             _refusingSince.Clear();
-            return _vacant = [];
+            _vacant = [];
+            return _vacant;
         }
 
         var refusals = await Task.WhenAll(unused.Select(node => RefusesAllAsync(node, deadline))).ConfigureAwait(false);
         _refusingSince = unused.Where((_, index) => refusals[index]).ToDictionary(static node => node, node => _refusingSince.GetValueOrDefault(node, now));
         var due = _refusingSince.Where(node => now - node.Value >= NodeList.LossTime).Select(static node => node.Key).ToImmutableHashSet();
-        return _vacant = due.IsSubsetOf(_vacant) || await TryAsync(control, deadline).ConfigureAwait(false) == SocketError.Success ? due : [];
+        var isConfirmed = due.IsSubsetOf(_vacant) || await TryAsync(control, deadline).ConfigureAwait(false) == SocketError.Success;
+        _vacant = isConfirmed ? due : [];
+        return _vacant;
     }
 
-    private static bool MayRunAt(ClusterMember member, NodeEndpoint node) => node.SharesAddressWith(member.Endpoint)
-        && (member.IsLocal || member.IsPresent || member.Verdict is not (MemberVerdict.Refusing or MemberVerdict.Ended));
+    private static bool MayRunAt(ClusterMember member, NodeEndpoint node) => node.SharesAddressWith(member.Endpoint) && MayRun(member);
+
+    private static bool MayRun(ClusterMember member) =>
+        member.IsLocal || member.IsPresent || member.Verdict is not (MemberVerdict.Refusing or MemberVerdict.Ended);
 
     /// <summary>Gets the silo port of a present member, if all known silos have the default port. Their addresses read <c>ip:port@generation</c>.</summary>
     private static IPEndPoint? FindControl(ClusterView view)

@@ -29,7 +29,8 @@ internal sealed class Activities(NodeContext node, MessagingService messages, Go
 
     private NodeActivity Capture()
     {
-        var (runtime, counters) = (node.Runtime, messages.Counters);
+        var runtime = node.Runtime;
+        var counters = messages.Counters;
         var flush = getSlowFlush();
         return new NodeActivity
         {

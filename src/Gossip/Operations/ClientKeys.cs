@@ -31,7 +31,7 @@ internal sealed partial class ClientKeys(INodeContext node, MessagingService mes
         NodeInstance[] members = [node.Self, .. cluster.Members];
         var lists = await Task.WhenAll(members.Select(member => ListAsync(member, cancellationToken))).ConfigureAwait(false);
 
-        // The contact comes first, because a client's other connections can be broken without anyone noticing.
+        // The member that a client polls comes first, because the client's other connections can be broken without anyone noticing.
         var routes = lists.SelectMany(static list => list.Clients.Polling.Select(client => (Client: client, list.Member)))
             .Concat(lists.SelectMany(static list => list.Clients.Others.Select(client => (Client: client, list.Member))))
             .Where(route => route.Client.Id != node.Self.Id)
@@ -148,7 +148,10 @@ internal sealed partial class ClientKeys(INodeContext node, MessagingService mes
         {
             var keyId = RingKey.FormatId(RingKey.IdOf(request.Fingerprint));
             Forwarding(node.Logger, context.Sender, request.Action, keyId, message.Client);
-            problem = allowsChanges ? problem : "Its AllowKeyChanges is false. Change the keys on the client.";
+            if (!allowsChanges)
+            {
+                problem = "Its AllowKeyChanges is false. Change the keys on the client.";
+            }
         }
 
         return problem is null

@@ -23,7 +23,7 @@ internal sealed class LeaveRequests(NodeContext node, MessagingService messages,
             return;
         }
 
-        // The news of the departure can overtake the reply.
+        // The rumour that the member has left can overtake the reply.
         var (target, answer) = await messages.AskAsync(member, LeaveMessageType, MessagePayload.Empty, cancellationToken).ConfigureAwait(false);
         if (answer.Outcome != SendOutcome.Handled && node.View.Find(member) is not { State: MemberState.Leaving or MemberState.Left })
         {
@@ -39,7 +39,7 @@ internal sealed class LeaveRequests(NodeContext node, MessagingService messages,
                 "the target lets no other node make it leave. Set its GossipOptions.AllowLeaveRequests, or start an agent with --allow-leave"));
         }
 
-        // A later version may add terms to the request, which this node would not keep.
+        // A later version may add conditions to the request, which this node would ignore.
         if (context.Payload.Size != 0)
         {
             throw new AnswerException(Answer.Refused("the request is malformed"));

@@ -17,7 +17,8 @@ internal sealed class Feed<T>(T initial)
     public bool Read(out T value, out Task next)
     {
         var latest = _latest;
-        (value, next) = (latest.Value, latest.Task);
+        value = latest.Value;
+        next = latest.Task;
         return !latest.IsLast;
     }
 
@@ -51,7 +52,8 @@ internal sealed class Feed<T>(T initial)
         for (Entry? seen = null; seen is not { IsLast: true };)
         {
             await (seen?.Task ?? Task.CompletedTask).WaitAsync(cancellationToken).ConfigureAwait(false);
-            (var before, seen) = (seen, _latest);
+            var before = seen;
+            seen = _latest;
             if (before is null || !EqualityComparer<T>.Default.Equals(before.Value, seen.Value))
             {
                 yield return seen.Value;
@@ -61,7 +63,8 @@ internal sealed class Feed<T>(T initial)
 
     private void Replace(Entry next)
     {
-        (var replaced, _latest) = (_latest, next);
+        var replaced = _latest;
+        _latest = next;
         replaced.TrySetResult();
         if (next.IsLast)
         {

@@ -19,7 +19,8 @@ internal sealed class RateLimiter(int burst, int perPeriod, TimeSpan period, boo
         var elapsed = now - (_refilledAt ??= now);
         if (isGradual || elapsed >= period.Ticks)
         {
-            (_tokens, _refilledAt) = (Math.Min(burst, _tokens + ((double)elapsed / period.Ticks * perPeriod)), now);
+            _tokens = Math.Min(burst, _tokens + ((double)elapsed / period.Ticks * perPeriod));
+            _refilledAt = now;
         }
 
         return tokens <= _tokens;

@@ -71,7 +71,7 @@ internal sealed class SiloMemory
         List<ClusterMember> forgotten = [];
         foreach (var (address, last) in before.Where(silo => !_byAddress.ContainsKey(silo.Key)))
         {
-            // A node without Orleans gets no copy, so nothing would ever end its memory.
+            // A node without Orleans never gets a copy of Orleans' membership, so it would remember the silo forever.
             var isNewerThanCopy = membership.Count > 0 && !_knownAtLatestCopy.Contains(address);
             if (isNewerThanCopy && last.IsPresent)
             {

@@ -37,7 +37,7 @@ internal sealed class SiloRoster(INodeContext node)
         }
     }
 
-    /// <summary>The routing snapshot as gossip alone sees it. It takes no lock, because the beats of the cache must not wait for a pool thread.</summary>
+    /// <summary>The routing snapshot by gossip alone. It takes no lock, because the cache's heartbeats must not wait for a pool thread.</summary>
     public RoutingSnapshot ByGossip
     {
         get

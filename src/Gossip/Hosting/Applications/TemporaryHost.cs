@@ -17,7 +17,8 @@ internal static partial class TemporaryHost
     {
         if (options.GuessesSeeds() && options is { Client: true } or { BindAddress: null, AdvertiseAddress: null, WebOnly: false })
         {
-            (options.BindAddress, options.IsIsolated) = ("127.0.0.1:0", true); // other processes guess only the default ports
+            options.BindAddress = "127.0.0.1:0"; // other processes guess only the default ports
+            options.IsIsolated = true;
             Isolated(logger);
         }
 
@@ -40,8 +41,16 @@ internal static partial class TemporaryHost
 
     private static Assembly? FindLoaded(string? name) => Array.Find(AppDomain.CurrentDomain.GetAssemblies(), assembly => assembly.GetName().Name == name);
 
-    private static bool IsInside(string path, string? folder) => !string.IsNullOrEmpty(folder)
-        && Path.GetRelativePath(folder, path) is var relative && !Path.IsPathRooted(relative) && relative.Split(Path.DirectorySeparatorChar)[0] != "..";
+    private static bool IsInside(string path, string? folder)
+    {
+        if (string.IsNullOrEmpty(folder))
+        {
+            return false;
+        }
+
+        var relative = Path.GetRelativePath(folder, path);
+        return !Path.IsPathRooted(relative) && relative.Split(Path.DirectorySeparatorChar)[0] != "..";
+    }
 
     [LoggerMessage(113, LogLevel.Information, "This node looks for no others, because a test server or a build runs it. To join a cluster, set Gossip:Seeds.")]
     private static partial void Isolated(ILogger logger);

@@ -19,7 +19,10 @@ internal sealed class OptionSection
     private OptionSection(IConfiguration section, string path, IConfiguration? configuration, OptionSection? parent)
     {
         _configuration = configuration;
-        (_path, Failures, Warnings, UnknownKeys) = (path, parent?.Failures ?? [], parent?.Warnings ?? [], parent?.UnknownKeys ?? []);
+        _path = path;
+        Failures = parent?.Failures ?? [];
+        Warnings = parent?.Warnings ?? [];
+        UnknownKeys = parent?.UnknownKeys ?? [];
         _children = section.GetChildren().ToDictionary(static child => child.Key, StringComparer.OrdinalIgnoreCase);
     }
 
@@ -86,7 +89,7 @@ internal sealed class OptionSection
             return;
         }
 
-        var sources = isSecurityOption ? null : _configuration; // no source may drop another one's keys in silence
+        var sources = isSecurityOption ? null : _configuration; // one configuration source must not silently replace the keys of another
         var entries = ConfiguredList.ReplacesEntries(option, sources) ? [] : option.GetChildren().ToList();
         if (entries.Count > 0 && !string.IsNullOrWhiteSpace(option.Value))
         {
@@ -159,7 +162,9 @@ internal sealed class OptionSection
         }
 
         var isEnabled = true;
-        if (option.Value is { Length: > 0 } value && (!TextValue.TryParseBoolean(TextValue.Unquote(value), out isEnabled) || (!isEnabled && remove is null)))
+        var value = option.Value;
+        var isReadable = string.IsNullOrEmpty(value) || TextValue.TryParseBoolean(TextValue.Unquote(value), out isEnabled);
+        if (!isReadable || (!isEnabled && remove is null))
         {
             Failures.Add(
                 $"{Path(key)} is '{value}', but it is a section: "

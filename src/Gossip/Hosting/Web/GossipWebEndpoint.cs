@@ -73,9 +73,15 @@ public sealed class GossipWebEndpoint
         var stopping = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         var lifecycle = services.GetServices<IHostedService>().OfType<GossipHostedService>().FirstOrDefault();
         var hasParts = services.GetService<GossipApplicationPart>() is not null;
-        if (lifecycle is null || !((lifecycle.OwnsNode && !hasParts) || node.Options.WebOnly))
+        if (lifecycle is null)
         {
-            return new GossipWebEndpoint(node, hasParts && lifecycle is not null ? lifecycle.PartsHandedOver : stopping);
+            return new GossipWebEndpoint(node, stopping);
+        }
+
+        var stopsBeforeWebServer = (lifecycle.OwnsNode && !hasParts) || node.Options.WebOnly;
+        if (!stopsBeforeWebServer)
+        {
+            return new GossipWebEndpoint(node, hasParts ? lifecycle.PartsHandedOver : stopping);
         }
 
         lifecycle.StopsFirst = true;
@@ -170,7 +176,14 @@ public sealed class GossipWebEndpoint
     private static bool IsLocal(GossipWebRequest request) =>
         !request.IsForwardedOrFromBrowser && (request.Remote is null || IPAddress.IsLoopback(request.Remote.Address));
 
-    private static NodeEndpoint SourceOf(IPEndPoint? remote) => remote is null
-        ? NodeEndpoint.NotListening
-        : NodeEndpoint.From(remote.Address.IsIPv4MappedToIPv6 ? remote.Address.MapToIPv4() : remote.Address, (ushort)remote.Port);
+    private static NodeEndpoint SourceOf(IPEndPoint? remote)
+    {
+        if (remote is null)
+        {
+            return NodeEndpoint.NotListening;
+        }
+
+        var address = remote.Address.IsIPv4MappedToIPv6 ? remote.Address.MapToIPv4() : remote.Address;
+        return NodeEndpoint.From(address, (ushort)remote.Port);
+    }
 }

@@ -128,10 +128,17 @@ internal sealed class AddressPlan(
         return transportOptions with { Dialer = options.Dialer is { } customDialer ? new ApplicationDialer(customDialer, router.Dial).Dial : router.Dial };
     }
 
-    private static string[] GetSeeds(GossipOptions options, NodeEndpoint advertised) =>
-        options.GuessesSeeds() && !options.IsIsolated && (options.Client || (!options.WebOnly && options.BindAddress is null && advertised.IsLoopback))
-            ? [.. Enumerable.Range(GossipAddress.DefaultPort, Math.Clamp(advertised.Port - GossipAddress.DefaultPort, MinGuessedSeeds, MaxLoopbackPorts))
-                .Where(port => port != advertised.Port)
-                .Select(port => $"{IPAddress.Loopback}:{port}")]
-            : [.. options.Seeds];
+    private static string[] GetSeeds(GossipOptions options, NodeEndpoint advertised)
+    {
+        var isOnDefaultLoopback = !options.WebOnly && options.BindAddress is null && advertised.IsLoopback;
+        var canUseLoopbackSeeds = options.Client || isOnDefaultLoopback;
+        if (!options.GuessesSeeds() || options.IsIsolated || !canUseLoopbackSeeds)
+        {
+            return [.. options.Seeds];
+        }
+
+        var count = Math.Clamp(advertised.Port - GossipAddress.DefaultPort, MinGuessedSeeds, MaxLoopbackPorts);
+        var otherPorts = Enumerable.Range(GossipAddress.DefaultPort, count).Where(port => port != advertised.Port);
+        return [.. otherPorts.Select(static port => $"{IPAddress.Loopback}:{port}")];
+    }
 }

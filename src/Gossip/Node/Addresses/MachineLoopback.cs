@@ -33,9 +33,7 @@ internal sealed class MachineLoopback : ILoopback
     {
         try
         {
-            var name = !OperatingSystem.IsLinux() ? Environment.MachineName
-                : new FileInfo("/proc/self/ns/net").LinkTarget is { } network ? File.ReadAllText("/proc/sys/kernel/random/boot_id") + network
-                : null;
+            var name = OperatingSystem.IsLinux() ? ReadNetworkNamespace() : Environment.MachineName;
             return name is null ? Guid.Empty : new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(name)).AsSpan(0, WireEncoding.GuidSize));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -43,4 +41,7 @@ internal sealed class MachineLoopback : ILoopback
             return Guid.Empty;
         }
     }
+
+    private static string? ReadNetworkNamespace() =>
+        new FileInfo("/proc/self/ns/net").LinkTarget is { } network ? File.ReadAllText("/proc/sys/kernel/random/boot_id") + network : null;
 }

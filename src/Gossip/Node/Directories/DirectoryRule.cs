@@ -41,7 +41,8 @@ internal static class DirectoryRule
                 throw DirectoryLock.InUse(directory.Path);
             }
 
-            if (directory.HasTable && options.GuessesSeeds() && (options.BindAddress is not null || options.WebOnly))
+            var hasConfiguredAddress = options.BindAddress is not null || options.WebOnly;
+            if (directory.HasTable && options.GuessesSeeds() && hasConfiguredAddress)
             {
                 throw new TableStoreException(
                     TableStoreFailure.InUse,
@@ -61,36 +62,65 @@ internal static class DirectoryRule
 
     private static string? NameOf(GossipOptions options) => options.NodeId is { } id && !NodeId.TryParse(id, null, out _) ? id : null;
 
-    private static bool IsOwn(GossipOptions options, ReplicaDirectory directory) =>
-        NameOf(options) is { } name ? directory.Identity?.Label?.Name == name
-        : options.NodeId is { } id ? directory.Identity?.Node == NodeId.Parse(id)
-        : directory.Note is { Address.Length: > 0 } note && note.Address == GetFixedAddress(options);
+    private static bool IsOwn(GossipOptions options, ReplicaDirectory directory)
+    {
+        if (NameOf(options) is { } name)
+        {
+            return directory.Identity?.Label?.Name == name;
+        }
+
+        if (options.NodeId is { } id)
+        {
+            return directory.Identity?.Node == NodeId.Parse(id);
+        }
+
+        return directory.Note is { Address.Length: > 0 } note && note.Address == GetFixedAddress(options);
+    }
 
     /// <summary>Whether a node may take a directory that is not known as its own. A node with a name may take one that stores no name.</summary>
-    private static bool MayTake(GossipOptions options, ReplicaDirectory directory) =>
-        options.NodeId is null || directory.Identity is not { } stored || (NameOf(options) is not null && stored.Label is not { Name.Length: > 0 });
+    private static bool MayTake(GossipOptions options, ReplicaDirectory directory)
+    {
+        if (options.NodeId is null || directory.Identity is not { } stored)
+        {
+            return true;
+        }
+
+        return NameOf(options) is not null && stored.Label is not { Name.Length: > 0 };
+    }
 
     private static void CheckCluster(GossipOptions options, ReplicaDirectory directory, bool mayRename)
     {
-        if (directory.Identity?.Label is not { } stored || (stored.ServiceId == options.ServiceId && (mayRename || stored.ClusterName == options.ClusterName)))
+        if (directory.Identity?.Label is not { } stored)
         {
             return;
         }
 
-        var (option, storedValue, configuredValue, otherWay) = stored.ServiceId != options.ServiceId
-            ? (nameof(GossipOptions.ServiceId), stored.ServiceId, options.ServiceId, "")
-            : ($"{nameof(GossipOptions.ClusterName)} (in Orleans: ClusterId)", stored.ClusterName, options.ClusterName, options.AllowClusterRename
+        var hasOtherName = stored.ClusterName != options.ClusterName;
+        if (stored.ServiceId != options.ServiceId)
+        {
+            var hint = hasOtherName
+                ? $"Its {nameof(GossipOptions.ClusterName)} differs too: it is '{UntrustedText.Clean(stored.ClusterName, UntrustedText.MaxQuoted)}', "
+                    + $"and this node's is '{options.ClusterName}'. "
+                : "";
+            throw OfAnotherCluster(directory, nameof(GossipOptions.ServiceId), stored.ServiceId, options.ServiceId, hint);
+        }
+
+        if (hasOtherName && !mayRename)
+        {
+            var hint = options.AllowClusterRename
                 ? "To move the data to the new name, first stop the nodes that still run under the old one. "
-                : $"To move the data to the new name, stop all nodes, and start them with {nameof(GossipOptions.AllowClusterRename)}. ");
-        var also = stored.ServiceId != options.ServiceId && stored.ClusterName != options.ClusterName
-            ? $"Its {nameof(GossipOptions.ClusterName)} differs too: it is '{UntrustedText.Clean(stored.ClusterName, UntrustedText.MaxQuoted)}', "
-                + $"and this node's is '{options.ClusterName}'. "
-            : "";
+                : $"To move the data to the new name, stop all nodes, and start them with {nameof(GossipOptions.AllowClusterRename)}. ";
+            throw OfAnotherCluster(directory, $"{nameof(GossipOptions.ClusterName)} (in Orleans: ClusterId)", stored.ClusterName, options.ClusterName, hint);
+        }
+    }
+
+    private static TableStoreException OfAnotherCluster(ReplicaDirectory directory, string option, string storedValue, string configuredValue, string hint)
+    {
         storedValue = UntrustedText.Clean(storedValue, UntrustedText.MaxQuoted);
-        throw new TableStoreException(
+        return new TableStoreException(
             TableStoreFailure.OfAnotherCluster,
             $"The data directory '{directory.Path}' belongs to another cluster: its {option} is '{storedValue}', and this node's is '{configuredValue}'. "
-            + $"Set that option to '{storedValue}' to keep using the data. {also}{otherWay}"
+            + $"Set that option to '{storedValue}' to keep using the data. {hint}"
             + $"For a separate cluster, which has none of the data, give this node an empty directory. {DataLoss.OfDirectory}.");
     }
 

@@ -19,7 +19,9 @@ internal sealed class VoterNames
 
     public VoterNames(INodeContext node, AgreementHost table, string stored)
     {
-        (_node, _table, _all) = (node, table, stored);
+        _node = node;
+        _table = table;
+        _all = stored;
         NodeNames.AddSource(this, id => NameList.Find(_all, id) is { } name ? (name, 0, false) : null);
     }
 
@@ -63,7 +65,7 @@ internal sealed class VoterNames
         }
         catch (Exception e) when (e is MetadataLimitException or GossipStateException)
         {
-            // Other nodes then show the ids.
+            // The names are optional: without them, other nodes show the voters' ids.
         }
     }
 }

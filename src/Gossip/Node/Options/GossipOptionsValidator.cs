@@ -138,6 +138,7 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
                 + $"set {nameof(options.BindAddress)} to 0.0.0.0:{GossipAddress.DefaultPort}.");
         }
 
+        var listensOnLoopback = !options.Client && !options.WebOnly && IsLoopback(bind);
         foreach (var seed in options.Seeds)
         {
             if (seed is null)
@@ -148,8 +149,8 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
             {
                 failures.Add($"{nameof(options.Seeds)} contains '{seed}', which is several addresses: add each address as its own entry.");
             }
-            else if (CheckAddress(nameof(options.Seeds), seed, text => GossipAddress.Parse(text), failures) is { } address
-                && !options.Client && !options.WebOnly && IsLoopback(bind) && address.Ip is { } ip && !IPAddress.IsLoopback(ip))
+            else if (CheckAddress(nameof(options.Seeds), seed, text => GossipAddress.Parse(text), failures) is { Ip: { } ip }
+                && listensOnLoopback && !IPAddress.IsLoopback(ip))
             {
                 failures.Add($"{nameof(options.BindAddress)} is loopback, so the seed '{seed}' could not reach this node: "
                     + $"set {nameof(options.BindAddress)} to an address of this machine's network, or 0.0.0.0:{GossipAddress.DefaultPort} for all addresses.");
@@ -167,8 +168,9 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
                 + $"give an IP address, and a port if it is not {DnsSettings.Port}, as in 10.0.0.2, 10.0.0.2:8600 or [2001:db8::2]:53.");
         }
 
-        Require(options.Client || IsLoopback(bind) || options.EncryptionKeys.Count > 0 || options.Tls is { RequireClientCertificate: true }
-            || options.AllowPlaintext, failures,
+        var isExposed = !options.Client && !IsLoopback(bind);
+        var isProtected = options.EncryptionKeys.Count > 0 || options.Tls is { RequireClientCertificate: true };
+        Require(!isExposed || isProtected || options.AllowPlaintext, failures,
             $"{nameof(options.BindAddress)} '{options.BindAddress}' can be reached from other machines, "
             + $"and {(options.Tls is null ? "traffic would not be encrypted" : "anybody could join, because Tls does not require client certificates")}: "
             + $"give every node the same {nameof(options.EncryptionKeys)} (GossipKeys.Generate() makes one) or a certificate ({nameof(options.Tls)}), "
@@ -218,8 +220,11 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
     /// <summary>
     /// Whether a node binds to loopback, which is the default. A host name other than localhost may resolve to any address, so it does not count.
     /// </summary>
-    private static bool IsLoopback(GossipAddress? bind) =>
-        bind is null || bind.Host == "localhost" || (IPAddress.TryParse(bind.Host, out var ip) && IPAddress.IsLoopback(ip));
+    private static bool IsLoopback(GossipAddress? bind) => bind switch
+    {
+        null or { Host: "localhost" } => true,
+        _ => IPAddress.TryParse(bind.Host, out var ip) && IPAddress.IsLoopback(ip),
+    };
 
     private static void CheckTagsAndMetadata(GossipOptions options, List<string> failures)
     {

@@ -16,7 +16,8 @@ internal static class TlsOptionsCheck
         }
 
         var listens = !options.Client && !options.WebOnly;
-        if (tls.CertificateFile is null && tls.CertificateSelector is null && (listens || tls.KeyFile is not null))
+        var needsCertificate = listens || tls.KeyFile is not null;
+        if (needsCertificate && tls.CertificateFile is null && tls.CertificateSelector is null)
         {
             failures.Add($"{Tls} is set, but this node has no certificate: set {CertificateFile} to a PEM or PKCS#12 file.");
         }

@@ -80,13 +80,20 @@ public sealed record GossipAddress : IParsable<GossipAddress>
     /// <returns>For example <c>[2001:db8::1]:11511</c>.</returns>
     public override string ToString()
     {
-        var first = !HasSocket ? Web!.Text
-            : IsService ? Host
-            : Host.Contains(':', StringComparison.Ordinal) ? string.Create(CultureInfo.InvariantCulture, $"[{Host}]:{Port}")
+        if (IsService)
+        {
+            return GossipAddressParser.ServicePrefix + (HasSocket ? Host : Web!.Text);
+        }
+
+        if (!HasSocket)
+        {
+            return Web!.Text;
+        }
+
+        var socket = Host.Contains(':', StringComparison.Ordinal)
+            ? string.Create(CultureInfo.InvariantCulture, $"[{Host}]:{Port}")
             : string.Create(CultureInfo.InvariantCulture, $"{Host}:{Port}");
-        return IsService ? GossipAddressParser.ServicePrefix + first
-            : HasSocket && Web is not null ? $"{first}{GossipAddressParser.AddressSeparator}{Web.Text}"
-            : first;
+        return Web is null ? socket : $"{socket}{GossipAddressParser.AddressSeparator}{Web.Text}";
     }
 
     /// <summary>Parses an address to listen at. Port 0 (any free port) and the unspecified addresses (0.0.0.0 and [::]) are allowed.</summary>

@@ -59,16 +59,24 @@ internal static class GossipAddressParser
             return false;
         }
 
-        if (use != AddressUse.Dial && (text.Contains(AddressSeparator, StringComparison.Ordinal) || IsService(text) || IsUrl(text)))
+        var isPair = text.Contains(AddressSeparator, StringComparison.Ordinal);
+        if (!isPair && !IsService(text) && !IsUrl(text))
+        {
+            return TryParseSocket(text, use, out address, out problem);
+        }
+
+        if (use != AddressUse.Dial)
         {
             problem = "only an IP address or a host name is allowed here, with or without a port";
             return false;
         }
 
-        return text.Contains(AddressSeparator, StringComparison.Ordinal) ? TryParseSocketAndUrl(text, out address, out problem)
-            : IsService(text) ? TryParseService(text[ServicePrefix.Length..], out address, out problem)
-            : IsUrl(text) ? TryParseUrl(text, out address, out problem)
-            : TryParseSocket(text, use, out address, out problem);
+        if (isPair)
+        {
+            return TryParseSocketAndUrl(text, out address, out problem);
+        }
+
+        return IsService(text) ? TryParseService(text[ServicePrefix.Length..], out address, out problem) : TryParseUrl(text, out address, out problem);
     }
 
     private static bool IsService(string text) => text.StartsWith(ServicePrefix, StringComparison.OrdinalIgnoreCase);
@@ -89,9 +97,11 @@ internal static class GossipAddressParser
             || !HostAndPort.TryParsePort(portText, use, out var port, out problem)
             || !HostAndPort.TryParseHost(host, out var ip, out problem))
         {
-            if (use == AddressUse.Bind && (host is "" or "*" or "+" || (portText is null && host.All(char.IsAsciiDigit))))
+            var isWildcard = host is "" or "*" or "+";
+            var isOnlyPort = portText is null && host.All(char.IsAsciiDigit);
+            if (use == AddressUse.Bind && (isWildcard || isOnlyPort))
             {
-                var suggestedPort = portText ?? (host is "" or "*" or "+" ? $"{GossipAddress.DefaultPort}" : host);
+                var suggestedPort = portText ?? (isWildcard ? $"{GossipAddress.DefaultPort}" : host);
                 problem =
                     $"it has no host; write 0.0.0.0:{suggestedPort} for all addresses of this machine, or 127.0.0.1:{suggestedPort} for this machine only";
             }
@@ -153,21 +163,50 @@ internal static class GossipAddressParser
                 return false;
             }
 
-            problem = HasPort(text) ? "the port of an 'srv+' address comes from DNS; leave the port out"
-                : HostAndPort.TryParseHost(url.Host, out var ip, out _) && ip is null ? null
-                : "'srv+' needs a name, because IP addresses have no SRV records";
+            problem = FindServiceUrlProblem(text, url.Host);
             address = problem is null ? new GossipAddress(url.Host, 0, null, url.Web, hasSocket: false, isService: true) : null;
             return address is not null;
         }
 
-        problem = text.Length == 0 ? "the name after 'srv+' is missing"
-            : text.Length > HostAndPort.MaxLength ? $"a name has at most {HostAndPort.MaxLength} characters"
-            : text.Contains(':', StringComparison.Ordinal) ? "the port of an 'srv+' address comes from DNS; leave out ':' and the text after it"
-            : !HostAndPort.TryParseHost(text, out var literal, out var hostProblem) ? hostProblem
-            : literal is not null ? "'srv+' needs a name, because IP addresses have no SRV records"
-            : null;
+        problem = FindServiceNameProblem(text);
         address = problem is null ? new GossipAddress(text.ToLowerInvariant(), 0, null, isService: true) : null;
         return address is not null;
+    }
+
+    private static string? FindServiceUrlProblem(string url, string host)
+    {
+        if (HasPort(url))
+        {
+            return "the port of an 'srv+' address comes from DNS; leave the port out";
+        }
+
+        var isName = HostAndPort.TryParseHost(host, out var ip, out _) && ip is null;
+        return isName ? null : "'srv+' needs a name, because IP addresses have no SRV records";
+    }
+
+    private static string? FindServiceNameProblem(string name)
+    {
+        if (name.Length == 0)
+        {
+            return "the name after 'srv+' is missing";
+        }
+
+        if (name.Length > HostAndPort.MaxLength)
+        {
+            return $"a name has at most {HostAndPort.MaxLength} characters";
+        }
+
+        if (name.Contains(':', StringComparison.Ordinal))
+        {
+            return "the port of an 'srv+' address comes from DNS; leave out ':' and the text after it";
+        }
+
+        if (!HostAndPort.TryParseHost(name, out var ip, out var problem))
+        {
+            return problem;
+        }
+
+        return ip is null ? null : "'srv+' needs a name, because IP addresses have no SRV records";
     }
 
     /// <summary>

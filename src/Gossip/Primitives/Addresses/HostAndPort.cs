@@ -105,14 +105,19 @@ internal static class HostAndPort
     private static bool TrySplitIpv6(string text, out string host, out string? port, [NotNullWhen(false)] out string? problem)
     {
         var colon = text.LastIndexOf(':');
-        var (front, last) = (text[..colon], text[(colon + 1)..]);
+        var front = text[..colon];
+        var last = text[(colon + 1)..];
         var isAddressWithoutPort = IsIpv6(text);
         var hasPort = IsIpv6(front) && last.All(char.IsAsciiDigit);
-        (host, port) = hasPort ? ($"[{front}]", last) : ($"[{text}]", null);
-        problem = isAddressWithoutPort && hasPort
-            ? $"its last group can be a port or a part of the IPv6 address; write [{front}]:{last} or [{text}]:{GossipAddress.DefaultPort}"
-            : isAddressWithoutPort || hasPort ? null
-            : $"it has more than one ':', but is not an IPv6 address; write an IPv6 address and its port as in [::1]:{GossipAddress.DefaultPort}";
+        host = hasPort ? $"[{front}]" : $"[{text}]";
+        port = hasPort ? last : null;
+        problem = (isAddressWithoutPort, hasPort) switch
+        {
+            (true, true) => $"its last group can be a port or a part of the IPv6 address; write [{front}]:{last} or [{text}]:{GossipAddress.DefaultPort}",
+            (false, false) =>
+                $"it has more than one ':', but is not an IPv6 address; write an IPv6 address and its port as in [::1]:{GossipAddress.DefaultPort}",
+            _ => null,
+        };
         return problem is null;
     }
 
@@ -131,7 +136,11 @@ internal static class HostAndPort
             return $"'{text}' between the brackets is not an IPv6 address";
         }
 
-        ip = ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip;
+        if (ip.IsIPv4MappedToIPv6)
+        {
+            ip = ip.MapToIPv4();
+        }
+
         return null;
     }
 

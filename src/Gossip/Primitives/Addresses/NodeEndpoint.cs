@@ -46,8 +46,11 @@ internal readonly record struct NodeEndpoint(Bits128 Address, ushort Port, WebAd
     /// Whether both endpoints have the same socket address or the same web address. One match is enough to show that they belong to the same node, because an
     /// endpoint may list only one of the two addresses.
     /// </summary>
-    public bool SharesAddressWith(in NodeEndpoint other) =>
-        (HasSocket && Port == other.Port && Address == other.Address) || (Web is not null && Web.Equals(other.Web));
+    public bool SharesAddressWith(in NodeEndpoint other)
+    {
+        var sharesSocket = HasSocket && Port == other.Port && Address == other.Address;
+        return sharesSocket || (Web is not null && Web.Equals(other.Web));
+    }
 
     public static NodeEndpoint From(WebAddress web) => new(default, 0, web);
 
@@ -83,8 +86,13 @@ internal readonly record struct NodeEndpoint(Bits128 Address, ushort Port, WebAd
 
     public IPEndPoint ToIPEndPoint() => new(ToIPAddress(), Port);
 
-    public override string ToString() =>
-        Web is null ? ToIPEndPoint().ToString()
-        : HasSocket ? $"{ToIPEndPoint()}|{Web}"
-        : Web.ToString();
+    public override string ToString()
+    {
+        if (Web is null)
+        {
+            return ToIPEndPoint().ToString();
+        }
+
+        return HasSocket ? $"{ToIPEndPoint()}|{Web}" : Web.ToString();
+    }
 }

@@ -26,7 +26,9 @@ internal sealed record WebAddress
     public bool IsEncrypted => Uri.Scheme is "wss" or "https";
 
     /// <summary>The URL for HTTP requests: the same URL with the scheme <c>http</c> or <c>https</c>.</summary>
-    public Uri HttpUri => IsWebSocket ? new UriBuilder(Uri) { Scheme = IsEncrypted ? "https" : "http" }.Uri : Uri;
+    public Uri HttpUri => IsWebSocket ? new UriBuilder(Uri) { Scheme = HttpScheme }.Uri : Uri;
+
+    private string HttpScheme => IsEncrypted ? "https" : "http";
 
     /// <summary>Parses a URL with the scheme <c>ws</c>, <c>wss</c>, <c>http</c> or <c>https</c>, a host, a port and a path.</summary>
     /// <param name="text">The text.</param>
@@ -35,20 +37,28 @@ internal sealed record WebAddress
     public static bool TryParse(string text, [NotNullWhen(true)] out WebAddress? address, [NotNullWhen(false)] out string? problem)
     {
         address = null;
-        problem = !Uri.TryCreate(text, UriKind.Absolute, out var uri) ? "it is not a URL; an IPv6 address needs brackets, as in https://[::1]:8443/gossip"
-            : uri.Scheme is not ("ws" or "wss" or "http" or "https") ? $"the scheme '{uri.Scheme}' is not one of ws, wss, http, https"
-            : uri.Host.Length == 0 ? "the host is missing"
-            : uri.Port == 0 ? "port 0 cannot be dialled"
-            : uri.UserInfo.Length > 0 ? "an address cannot contain a user or password; set GossipOptions.Web.Token instead"
-            : uri.Query.Length > 0 || uri.Fragment.Length > 0 ? "a '?' or '#' part is not allowed"
-            : Encoding.UTF8.GetByteCount(uri.AbsoluteUri) > MaxSize ? $"it is longer than {MaxSize} bytes"
-            : null;
+        if (!Uri.TryCreate(text, UriKind.Absolute, out var uri))
+        {
+            problem = "it is not a URL; an IPv6 address needs brackets, as in https://[::1]:8443/gossip";
+            return false;
+        }
+
+        problem = uri switch
+        {
+            { Scheme: not ("ws" or "wss" or "http" or "https") } => $"the scheme '{uri.Scheme}' is not one of ws, wss, http, https",
+            { Host.Length: 0 } => "the host is missing",
+            { Port: 0 } => "port 0 cannot be dialled",
+            { UserInfo.Length: > 0 } => "an address cannot contain a user or password; set GossipOptions.Web.Token instead",
+            { Query.Length: > 0 } or { Fragment.Length: > 0 } => "a '?' or '#' part is not allowed",
+            _ when Encoding.UTF8.GetByteCount(uri.AbsoluteUri) > MaxSize => $"it is longer than {MaxSize} bytes",
+            _ => null,
+        };
         if (problem is not null)
         {
             return false;
         }
 
-        address = new WebAddress(uri!);
+        address = new WebAddress(uri);
         return true;
     }
 

@@ -46,7 +46,7 @@ internal sealed class Doorbell : IDisposable
     }
 
     /// <summary>Takes back one ring. Call it only when <see cref="Socket"/> is readable.</summary>
-    public void Answer() => Socket.Receive(stackalloc byte[1], SocketFlags.None, out _); // a ring that an error has left makes it readable again
+    public void Answer() => Socket.Receive(stackalloc byte[1], SocketFlags.None, out _); // after an error, the unread byte keeps the socket readable
 
     public void Dispose()
     {

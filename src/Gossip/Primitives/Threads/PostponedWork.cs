@@ -15,7 +15,9 @@ internal readonly ref struct PostponedWork
     /// <param name="runsHere">Whether this thread runs the work when the scope ends, which saves waking another one. The work may block it for ever.</param>
     public PostponedWork(bool runsHere)
     {
-        (_chains, _runsHere) = (_current ??= new(), runsHere);
+        _current ??= new();
+        _chains = _current;
+        _runsHere = runsHere;
         _chains.Depth++;
     }
 

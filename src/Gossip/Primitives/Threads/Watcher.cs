@@ -117,7 +117,7 @@ internal static class Watcher
 
                 if (OperatingSystem.IsWindows())
                 {
-                    failed.AddRange(Writes.Keys); // there, a failed connect does not make its socket writable
+                    failed.AddRange(Writes.Keys); // on Windows, a failed connect does not make its socket writable
                 }
             }
 

@@ -109,7 +109,8 @@ internal sealed class WorkChain : IThreadPoolWorkItem
         var thread = Environment.CurrentManagedThreadId;
         var started = _time.GetTicks();
         var calls = 0L;
-        var (context, synchronization) = (ExecutionContext.Capture()!, SynchronizationContext.Current);
+        var context = ExecutionContext.Capture()!;
+        var synchronization = SynchronizationContext.Current;
         _runner = thread;
         Interlocked.Increment(ref _threads);
         while (_queue.TryDequeue(out var work))
@@ -125,7 +126,15 @@ internal sealed class WorkChain : IThreadPoolWorkItem
 
         // One slow burst may only mean that the thread has lost its core for a moment.
         var isSlow = _time.Since(started) >= QuickCall * Math.Max(calls, BurstCalls);
-        _trust = isSlow ? Math.Max(0, _trust - 1) : calls >= BurstCalls ? SlowBurstsToDistrust : _trust;
+        if (isSlow)
+        {
+            _trust = Math.Max(0, _trust - 1);
+        }
+        else if (calls >= BurstCalls)
+        {
+            _trust = SlowBurstsToDistrust;
+        }
+
         Interlocked.CompareExchange(ref _runner, 0, thread);
         ProvideThread(); // for work that was added while this thread still counted as running
         _afterBurst?.Invoke();

@@ -37,11 +37,16 @@ internal static partial class BootClock
             return (long)GetTickCount64() * TimeSpan.TicksPerMillisecond;
         }
 
-        var clock = OperatingSystem.IsLinux() || OperatingSystem.IsAndroid() ? LinuxBootTime : OperatingSystem.IsMacOS() ? AppleContinuousTime : 0;
-        return clock != 0 && GetTime(clock, out var time) == 0
-            ? (time.Seconds * TimeSpan.TicksPerSecond) + (time.Nanoseconds / TimeSpan.NanosecondsPerTick)
-            : 0;
+        if (OperatingSystem.IsLinux() || OperatingSystem.IsAndroid())
+        {
+            return ReadUnixClock(LinuxBootTime);
+        }
+
+        return OperatingSystem.IsMacOS() ? ReadUnixClock(AppleContinuousTime) : 0;
     }
+
+    private static long ReadUnixClock(int clock) =>
+        GetTime(clock, out var time) == 0 ? (time.Seconds * TimeSpan.TicksPerSecond) + (time.Nanoseconds / TimeSpan.NanosecondsPerTick) : 0;
 
     [LibraryImport("libc", EntryPoint = "clock_gettime")]
     private static partial int GetTime(int clock, out TimeSpec time);

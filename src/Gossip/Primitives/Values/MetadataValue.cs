@@ -157,13 +157,20 @@ public readonly struct MetadataValue : IEquatable<MetadataValue>
     public T ConvertOr<T>(T fallback) => TryConvert<T>(out var value) ? value : fallback;
 
     /// <inheritdoc/>
-    public bool Equals(MetadataValue other) =>
-        _kind == other._kind && Bits == other.Bits && _offsetMinutes == other._offsetMinutes && Kind switch
+    public bool Equals(MetadataValue other)
+    {
+        if (_kind != other._kind || Bits != other.Bits || _offsetMinutes != other._offsetMinutes)
+        {
+            return false;
+        }
+
+        return Kind switch
         {
             MetadataValueKind.String => Text == other.Text,
             MetadataValueKind.Bytes or MetadataValueKind.Unknown => Bytes.AsSpan().SequenceEqual(other.Bytes),
             _ => true,
         };
+    }
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => obj is MetadataValue other && Equals(other);

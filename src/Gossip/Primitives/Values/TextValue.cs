@@ -54,7 +54,16 @@ internal static partial class TextValue
     /// <param name="commasOnly">Whether only commas separate entries, as with tags, which may contain any other character.</param>
     public static IEnumerable<string> SplitList(string text, bool commasOnly = false)
     {
-        var separators = commasOnly ? CommaOnly : text.Contains(AddressSeparator, StringComparison.Ordinal) ? NonSpaceSeparators : AnySeparator;
+        var separators = AnySeparator;
+        if (commasOnly)
+        {
+            separators = CommaOnly;
+        }
+        else if (text.Contains(AddressSeparator, StringComparison.Ordinal))
+        {
+            separators = NonSpaceSeparators;
+        }
+
         return Unquote(text).Split(separators.ToCharArray(), StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(Unquote);
     }
 

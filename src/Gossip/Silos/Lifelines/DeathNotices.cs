@@ -28,7 +28,7 @@ internal sealed class DeathNotices(NodeContext node)
             }
         }
 
-        // This silo may be the dead one. After a long cut, gossip alone would take up to two minutes to find the others again.
+        // This silo may be the dead one. After a long partition, gossip alone would take up to two minutes to find the others again.
         foreach (var silo in TakeInTurn(others.FindAll(member => routing.StateOf(member).Serves && member.State == MemberState.Suspect)))
         {
             node.Runtime.Pump.Tell((engine, now) => engine.Contact(now, silo.Instance));
