@@ -110,8 +110,12 @@ internal sealed class ToolInvocation : InvocationConfiguration
 {
     public ToolInvocation(NodeSettings settings, Terminal terminal, Interrupts interrupts, Call? shell)
     {
-        (Settings, Terminal, Interrupts, Shell) = (settings, terminal, interrupts, shell);
-        (Output, Error) = (terminal.Output, terminal.Error);
+        Settings = settings;
+        Terminal = terminal;
+        Interrupts = interrupts;
+        Shell = shell;
+        Output = terminal.Output;
+        Error = terminal.Error;
         EnableDefaultExceptionHandler = false; // so that a bug in the tool shows its stack trace
         ProcessTerminationTimeout = null; // Interrupts handles Ctrl+C
     }

@@ -77,7 +77,8 @@ internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKe
     /// <summary>Works like <see cref="FindMember"/>, but returns null if no member fits.</summary>
     public ClusterMember? TryFindMember(GossipNode node, string text)
     {
-        var (named, derivedId) = (node.View.FindByName(text), text.Length > 0 ? NodeId.Derive(Nodes.ClusterName, text) : default);
+        var named = node.View.FindByName(text);
+        var derivedId = text.Length > 0 ? NodeId.Derive(Nodes.ClusterName, text) : default;
         Func<ClusterMember, bool>[] rules =
         [
             member => NodeId.TryParse(text, null, out var id) && member.Id == id,

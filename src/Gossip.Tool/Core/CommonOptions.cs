@@ -43,7 +43,8 @@ internal static class CommonOptions
     private static TimeSpan? ParseDuration(ArgumentResult result, bool allowsZero)
     {
         var text = result.Tokens[^1].Value;
-        if (TextValue.TryParseDuration(text, out var duration) && (duration > TimeSpan.Zero || (allowsZero && duration == TimeSpan.Zero)))
+        var shortest = allowsZero ? TimeSpan.Zero : TimeSpan.FromTicks(1);
+        if (TextValue.TryParseDuration(text, out var duration) && duration >= shortest)
         {
             return duration;
         }

@@ -24,18 +24,22 @@ internal static class ConfigurationFile
         }
     }
 
+    private static long LineAt(byte[] json, long index) => json.AsSpan(0, (int)index).Count((byte)'\n') + 1;
+
     private static (long Line, string Problem)? FindError(byte[] json)
     {
         var reader = new Utf8JsonReader(json, Dialect);
         try
         {
             reader.Read();
-            var problem = reader.TokenType != JsonTokenType.StartObject ? "The file must hold one object, which begins with {."
-                : FindRepeatedKey(ref reader, "", new(StringComparer.OrdinalIgnoreCase)) is { } key ? $"The key {key} is set twice. Remove one of the two."
-                : null;
-            if (problem is not null)
+            if (reader.TokenType != JsonTokenType.StartObject)
             {
-                return (json.AsSpan(0, (int)reader.TokenStartIndex).Count((byte)'\n') + 1, problem);
+                return (LineAt(json, reader.TokenStartIndex), "The file must hold one object, which begins with {.");
+            }
+
+            if (FindRepeatedKey(ref reader, "", new(StringComparer.OrdinalIgnoreCase)) is { } key)
+            {
+                return (LineAt(json, reader.TokenStartIndex), $"The key {key} is set twice. Remove one of the two.");
             }
 
             reader.Read(); // fails if there is text after the object

@@ -46,7 +46,8 @@ internal sealed record LocalSilo(IPEndPoint Listener, IPAddress? Advertised)
         var port = GossipPortOf(listening?.Port ?? siloPort);
         var address = listening?.Address ?? advertised;
         var found = listeners
-            .Where(listener => listener.Port == port && (address is null || listener.Address.Equals(address) || IsAny(listener.Address)))
+            .Where(listener => listener.Port == port)
+            .Where(listener => address is null || listener.Address.Equals(address) || IsAny(listener.Address))
             .MinBy(static listener => Convert.ToHexString(listener.Address.GetAddressBytes()), StringComparer.Ordinal); // Orleans takes the lowest
         if (found is null || (IsGuessed(found) && !IsAny(found.Address)))
         {

@@ -83,10 +83,21 @@ internal sealed class Output(Terminal terminal, bool isJson)
             return;
         }
 
+        byte[] bytes;
+        if (isJson)
+        {
+            bytes = Utf8(ToolJson.Write(result) + Environment.NewLine);
+        }
+        else if (label is null)
+        {
+            bytes = Content.ToBytes(payload).ToArray();
+        }
+        else
+        {
+            bytes = [.. Utf8(UntrustedText.Clean(label, int.MaxValue)), .. Content.ToBytes(payload).Span, .. Utf8(Environment.NewLine)];
+        }
+
         // One write, so that the lines of several processes do not mix in a file that they share.
-        byte[] bytes = isJson ? Utf8(ToolJson.Write(result) + Environment.NewLine)
-            : label is null ? Content.ToBytes(payload).ToArray()
-            : [.. Utf8(UntrustedText.Clean(label, int.MaxValue)), .. Content.ToBytes(payload).Span, .. Utf8(Environment.NewLine)];
         using var output = open();
         output.Write(bytes);
 

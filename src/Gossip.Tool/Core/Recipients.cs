@@ -20,7 +20,8 @@ internal sealed class Recipients
         verb.Add(_one);
         verb.Validators.Add(result =>
         {
-            if ((result.GetValue(_all) ? 1 : 0) + (result.GetValue(_tag) is null ? 0 : 1) + (result.GetValue(_nodes) is { Length: > 0 } ? 1 : 0) != 1)
+            bool[] choices = [result.GetValue(_all), result.GetValue(_tag) is not null, result.GetValue(_nodes) is { Length: > 0 }];
+            if (choices.Count(static isGiven => isGiven) != 1)
             {
                 result.AddError("Specify the recipients with exactly one of --all, --tag EXPRESSION or --node NODE.");
             }
@@ -32,9 +33,16 @@ internal sealed class Recipients
 
     public Target Read(Call call, GossipNode node)
     {
-        var target = call.Get(_tag) is { } tags ? Target.Matching(tags)
-            : call.Get(_nodes) is { Length: > 0 } names ? Target.Nodes(names.Select(name => call.FindMember(node, name).Id))
-            : Target.All;
+        var target = Target.All;
+        if (call.Get(_tag) is { } tags)
+        {
+            target = Target.Matching(tags);
+        }
+        else if (call.Get(_nodes) is { Length: > 0 } names)
+        {
+            target = Target.Nodes(names.Select(name => call.FindMember(node, name).Id));
+        }
+
         return call.Get(_one) ? Target.Random(target) : target;
     }
 }

@@ -41,8 +41,13 @@ internal sealed partial record SiloEntry(string? Name, string Status, string Add
     /// <summary>Reads a row. Returns null if it describes no silo. In every format, a silo's row repeats its key after the number of the format.</summary>
     public static SiloEntry? Read(string key, ReadOnlySpan<byte> row)
     {
-        if (row is not [var version, var length, .. var rest] || length > rest.Length || !Ascii.Equals(rest[..length], key) || !AddressPattern.IsMatch(key)
-            || key.StartsWith(PlaceholderAddress, StringComparison.Ordinal))
+        if (row is not [var version, var length, .. var rest])
+        {
+            return null;
+        }
+
+        var repeatsKey = length <= rest.Length && Ascii.Equals(rest[..length], key);
+        if (!repeatsKey || !AddressPattern.IsMatch(key) || key.StartsWith(PlaceholderAddress, StringComparison.Ordinal))
         {
             return null;
         }
@@ -64,11 +69,16 @@ internal sealed partial record SiloEntry(string? Name, string Status, string Add
         var status = reader.ReadByte();
         for (var suspicions = reader.ReadInt32(); suspicions > 0; suspicions--)
         {
-            _ = (reader.ReadString(), reader.ReadInt64());
+            reader.ReadString(); // the suspecting silo
+            reader.ReadInt64(); // the time of its vote
         }
 
-        var (gatewayPort, host, name) = (reader.ReadInt32(), ReadText(), ReadText());
-        _ = (ReadText(), reader.ReadInt32(), reader.ReadInt32()); // the role and the zones
+        var gatewayPort = reader.ReadInt32();
+        var host = ReadText();
+        var name = ReadText();
+        ReadText(); // the role
+        reader.ReadInt32(); // the two zones
+        reader.ReadInt32();
         var started = new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero);
         return new(name, Statuses.ElementAtOrDefault(status) ?? $"{status}", key, gatewayPort, host, started) { SiloName = name };
 

@@ -17,7 +17,7 @@ internal static class SiloFinder
         }
         catch (TableUnavailableException e)
         {
-            // An order needs no majority. Only the names of the silos do.
+            // Only the lookup of a silo's name needs the table. The order itself works without a majority.
             return Find(call, node, [], text) ?? throw new ToolException(
                 ExitCode.Unavailable, $"The silo '{text}' was not found, because the table cannot be read. Give its address or its node. {e.Message}");
         }

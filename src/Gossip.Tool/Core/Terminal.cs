@@ -38,13 +38,15 @@ internal sealed record Terminal(TextReader Input, TextWriter Output, TextWriter 
             Console.IsInputRedirected ? new StreamReader(Console.OpenStandardInput()) : Console.In,
             Console.IsOutputRedirected ? Utf8Writer(Console.OpenStandardOutput()) : Console.Out,
             Console.IsErrorRedirected ? Utf8Writer(Console.OpenStandardError()) : Console.Error,
-            Console.IsOutputRedirected ? null : Console.WindowWidth is > 0 and var width ? width : DefaultWidth)
+            Console.IsOutputRedirected ? null : ReadWidth())
         {
             IsInteractive = !Console.IsInputRedirected && !Console.IsOutputRedirected,
             OpenBinaryInput = Console.IsInputRedirected ? Console.OpenStandardInput : null,
             OpenBinaryOutput = Console.IsOutputRedirected ? static () => new StandardOutput() : null,
             IsReaderGone = Console.IsOutputRedirected ? StandardOutput.IsReaderGone : static () => false,
         };
+
+        static int ReadWidth() => Console.WindowWidth is > 0 and var width ? width : DefaultWidth;
     }
 
     private static TextWriter Utf8Writer(Stream stream) => TextWriter.Synchronized(new StreamWriter(stream) { AutoFlush = true });

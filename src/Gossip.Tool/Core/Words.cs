@@ -9,7 +9,8 @@ internal static class Words
     {
         List<string> words = [];
         var word = new StringBuilder();
-        var (quote, isInWord) = ('\0', false);
+        var quote = '\0';
+        var isInWord = false;
         foreach (var c in line)
         {
             if (c == quote)
@@ -18,7 +19,8 @@ internal static class Words
             }
             else if (quote == '\0' && c is '"' or '\'')
             {
-                (quote, isInWord) = (c, true);
+                quote = c;
+                isInWord = true;
             }
             else if (quote == '\0' && char.IsWhiteSpace(c))
             {

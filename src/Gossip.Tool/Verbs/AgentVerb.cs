@@ -171,8 +171,15 @@ internal sealed class AgentVerb
     }
 
     /// <summary>Replaces characters that could inject a command on Windows, where the shell expands variables before it parses a line.</summary>
-    private static string SanitizeForShell(string text) =>
-        OperatingSystem.IsWindows() ? string.Concat(text.Select(static c => "&|<>^\"%()!".Contains(c, StringComparison.Ordinal) ? '_' : c)) : text;
+    private static string SanitizeForShell(string text)
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            return text;
+        }
+
+        return string.Concat(text.Select(static c => "&|<>^\"%()!".Contains(c, StringComparison.Ordinal) ? '_' : c));
+    }
 
     private static Dictionary<string, string> Variables(NodeId node, params (string Name, string Value)[] more)
     {

@@ -10,7 +10,8 @@ internal static class BackupVerbs
 
     public static Verb Export()
     {
-        var (file, prefix) = (FileArgument("output"), Prefix());
+        var file = FileArgument("output");
+        var prefix = Prefix();
         return new Verb(
             "export",
             "Write a backup: one snapshot of the store.",
@@ -41,7 +42,8 @@ internal static class BackupVerbs
 
     public static Verb Import()
     {
-        var (file, prefix) = (FileArgument("input"), Prefix());
+        var file = FileArgument("input");
+        var prefix = Prefix();
         var overwrite = new Option<bool>("--overwrite") { Description = "Replace keys that exist with another value. Default: import nothing in that case" };
         return new Verb(
             "import", "Check a backup, and then restore it.", RunAsync, "gossip store import shop.backup", "gossip store import shop.backup --overwrite")

@@ -91,7 +91,7 @@ internal static class LeaderVerb
             if (exitCode is null)
             {
                 call.Output.Hint($"This node no longer leads '{name}', so the command was ended. It starts again when this node is elected.");
-                await leadership.ReleaseAsync(); // ends the term, so that the node stands again
+                await leadership.ReleaseAsync(); // ends the term, so that the node becomes a candidate again
             }
         }
     }

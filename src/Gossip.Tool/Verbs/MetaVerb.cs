@@ -64,10 +64,19 @@ internal static class MetaVerb
     }
 
     /// <summary>Parses text as a number or a Boolean if possible. Values such as 007 and 1.10 stay text, because parsing would drop their zeros.</summary>
-    private static MetadataValue Value(string text) =>
-        long.TryParse(text, CultureInfo.InvariantCulture, out var number) && number.ToString(CultureInfo.InvariantCulture) == text ? number
-        : double.TryParse(text, CultureInfo.InvariantCulture, out var floatingPoint)
-            && floatingPoint.ToString("0.0################", CultureInfo.InvariantCulture) == text ? floatingPoint
-        : bool.TryParse(text, out var flag) ? flag
-        : text;
+    private static MetadataValue Value(string text)
+    {
+        if (long.TryParse(text, CultureInfo.InvariantCulture, out var number) && number.ToString(CultureInfo.InvariantCulture) == text)
+        {
+            return number;
+        }
+
+        if (double.TryParse(text, CultureInfo.InvariantCulture, out var floatingPoint)
+            && floatingPoint.ToString("0.0################", CultureInfo.InvariantCulture) == text)
+        {
+            return floatingPoint;
+        }
+
+        return bool.TryParse(text, out var flag) ? flag : text;
+    }
 }

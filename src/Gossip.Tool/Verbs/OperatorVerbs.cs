@@ -78,8 +78,14 @@ internal static class OperatorVerbs
 
         async Task<int> RunAsync(Call call)
         {
-            var (node, election) = (await call.JoinForTableAsync(), call.Get(name));
-            NodeId? wanted = call.Get(to) is not { } text ? null : NodeId.TryParse(text, null, out var id) ? id : call.FindMember(node, text).Id;
+            var node = await call.JoinForTableAsync();
+            var election = call.Get(name);
+            NodeId? wanted = null;
+            if (call.Get(to) is { } text)
+            {
+                wanted = NodeId.TryParse(text, null, out var id) ? id : call.FindMember(node, text).Id;
+            }
+
             var leader = wanted is null ? null : await node.Locks.FindAsync(election, call.Token);
             LockHolder? former = null;
             if (leader is null || leader.Node.Id != wanted)
@@ -94,10 +100,17 @@ internal static class OperatorVerbs
 
             call.Output.Line(
                 leader, string.Create(CultureInfo.InvariantCulture, $"{leader!.Node.Id.DisplayName} at {leader.Address} leads, with token {leader.Token}"));
-            return wanted is { } named && leader.Node.Id != named
-                ? throw new ToolException(ExitCode.Failed, $"{named.DisplayName} does not lead, because it was not waiting in this election.")
-                : leader.Node == former?.Node ? throw new ToolException(ExitCode.Failed, "The same node leads again, because no other one was waiting.")
-                : ExitCode.Success;
+            if (wanted is { } named && leader.Node.Id != named)
+            {
+                throw new ToolException(ExitCode.Failed, $"{named.DisplayName} does not lead, because it was not waiting in this election.");
+            }
+
+            if (leader.Node == former?.Node)
+            {
+                throw new ToolException(ExitCode.Failed, "The same node leads again, because no other one was waiting.");
+            }
+
+            return ExitCode.Success;
         }
     }
 

@@ -13,7 +13,8 @@ internal static class PublishVerb
             Description = "The number of the message type, for subscribers that expect a .NET type",
             DefaultValueFactory = static _ => MessageTypeNumber.FirstUser,
         };
-        var (content, options) = (new Content(), new MessageOptions(allowBestEffort: true));
+        var content = new Content();
+        var options = new MessageOptions(allowBestEffort: true);
         var verb = new Verb(
             "publish",
             "Publish to a topic, and show the outcome at each subscriber.",

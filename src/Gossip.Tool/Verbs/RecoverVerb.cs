@@ -71,7 +71,9 @@ internal static class RecoverVerb
 
         // The tool finds the lock store through one of its voters, or else through the table.
         var status = await node.GetTableStatusAsync(call.Token);
-        if (isLocksOnly || (status.Coordination is { } known && (status.HasQuorum || known.Voters.Any(static voter => voter.State == TableVoterState.Serving))))
+        var canFindLockStore = status.Coordination is { } known
+            && (status.HasQuorum || known.Voters.Any(static voter => voter.State == TableVoterState.Serving));
+        if (isLocksOnly || canFindLockStore)
         {
             await OpenLockStoreAsync(call, node);
             await AddAsync(TableVerb.LockStore, node.CoordinationRecovery);
@@ -201,7 +203,9 @@ internal static class RecoverVerb
         }
         catch (TableRecoveryException e) when (e.Table is not null)
         {
-            (table, lockStore, failure) = (e.Table, null, e.Message);
+            table = e.Table;
+            lockStore = null;
+            failure = e.Message;
         }
 
         if (table is null && lockStore is null)

@@ -7,7 +7,10 @@ internal static class RequestVerb
 {
     public static Command Create()
     {
-        var (type, content, recipients, options) = (MessageType.Argument(), new Content(), new Recipients(), new MessageOptions(allowBestEffort: false));
+        var type = MessageType.Argument();
+        var content = new Content();
+        var recipients = new Recipients();
+        var options = new MessageOptions(allowBestEffort: false);
         var raw = PrintOptions.RawOption();
         var verb = new Verb(
             "request",
@@ -29,7 +32,8 @@ internal static class RequestVerb
             var payload = await content.ReadAsync(call);
             var node = await call.JoinAsync();
             var isRaw = call.Get(raw) || (recipients.IsSingle(call) && call.Output.IsBinary);
-            var (replies, failures) = (0, 0);
+            var replies = 0;
+            var failures = 0;
             await foreach (var result in node.Messages.RequestEachAsync(
                 recipients.Read(call, node), call.Get(type), payload, options.ForRequest(call), call.Token))
             {
@@ -45,7 +49,7 @@ internal static class RequestVerb
                 var failure = $"{result.Target.Id.DisplayName}  failed: {result.Error!.Message}";
                 if (isRaw && !call.Output.IsJson)
                 {
-                    call.Output.Hint(failure); // it must not pass for a reply
+                    call.Output.Hint(failure); // not on standard output, where a script would take it for a reply
                 }
                 else
                 {

@@ -7,7 +7,10 @@ internal static class SendVerb
 {
     public static Command Create()
     {
-        var (type, content, recipients, options) = (MessageType.Argument(), new Content(), new Recipients(), new MessageOptions(allowBestEffort: true));
+        var type = MessageType.Argument();
+        var content = new Content();
+        var recipients = new Recipients();
+        var options = new MessageOptions(allowBestEffort: true);
         var verb = new Verb(
             "send",
             "Send a message to members, and show the outcome for each.",

@@ -29,7 +29,8 @@ internal static class ShellVerb
             call.Output.Hint(
                 $"Members of cluster '{call.Nodes.ClusterName}': {MemberHelpers.Members(node).Count(static member => member.IsPresent)}. "
                 + "`--help` lists the commands, `exit` ends the shell.");
-            var (exitCode, usualMode) = (ExitCode.Success, call.Terminal.IsInteractive ? new TerminalMode() : null);
+            var exitCode = ExitCode.Success;
+            var usualMode = call.Terminal.IsInteractive ? new TerminalMode() : null;
             while (!call.Token.IsCancellationRequested && await ReadAsync(call, editor) is { } line and not ("exit" or "quit"))
             {
                 // .NET leaves echo and line editing off after it has read a key, but a program under `lock` needs them.

@@ -57,7 +57,7 @@ internal static class SilosVerb
 
         if (!SiloWait.HasAllMembers(node, view))
         {
-            // JSON has no hints, and no field for a silo that is missing.
+            // Written directly, because --json suppresses hints, and its output cannot show that a silo is missing.
             await call.Terminal.Error.WriteLineAsync("The metadata of some members has not arrived, so silos may be missing. Try a longer --timeout.");
             return;
         }

@@ -40,7 +40,8 @@ internal static class StoreVerb
 
     private static Verb Set()
     {
-        var (key, content) = (Key(), new Content());
+        var key = Key();
+        var content = new Content();
         var version = new Option<long?>("--if-version") { Description = "Only if the key still has this version", HelpName = "VERSION" };
         var absent = new Option<bool>("--if-absent") { Description = "Only if there is no such key" };
         var timeToLive = CommonOptions.Duration("--ttl", "Remove the key after this time");

@@ -35,7 +35,7 @@ internal static class SubscribeVerb
             };
             var subscription = await node.Topics.SubscribeAsync(call.Get(pattern), HandleAsync, options, call.Token);
 
-            // A second disposal would return at once. The node must answer the member's publications until that member has confirmed the first.
+            // All callers share one disposal, because a second would return at once. The node must answer publications until the member confirms it.
             var withdrawal = new Lazy<Task>(() => subscription.DisposeAsync().AsTask());
             subscribing.SetResult(withdrawal);
             try

@@ -91,28 +91,42 @@ internal static class TableVerb
                 registers.Add((LockStore, lockStore));
             }
 
-            var shown = registers is [var first, ..]
-                ? first.Status
-                : throw (error is null ? CoordinationNotUsedError() : new ToolException(ExitCode.Unavailable, error));
-            call.Output.Lines(
-                shown,
-                [
-                    !shown.IsAvailable ? "There is no majority."
-                        : error is null ? "A majority is available."
-                        : "A majority seems alive, but did not answer.",
-                    .. registers.Where(static register => register.Status.Diagnosis.Length > 0).Select(static register =>
-                        $"The {register.Name}{(register.Status.HasQuorum ? "" : " has no majority")}: {register.Status.Diagnosis}"),
-                ]);
-            call.Output.TableIfText<(string Register, TableVoter Voter)>(
-                [.. registers.SelectMany(static register => register.Status.Voters.Select(voter => (register.Name, voter)))],
-                new("VOTER", static seat => seat.Voter.Node.DisplayName),
-                new("ADDRESS", static seat => seat.Voter.Address?.ToString()),
-                new("STATE", static seat => seat.Voter.State.ToString()),
-                new("ON DISK", static seat => seat.Voter.IsDurable switch { true => "yes", false => "no", null => "" }),
-                new("VOTES ON", static seat => seat.Register));
+            if (registers.Count == 0)
+            {
+                throw error is null ? CoordinationNotUsedError() : new ToolException(ExitCode.Unavailable, error);
+            }
+
+            var shown = registers[0].Status;
+            ShowRegisters(call, shown, registers, hasAnswered: error is null);
             ShowUsage(call, status.StoreUsage);
-            return !shown.IsAvailable ? ExitCode.Unavailable : error is null ? ExitCode.Success : throw new ToolException(ExitCode.Unavailable, error);
+            if (!shown.IsAvailable)
+            {
+                return ExitCode.Unavailable;
+            }
+
+            return error is null ? ExitCode.Success : throw new ToolException(ExitCode.Unavailable, error);
         }
+    }
+
+    private static void ShowRegisters(Call call, TableStatus shown, List<(string Name, TableStatus Status)> registers, bool hasAnswered)
+    {
+        var summary = shown.IsAvailable switch
+        {
+            true when hasAnswered => "A majority is available.",
+            true => "A majority seems alive, but did not answer.",
+            false => "There is no majority.",
+        };
+        var diagnoses = registers
+            .Where(static register => register.Status.Diagnosis.Length > 0)
+            .Select(static register => $"The {register.Name}{(register.Status.HasQuorum ? "" : " has no majority")}: {register.Status.Diagnosis}");
+        call.Output.Lines(shown, [summary, .. diagnoses]);
+        call.Output.TableIfText<(string Register, TableVoter Voter)>(
+            [.. registers.SelectMany(static register => register.Status.Voters.Select(voter => (register.Name, voter)))],
+            new("VOTER", static row => row.Voter.Node.DisplayName),
+            new("ADDRESS", static row => row.Voter.Address?.ToString()),
+            new("STATE", static row => row.Voter.State.ToString()),
+            new("ON DISK", static row => row.Voter.IsDurable switch { true => "yes", false => "no", null => "" }),
+            new("VOTES ON", static row => row.Register));
     }
 
     private static void ShowUsage(Call call, StoreUsage? usage)

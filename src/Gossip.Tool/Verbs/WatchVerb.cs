@@ -23,11 +23,14 @@ internal static class WatchVerb
             var node = await call.JoinAsync();
             await foreach (var change in node.WatchAsync(call.RunUntilCancelled()))
             {
-                var (before, after) = (change.Previous, change.Current);
+                var before = change.Previous;
+                var after = change.Current;
                 var differences = Differences(before, after)
                     .Where(difference => call.Get(key) is not { } keyFilter || (!difference.IsTag && difference.Name == keyFilter))
                     .ToList();
-                if ((!change.Member.IsLocal || MemberHelpers.IsMember(node)) && (call.Get(key) is null || differences.Count > 0))
+                var isMember = !change.Member.IsLocal || MemberHelpers.IsMember(node);
+                var passesFilter = call.Get(key) is null || differences.Count > 0;
+                if (isMember && passesFilter)
                 {
                     var isTransition = before is not null && after is not null && before.State != after.State;
                     var state = isTransition ? $"{before!.State} → {after!.State}" : $"{change.Member.State}";
@@ -57,15 +60,17 @@ internal static class WatchVerb
     {
         foreach (var tag in (after?.Tags ?? []).SymmetricExcept(before?.Tags ?? []).Order(StringComparer.Ordinal))
         {
-            yield return new Difference(tag, IsTag: true, before?.HasTag(tag) == true ? "tag" : null, after?.HasTag(tag) == true ? "tag" : null);
+            var oldTag = before?.HasTag(tag) == true ? "tag" : null;
+            var newTag = after?.HasTag(tag) == true ? "tag" : null;
+            yield return new Difference(tag, IsTag: true, oldTag, newTag);
         }
 
-        var (oldMetadata, newMetadata) = (before?.Metadata ?? MetadataMap.Empty, after?.Metadata ?? MetadataMap.Empty);
+        var oldMetadata = before?.Metadata ?? MetadataMap.Empty;
+        var newMetadata = after?.Metadata ?? MetadataMap.Empty;
         foreach (var key in oldMetadata.Keys.Union(newMetadata.Keys, StringComparer.Ordinal))
         {
-            var (oldText, newText) = (oldMetadata.TryGetValue(key, out MetadataValue oldValue)
-                ? oldValue.ToString()
-                : null, newMetadata.TryGetValue(key, out MetadataValue newValue) ? newValue.ToString() : null);
+            var oldText = oldMetadata.TryGetValue(key, out MetadataValue oldValue) ? oldValue.ToString() : null;
+            var newText = newMetadata.TryGetValue(key, out MetadataValue newValue) ? newValue.ToString() : null;
             if (oldText != newText)
             {
                 yield return new Difference(key, IsTag: false, oldText, newText);
@@ -75,6 +80,11 @@ internal static class WatchVerb
 
     internal sealed record Difference(string Name, bool IsTag, string? Before, string? After)
     {
-        public override string ToString() => (After is null ? "-" : "+") + (IsTag || After is null ? Name : $"{Name}={After}");
+        public override string ToString() => this switch
+        {
+            { After: null } => $"-{Name}",
+            { IsTag: true } => $"+{Name}",
+            _ => $"+{Name}={After}",
+        };
     }
 }

@@ -34,7 +34,9 @@ internal sealed class UnixJob : Job
     {
         var input = isPiped ? new AnonymousPipeServerStream(PipeDirection.Out) : null;
         var output = isPiped ? new AnonymousPipeServerStream(PipeDirection.In) : null;
-        (Input, Output, _mayResume) = (input, output, mayResume);
+        Input = input;
+        Output = output;
+        _mayResume = mayResume;
         try
         {
             _groups.Add(_founder.Id);
@@ -117,7 +119,8 @@ internal sealed class UnixJob : Job
     private bool FindGroups()
     {
         _groups.RemoveWhere(static group => !CanSignal(group)); // the number of an empty group can be used again
-        var (known, ownGroup) = (_groups.Count, Libc.GetGroup(0));
+        var known = _groups.Count;
+        var ownGroup = Libc.GetGroup(0);
         var processes = Roots.Union(UnixProcess.Members(_groups)).SelectMany(UnixProcess.Tree);
         _groups.UnionWith([.. processes.Select(Libc.GetGroup).Where(group => group > 1 && group != ownGroup && CanSignal(group))]);
         _watchdog.Guard(Roots);
@@ -145,6 +148,13 @@ internal sealed class UnixJob : Job
         }
     }
 
+    /// <summary>Whether the terminal still belongs to the job, or to a process group that has ended.</summary>
+    private bool MayTakeTerminalBack()
+    {
+        var owner = Libc.GetForeground(_terminal);
+        return owner > 1 && (owner == _terminalGroup || !CanSignal(owner));
+    }
+
     private void Wait()
     {
         var (exitCode, signal) = UnixProcess.Wait(_program, OnSuspended);
@@ -154,7 +164,7 @@ internal sealed class UnixJob : Job
             _watchdog.Guard(Roots);
         }
 
-        if (_modeBeforeHandover is not null && Libc.GetForeground(_terminal) is > 1 and var owner && (owner == _terminalGroup || !CanSignal(owner)))
+        if (_modeBeforeHandover is not null && MayTakeTerminalBack())
         {
             _ = Libc.ChangeThreadMask(Libc.SigBlock, Libc.SignalSet(Libc.SigTtou), previous: 0); // or the next call would suspend the tool
             _ = Libc.SetForeground(_terminal, Libc.GetGroup(0));
@@ -188,7 +198,11 @@ internal sealed class UnixJob : Job
 
     private void HandOverTerminal(int signal)
     {
-        _terminal = _terminal < 0 ? Libc.Open("/dev/tty", Libc.OpenReadWrite) : _terminal;
+        if (_terminal < 0)
+        {
+            _terminal = Libc.Open("/dev/tty", Libc.OpenReadWrite);
+        }
+
         _terminalGroup = Libc.GetGroup(_program);
         var foreground = Libc.GetForeground(_terminal);
         if (foreground == Libc.GetGroup(0))

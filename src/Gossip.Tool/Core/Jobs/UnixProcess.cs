@@ -73,7 +73,8 @@ internal static class UnixProcess
         while (true)
         {
             var isKnown = Libc.Wait(process, out var status, Libc.WaitUntraced) == process;
-            var (signal, detail) = (status & SignalBits, (byte)(status >> 8));
+            var signal = status & SignalBits;
+            var detail = (byte)(status >> 8);
             if (isKnown && signal == Suspended)
             {
                 onSuspended(detail);

@@ -59,10 +59,21 @@ internal sealed class StandardOutput : Stream
 
     public override void SetLength(long value) => throw new NotSupportedException();
 
-    private static int WriteOnWindows(ReadOnlySpan<byte> bytes) =>
-        Win32.WriteFile(Win32.GetStdHandle(Win32.StandardOutputHandle), bytes, bytes.Length, out var written, overlapped: 0) != 0 ? written
-        : Marshal.GetLastPInvokeError() is ErrorBrokenPipe or ErrorNoData or ErrorPipeNotConnected ? throw new ReaderGoneException()
-        : throw WriteError(Marshal.GetLastPInvokeError());
+    private static int WriteOnWindows(ReadOnlySpan<byte> bytes)
+    {
+        if (Win32.WriteFile(Win32.GetStdHandle(Win32.StandardOutputHandle), bytes, bytes.Length, out var written, overlapped: 0) != 0)
+        {
+            return written;
+        }
+
+        var error = Marshal.GetLastPInvokeError();
+        if (error is ErrorBrokenPipe or ErrorNoData or ErrorPipeNotConnected)
+        {
+            throw new ReaderGoneException();
+        }
+
+        throw WriteError(error);
+    }
 
     private static int WriteOnUnix(ReadOnlySpan<byte> bytes)
     {

@@ -103,13 +103,23 @@ internal static class MemberCheck
     /// </summary>
     private static Finding CompareClocks(Answer answer)
     {
-        var (member, before, time, after) = (answer.Member, answer.Before, answer.Activity?.Time, answer.After);
-        var (difference, direction) = time < before ? (before - time.Value, "behind") : time > after ? (time.Value - after, "ahead of") : (TimeSpan.Zero, "");
-        return time is null ? new(Subject(member), Verdict.Note, "It did not report its time. It may be overloaded, or have an older version of the library.")
-            : difference <= ClockTolerance ? new(Subject(member), Verdict.Good, "Its clock agrees with that of this machine.")
-            : new(Subject(member), Verdict.Problem, string.Create(
-                CultureInfo.InvariantCulture,
-                $"Its clock is {difference.TotalSeconds:0.0} s {direction} that of this machine. Synchronise both with NTP, for example with chrony."));
+        var subject = Subject(answer.Member);
+        if (answer.Activity?.Time is not { } time)
+        {
+            return new(subject, Verdict.Note, "It did not report its time. It may be overloaded, or have an older version of the library.");
+        }
+
+        var isBehind = time < answer.Before;
+        var difference = isBehind ? answer.Before - time : time - answer.After; // negative between the request and the reply
+        if (difference <= ClockTolerance)
+        {
+            return new(subject, Verdict.Good, "Its clock agrees with that of this machine.");
+        }
+
+        var direction = isBehind ? "behind" : "ahead of";
+        return new(subject, Verdict.Problem, string.Create(
+            CultureInfo.InvariantCulture,
+            $"Its clock is {difference.TotalSeconds:0.0} s {direction} that of this machine. Synchronise both with NTP, for example with chrony."));
     }
 
     private static string Subject(ClusterMember member) => $"member {member.Id.DisplayName} at {MemberHelpers.Address(member)}";

@@ -19,7 +19,7 @@ internal static class ReachCheck
             return new("address", Verdict.Problem, fault);
         }
 
-        // Silos may keep their ports from this machine on purpose. A silo that cannot join shows that they do not.
+        // A firewall may block the silo ports for this machine on purpose. So this is a problem only while a silo is still trying to join.
         var verdict = node.View.Present.Any(SiloMetadata.IsStarting) ? Verdict.Problem : Verdict.Note;
         return AddressCheck.SiloEndpointOf(member) is { } silo && await AddressCheck.FindAsync(node, member, silo, cancellationToken) is { } siloFault
             ? new("address", verdict, siloFault)

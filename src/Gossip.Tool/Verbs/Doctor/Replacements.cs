@@ -21,7 +21,7 @@ internal static class Replacements
             Assign(silo, other => other.Endpoint == silo.Endpoint);
         }
 
-        // The latest crash has the fewest candidates, so it chooses first.
+        // The latest crash has the fewest candidates, so its replacement is assigned first.
         foreach (var silo in dead.Where(silo => !successors.ContainsKey(silo.Member.Id)).OrderByDescending(CrashOf))
         {
             Assign(silo, other => other.Started + Tolerance >= CrashOf(silo));
