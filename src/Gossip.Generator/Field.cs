@@ -34,7 +34,10 @@ internal sealed class Field
 
     public Field(AttributeData attribute, string name, ITypeSymbol type, INamedTypeSymbol owner, int depth)
     {
-        (_attribute, Name, Type, Item) = (attribute, name, type, type);
+        _attribute = attribute;
+        Name = name;
+        Type = type;
+        Item = type;
         Reader = owner.GetMembers("TryRead" + name).OfType<IMethodSymbol>().FirstOrDefault();
         Writer = owner.GetMembers("Write" + name).OfType<IMethodSymbol>().FirstOrDefault();
         Repetition = type.Name switch
@@ -48,11 +51,24 @@ internal sealed class Field
         {
             var items = ((INamedTypeSymbol)type).TypeArguments;
             var pair = items[0] is INamedTypeSymbol { Name: "KeyValuePair" or "ValueTuple" } keyed ? keyed.TypeArguments : items;
-            (Key, Item) = pair.Length == 2 ? (pair[0], pair[1]) : (null, pair[0]);
+            Key = pair.Length == 2 ? pair[0] : null;
+            Item = pair.Length == 2 ? pair[1] : pair[0];
         }
 
-        Nested = Reader is null && Item.Attribute("WireMessage") is not null ? new Message((INamedTypeSymbol)Item, depth + 1) : null;
-        Shape = Reader is not null ? Shape.Custom : Nested is not null ? Shape.Message : ShapeOf(Item);
+        if (Reader is not null)
+        {
+            Shape = Shape.Custom;
+        }
+        else if (Item.Attribute("WireMessage") is not null)
+        {
+            Nested = new Message((INamedTypeSymbol)Item, depth + 1);
+            Shape = Shape.Message;
+        }
+        else
+        {
+            Shape = ShapeOf(Item);
+        }
+
         if (Repetition != Repetition.None && Shape is not (Shape.Message or Shape.Custom or Shape.Id or Shape.Instance) && Item.Name != nameof(Int64))
         {
             throw new NotSupportedException($"{name} repeats {Item.Name}. Only messages and Int64 can be repeated.");

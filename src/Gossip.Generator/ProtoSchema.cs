@@ -16,7 +16,12 @@ internal static class ProtoSchema
         var undescribed = types.Where(static type => type.Attribute("WireMessage") is { } attribute && attribute.Option("IsDescribed") is not true);
         foreach (var message in undescribed.Select(static type => new Message(type, depth: 0)))
         {
-            var rule = message.KeepsUnknown ? "Unknown fields are kept." : message.RefusesUnknown ? "Unknown fields are refused." : null;
+            var rule = message switch
+            {
+                { KeepsUnknown: true } => "Unknown fields are kept.",
+                { RefusesUnknown: true } => "Unknown fields are refused.",
+                _ => null,
+            };
             if (message.Kind is not { } kind)
             {
                 Add(text, message.Type, rule, message.Cases[0].Fields.Select(static field => Line(field)));
@@ -71,13 +76,23 @@ internal static class ProtoSchema
         _ => "bytes",
     };
 
+    private static string? UnitNote(Field field) => field switch
+    {
+        { Shape: Shape.Id } => "node id",
+        { Shape: Shape.Guid } => "GUID",
+        { Item.Name: nameof(TimeSpan) } => "ticks",
+        _ => null,
+    };
+
+    private static string RequiredNote(Field field) => field.Guard is null ? "required" : "without it, the other fields with its prefix are ignored";
+
     private static IEnumerable<string?> Notes(Field field) =>
     [
-        field.Shape == Shape.Id ? "node id" : field.Shape == Shape.Guid ? "GUID" : field.Item.Name == nameof(TimeSpan) ? "ticks" : null,
+        UnitNote(field),
         field.Item.TypeKind == TypeKind.Enum
             ? string.Join(", ", field.Item.GetMembers().OfType<IFieldSymbol>().Select(static value => $"{value.ConstantValue} {value.Name}"))
             : null,
-        !field.IsRequired ? null : field.Guard is null ? "required" : "without it, the other fields with its prefix are ignored",
+        field.IsRequired ? RequiredNote(field) : null,
         field.IsNullable || field.Is("IsOptional") ? "optional" : null,
         field.When is { } other ? $"only with {SnakeCase(other)}" : null,
         field.Default is { } value ? $"{value} if absent" : null,

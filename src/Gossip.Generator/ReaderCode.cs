@@ -88,7 +88,9 @@ internal static class ReaderCode
 
     private static string ReadItem(Field field)
     {
-        var (slot, key, item) = (field.Slot, $"key{field.Number}", $"item{field.Number}");
+        var slot = field.Slot;
+        var key = $"key{field.Number}";
+        var item = $"item{field.Number}";
         return field switch
         {
             { Shape: Shape.Custom } => $"if (!{Call(field, slot)}) return false;",

@@ -7,7 +7,8 @@ internal static class WriterCode
 {
     public static void Add(Code code, Message message)
     {
-        var (key, keyArgument) = message.Key is { } field ? ($"{field.Type.FullName()} key, ", "key, ") : ("", "");
+        var key = message.Key is { } field ? $"{field.Type.FullName()} key, " : "";
+        var keyArgument = message.Key is null ? "" : "key, ";
         var extras = message.Slots.SelectMany(Extras).DistinctByName().ToList();
         var type = $"{(message.Type.IsRefLikeType ? "scoped " : "")}{message.Type.FullName()}";
         var parameters = $"{key}{type} value{string.Concat(extras.Select(static item => $", {item.Type.FullName()} {item.Name}"))}";
@@ -73,10 +74,13 @@ internal static class WriterCode
         }
         else if (field.Is("IsOptional"))
         {
-            yield return field.Shape == Shape.Bytes ? $"!{field.Source}.IsEmpty"
-                : field.Generation is not null ? $"!{field.Source}.Id.IsNone"
-                : field.Type.Has("IsNone") ? $"!{field.Source}.IsNone"
-                : $"{field.Source} != default";
+            yield return field switch
+            {
+                { Shape: Shape.Bytes } => $"!{field.Source}.IsEmpty",
+                { Generation: not null } => $"!{field.Source}.Id.IsNone",
+                _ when field.Type.Has("IsNone") => $"!{field.Source}.IsNone",
+                _ => $"{field.Source} != default",
+            };
         }
     }
 
@@ -88,8 +92,13 @@ internal static class WriterCode
             return $"{method.ContainingType.FullName()}.{method.Name}(ref writer, {field.Number}, {field.Source}{extras});";
         }
 
-        return field.Repetition == Repetition.None ? Write(field, field.Source)
-            : field.Key is null ? $"foreach (var each in {field.Source}) {Write(field, "each")}"
+        if (field.Repetition == Repetition.None)
+        {
+            return Write(field, field.Source);
+        }
+
+        return field.Key is null
+            ? $"foreach (var each in {field.Source}) {Write(field, "each")}"
             : $"foreach (var (eachKey, each) in {field.Source}) {Write(field, "eachKey, each")}";
     }
 
