@@ -20,18 +20,34 @@ internal static class GossipPorts
         var living = silos.Where(static silo => silo.Status is SiloStatus.Joining or SiloStatus.Active).Select(static silo => silo.Address);
         return [.. living.Order().SelectMany(AddressesOf)];
 
-        string[] AddressesOf(SiloAddress silo) => known[silo].FirstOrDefault() is { } member ? [member.Address.ToString()]
-            : options.ConfiguredPort == 0 ? [AddressOf(silo.Endpoint)]
-            : [AddressOf(silo.Endpoint), new IPEndPoint(silo.Endpoint.Address, options.ConfiguredPort).ToString()];
+        string[] AddressesOf(SiloAddress silo)
+        {
+            if (known[silo].FirstOrDefault() is { } member)
+            {
+                return [member.Address.ToString()];
+            }
+
+            var atDefaultPort = AddressOf(silo.Endpoint);
+            return options.ConfiguredPort == 0 ? [atDefaultPort] : [atDefaultPort, new IPEndPoint(silo.Endpoint.Address, options.ConfiguredPort).ToString()];
+        }
     }
 
     /// <summary>
     /// Gets the port of a bind address, or 0 for any free port. Falls back to <see cref="IPEndPoint"/>, because <see cref="GossipAddress"/> rejects
     /// addresses that a node cannot connect to, such as 0.0.0.0.
     /// </summary>
-    public static int PortOf(string bind) =>
-        bind.EndsWith(":0", StringComparison.Ordinal) ? 0
-        : GossipAddress.TryParse(bind, out var address) ? address.Port
-        : IPEndPoint.TryParse(bind, out var endpoint) && endpoint.Port > 0 ? endpoint.Port
-        : GossipAddress.DefaultPort;
+    public static int PortOf(string bind)
+    {
+        if (bind.EndsWith(":0", StringComparison.Ordinal))
+        {
+            return 0;
+        }
+
+        if (GossipAddress.TryParse(bind, out var address))
+        {
+            return address.Port;
+        }
+
+        return IPEndPoint.TryParse(bind, out var endpoint) && endpoint.Port > 0 ? endpoint.Port : GossipAddress.DefaultPort;
+    }
 }

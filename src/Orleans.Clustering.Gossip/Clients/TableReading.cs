@@ -21,7 +21,7 @@ internal sealed class TableReading(int version, IReadOnlyList<MembershipEntry> s
             return false;
         }
 
-        // Gossip may miss versions if it has lost sight of an active silo, or reaches none. One silent silo among others is no such sign.
+        // Gossip may miss a version of the table if it does not know every active silo, or reaches none. One silent silo among others does no harm.
         var known = view.Members.Where(static member => member.State != MemberState.Left).Select(SiloAddressMetadata.SiloOf).ToHashSet();
         var active = silos.Where(static silo => silo.Status == SiloStatus.Active).Select(static silo => silo.SiloAddress).ToHashSet();
         var alive = view.InState(MemberState.Alive).Select(SiloAddressMetadata.SiloOf).OfType<SiloAddress>();

@@ -33,7 +33,7 @@ internal sealed class DefaultProviderBuilder : IProviderBuilder<ISiloBuilder>, I
             return;
         }
 
-        // Silos and clients read ClusterOptions before they miss a provider, and before they run their configuration validators.
+        // Silos and clients read ClusterOptions before they fail for a missing provider, and before they run their configuration validators.
         var call = name is null ? $"UseGossip{kind}()" : $"AddGossip{kind}(\"{name}\")";
         services.AddOptions<ClusterOptions>().Validate<IEnumerable<ProviderSection>>(
             (_, used) => used.Any(one => string.Equals(one.Path, section.Path, StringComparison.OrdinalIgnoreCase)),

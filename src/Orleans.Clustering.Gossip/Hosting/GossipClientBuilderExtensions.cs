@@ -97,7 +97,8 @@ public static class GossipClientBuilderExtensions
 
     private static void ChooseRole(GossipClusteringOptions options, IEnumerable<GossipApplicationPart> parts, TableMode mode)
     {
-        (options.ClientSeedsMustResolve, options.SeedsMustResolve) = (options.SeedsMustResolve, false);
+        options.ClientSeedsMustResolve = options.SeedsMustResolve;
+        options.SeedsMustResolve = false;
         options.Table ??= mode.IsBeside ? null : new TableOptions();
         options.Client |= !parts.Any(static part => part.NeedsMember);
         if (!options.Client)
@@ -107,8 +108,12 @@ public static class GossipClientBuilderExtensions
 
         if (options is { Client: false, Table: { } table })
         {
-            // Clients often share the configuration of the silos, and must take neither their seats nor their directories.
-            (table.Votes, table.DataDirectory, table.Founding, table.Expect, table.ExpectOf) = (false, null, TableFounding.Never, 0, 0);
+            // Clients often share the configuration of the silos, but must neither vote nor take a silo's data directory.
+            table.Votes = false;
+            table.DataDirectory = null;
+            table.Founding = TableFounding.Never;
+            table.Expect = 0;
+            table.ExpectOf = 0;
         }
     }
 

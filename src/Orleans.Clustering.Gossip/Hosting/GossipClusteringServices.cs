@@ -96,8 +96,15 @@ internal static class GossipClusteringServices
 
         public void PostConfigure(string? name, GossipClusteringOptions options)
         {
-            options.ClusterName = options.ClusterName == Default.ClusterName ? cluster.Value.ClusterId : options.ClusterName;
-            options.ServiceId = options.ServiceId == Default.ServiceId ? cluster.Value.ServiceId : options.ServiceId;
+            if (options.ClusterName == Default.ClusterName)
+            {
+                options.ClusterName = cluster.Value.ClusterId;
+            }
+
+            if (options.ServiceId == Default.ServiceId)
+            {
+                options.ServiceId = cluster.Value.ServiceId;
+            }
         }
     }
 

@@ -66,7 +66,9 @@ internal sealed class GossipProviderBuilder : IProviderBuilder<ISiloBuilder>, IP
     /// </summary>
     private static string ReadConnectionString(OptionSection reader, GossipClusteringOptions target, IConfiguration configuration)
     {
-        var (text, name, key) = (reader.MarkKnown(ConnectionString), reader.MarkKnown(ConnectionName), reader.MarkKnown(ServiceKey));
+        var text = reader.MarkKnown(ConnectionString);
+        var name = reader.MarkKnown(ConnectionName);
+        var key = reader.MarkKnown(ServiceKey);
         if (text is not null || (name ?? key) is not { } reference)
         {
             return text ?? "";

@@ -43,6 +43,6 @@ internal sealed class HostBuilding : IObserver<DiagnosticListener>, IObserver<Ke
 
     public void OnError(Exception error)
     {
-        // Listeners report none.
+        // A DiagnosticListener never reports an error.
     }
 }

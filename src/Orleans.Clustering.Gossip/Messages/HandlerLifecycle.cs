@@ -23,7 +23,7 @@ internal sealed partial class HandlerLifecycle(
 
         lifecycle.Subscribe(nameof(HandlerLifecycle), ServiceLifecycleStage.Active, OpenAsync, CloseAsync);
 
-        // A start that fails never reaches that stage, and the node's stop would wait for the messages that wait for it.
+        // A failed start never reaches the Active stage. Messages that wait for the handlers to open would then delay the node's stop.
         lifecycle.Subscribe(nameof(HandlerLifecycle), ServiceLifecycleStage.RuntimeInitialize, static _ => Task.CompletedTask, token =>
         {
             _ = handlers.CloseAsync();

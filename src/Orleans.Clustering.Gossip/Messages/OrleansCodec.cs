@@ -66,6 +66,13 @@ internal sealed class OrleansCodec(IServiceProvider services) : IMessageCodec
             throw new PayloadException($"Orleans' serializer cannot write {type}. Give it [GenerateSerializer].");
         }
 
-        Array.ForEach(type.IsArray ? [type.GetElementType()!] : type.Namespace.AsSpan().StartsWith("System.") ? type.GenericTypeArguments : [], Check);
+        if (type.IsArray)
+        {
+            Check(type.GetElementType()!);
+        }
+        else if (type.Namespace.AsSpan().StartsWith("System."))
+        {
+            Array.ForEach(type.GenericTypeArguments, Check);
+        }
     }
 }

@@ -31,7 +31,7 @@ internal sealed class OrleansMessageHost(RequestContextHeader contextHeader, Cal
         {
             var margin = TimeSpan.FromTicks(Math.Min(ResponseTimeout.Ticks / 10, TimeSpan.TicksPerSecond));
             var beforeGrainCall = ResponseTimeout - margin;
-            var withoutOrleans = new RequestOptions().Timeout; // released programs count on this much
+            var withoutOrleans = new RequestOptions().Timeout; // existing programs rely on at least this timeout
             return beforeGrainCall > withoutOrleans ? beforeGrainCall : withoutOrleans;
         }
     }

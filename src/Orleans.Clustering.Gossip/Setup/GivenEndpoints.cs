@@ -29,7 +29,10 @@ internal sealed record GivenEndpoints(IPAddress? Address, IReadOnlyList<IPAddres
         {
             var before = blank.AdvertisedIPAddress;
             setup.Configure(blank);
-            addressSetup = ReferenceEquals(before, blank.AdvertisedIPAddress) ? addressSetup : setup;
+            if (!ReferenceEquals(before, blank.AdvertisedIPAddress))
+            {
+                addressSetup = setup;
+            }
         }
 
         var isBlank = blank is { SiloPort: UnsetPort, GatewayPort: UnsetPort } && Of(blank) is { Address: null, Listeners.Count: 0 };

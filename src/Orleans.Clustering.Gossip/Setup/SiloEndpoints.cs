@@ -23,7 +23,7 @@ internal sealed class SiloEndpoints(
             return;
         }
 
-        // A program may derive the node's options from the endpoints, such as all its ports from the silo port. It then gets those that it has set itself.
+        // A program may derive the node's options from the endpoints, such as its ports from the silo port. It then sees only its own settings.
         if (_isReadingNode)
         {
             _readEarly.Add(options);

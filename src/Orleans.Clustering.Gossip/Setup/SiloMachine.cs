@@ -50,7 +50,7 @@ internal sealed class SiloMachine(Func<NetworkInterface[]> listInterfaces) : ISi
 
     public IReadOnlyList<IPAddress> FindSeeds(GossipOptions node)
     {
-        // With one interface there is nothing to choose, so no start waits for names.
+        // With one interface there is nothing to choose, so the start need not wait for DNS.
         var hasSeveral = Addresses.Interfaces.CountBy(static each => each.Address.AddressFamily).Any(static family => family.Value > 1);
         var looksNamesUp = hasSeveral && node.AdvertiseNetwork is null && node.DnsServers.Count == 0;
         return _seeds ??= looksNamesUp ? ResolveAll(node.Seeds.Select(AddressRule.HostOf)) : [.. AddressRule.NumericSeedsOf(node)];

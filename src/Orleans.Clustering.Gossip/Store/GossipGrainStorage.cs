@@ -36,7 +36,8 @@ internal class GossipGrainStorage(
         {
             var entry = await store.Entries.GetAsync(KeyOf(stateName, grainId), cancellationToken).ConfigureAwait(false);
             grainState.State = (entry is null ? default : _format.Read<T>(grainId, entry.Value.ReadBytes())) ?? CreateDefaultState<T>();
-            (grainState.ETag, grainState.RecordExists) = (entry is null ? null : SiloStore.EtagOf(entry.Version), entry is not null);
+            grainState.ETag = entry is null ? null : SiloStore.EtagOf(entry.Version);
+            grainState.RecordExists = entry is not null;
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
@@ -58,7 +59,8 @@ internal class GossipGrainStorage(
             var condition = new SetOptions { IfAbsent = IsNew(grainState), IfVersion = VersionOf(grainState) };
             var entry = await store.Entries.SetAsync(KeyOf(stateName, grainId), value, condition, cancellationToken).ConfigureAwait(false)
                 ?? throw EtagMismatchError(stateName, grainId, grainState);
-            (grainState.ETag, grainState.RecordExists) = (SiloStore.EtagOf(entry.Version), true);
+            grainState.ETag = SiloStore.EtagOf(entry.Version);
+            grainState.RecordExists = true;
         }
         catch (Exception e) when (e is not InconsistentStateException && !cancellationToken.IsCancellationRequested)
         {
@@ -86,7 +88,9 @@ internal class GossipGrainStorage(
             throw EtagMismatchError(stateName, grainId, grainState);
         }
 
-        (grainState.State, grainState.ETag, grainState.RecordExists) = (CreateDefaultState<T>(), null, false);
+        grainState.State = CreateDefaultState<T>();
+        grainState.ETag = null;
+        grainState.RecordExists = false;
     }
 
     private static bool IsNew<T>(IGrainState<T> state) => string.IsNullOrEmpty(state.ETag);

@@ -34,10 +34,12 @@ internal static class ReminderRow
         // Positions count on past the end of the ring. Both ends are rounded outwards to a block of hashes that share a prefix.
         var length = begin == end ? Ring : unchecked(end - begin);
         var block = 1L << (BitOperations.Log2((ulong)length / BlocksPerRange) / DigitBits * DigitBits);
-        var (next, stop) = ((begin + 1L) / block * block, (begin + length + block) / block * block);
+        var next = (begin + 1L) / block * block;
+        var stop = (begin + length + block) / block * block;
         if (stop - next >= Ring)
         {
-            (next, stop) = (0, Ring);
+            next = 0;
+            stop = Ring;
         }
 
         while (next < stop)

@@ -41,9 +41,14 @@ internal sealed class StateFormat(string storage, IGrainStorageSerializer chosen
     public ReadOnlyMemory<byte> Write<T>(GrainId grain, T state, bool mayCompact)
     {
         var isDefault = ReferenceEquals(chosen, _default);
-        return CanCompact<T>() && (mayCompact || _hasReadCompact || (!isDefault && chosen is OrleansGrainStorageSerializer))
-            ? Marked(Form.Subscriptions, SubscriptionPacker.Pack(grain, _binary.Serialize(state)))
-            : isDefault ? chosen.Serialize(state).ToMemory() : Marked(Form.Chosen, chosen.Serialize(state));
+        var choseBinary = !isDefault && chosen is OrleansGrainStorageSerializer;
+        var isCompactAllowed = mayCompact || _hasReadCompact || choseBinary;
+        if (CanCompact<T>() && isCompactAllowed)
+        {
+            return Marked(Form.Subscriptions, SubscriptionPacker.Pack(grain, _binary.Serialize(state)));
+        }
+
+        return isDefault ? chosen.Serialize(state).ToMemory() : Marked(Form.Chosen, chosen.Serialize(state));
     }
 
     /// <summary>Decodes a state.</summary>

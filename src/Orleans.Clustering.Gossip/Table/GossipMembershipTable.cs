@@ -99,7 +99,9 @@ internal partial class GossipMembershipTable(
     {
         ArgumentNullException.ThrowIfNull(entry);
         ArgumentNullException.ThrowIfNull(tableVersion);
-        var (key, row, isDead) = (SiloRow.KeyOf(entry.SiloAddress), SiloRow.Write(entry), entry.Status == SiloStatus.Dead);
+        var key = SiloRow.KeyOf(entry.SiloAddress);
+        var row = SiloRow.Write(entry);
+        var isDead = entry.Status == SiloStatus.Dead;
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
         var succeeded = await _supersession.StopHostIfSupersededAsync(
             Table.InsertRowAsync(key, row, ToExpectedVersion(tableVersion), isDead, cancellationToken)).ConfigureAwait(false);
@@ -112,7 +114,9 @@ internal partial class GossipMembershipTable(
         ArgumentNullException.ThrowIfNull(entry);
         ArgumentNullException.ThrowIfNull(etag);
         ArgumentNullException.ThrowIfNull(tableVersion);
-        var (key, row, isDead) = (SiloRow.KeyOf(entry.SiloAddress), SiloRow.Write(entry), entry.Status == SiloStatus.Dead);
+        var key = SiloRow.KeyOf(entry.SiloAddress);
+        var row = SiloRow.Write(entry);
+        var isDead = entry.Status == SiloStatus.Dead;
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
         var succeeded = await _shutdownFallback.WriteAsync(
             entry,
@@ -125,7 +129,8 @@ internal partial class GossipMembershipTable(
     public virtual async Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(entry);
-        var (key, time) = (SiloRow.KeyOf(entry.SiloAddress), new DateTimeOffset(entry.IAmAliveTime.Ticks, TimeSpan.Zero));
+        var key = SiloRow.KeyOf(entry.SiloAddress);
+        var time = new DateTimeOffset(entry.IAmAliveTime.Ticks, TimeSpan.Zero);
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
         await Table.HeartbeatAsync(key, time, cancellationToken).ConfigureAwait(false);
     }

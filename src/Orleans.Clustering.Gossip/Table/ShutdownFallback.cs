@@ -101,7 +101,9 @@ internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipO
 
     private bool SkipsTable => (_isUnavailable || silo.Supersession.IsSuperseded) && MaySkipTable;
 
-    private bool MaySkipTable => silo.IsStopping && (silo.IsAlone || silo.Supersession.IsSuperseded) && _cachedTable is not null;
+    private bool IsAloneOrSuperseded => silo.IsAlone || silo.Supersession.IsSuperseded;
+
+    private bool MaySkipTable => silo.IsStopping && IsAloneOrSuperseded && _cachedTable is not null;
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Warning,
         Message = "This silo is shutting down, but its status {Status} could not be written to the membership table. "

@@ -31,7 +31,10 @@ internal static class SiloLastSeen
         var last = entry.StartTime > entry.IAmAliveTime ? entry.StartTime : entry.IAmAliveTime;
         foreach (var (_, time) in entry.SuspectTimes ?? [])
         {
-            last = time > last ? time : last;
+            if (time > last)
+            {
+                last = time;
+            }
         }
 
         return new DateTimeOffset(last, TimeSpan.Zero);

@@ -29,9 +29,11 @@ internal static partial class SiloRow
     /// Whether a row describes a silo. Other rows belong to the application. A silo's key is its address, and its value repeats that key after the number of
     /// the format. Later formats must keep this, so that their rows are reported as unreadable instead of being overlooked.
     /// </summary>
-    public static bool IsSilo(TableRow row) =>
-        row.Value.Span is [_, var length, .. var rest] && length <= rest.Length && Ascii.Equals(rest[..length], row.Key) && Address.IsMatch(row.Key)
-        && row.Key != ClusterIdRow.Key;
+    public static bool IsSilo(TableRow row)
+    {
+        var repeatsKey = row.Value.Span is [_, var length, .. var rest] && length <= rest.Length && Ascii.Equals(rest[..length], row.Key);
+        return repeatsKey && Address.IsMatch(row.Key) && row.Key != ClusterIdRow.Key;
+    }
 
     public static byte[] Write(MembershipEntry entry)
     {

@@ -44,7 +44,7 @@ internal sealed class MoveJob
         }
         catch (OperationCanceledException) when (_cancellation.IsCancellationRequested)
         {
-            // The missing result says so.
+            // A null result means that the job was cancelled.
         }
         catch (Exception e)
         {

@@ -83,7 +83,7 @@ internal sealed class MovePlanner(GrainClasses classes, Destinations destination
             return new MovePlan.Deactivate(new(DeactivationCause.State, problem));
         }
 
-        // A class that sends no state answers for itself what it carries.
+        // Without state there is nothing to check. The grain class is responsible for any other data that it migrates.
         var fitsAnywhere = state.Bytes == 0;
         if (await destinations.ChooseAsync(grain, Fits).ConfigureAwait(false) is { } destination)
         {

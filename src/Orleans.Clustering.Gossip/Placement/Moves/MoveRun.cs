@@ -48,7 +48,7 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<LocalGrain> due, par
         var options = new ParallelOptions { MaxDegreeOfParallelism = MoveGate.Places, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(open, options, TryAsync).ConfigureAwait(false);
 
-        // Until then, a call can activate a grain here again.
+        // Until the moves have settled, a call can activate a grain here again.
         await mover.Settled.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 

@@ -22,7 +22,7 @@ internal sealed class SiloOperator(GossipNode node, IServiceProvider services)
             throw new GossipClusteringException(e.Message, e.InnerException);
         }
 
-        await Propagation.WaitAsync(member.Id, isCordoned, cancellationToken).ConfigureAwait(false); // the silo waits for silos, and not for clients
+        await Propagation.WaitAsync(member.Id, isCordoned, cancellationToken).ConfigureAwait(false); // the silo waits only until other silos see it
     }
 
     public async Task<MigrationReport> DrainAsync(SiloAddress silo, IProgress<MigrationReport>? progress, CancellationToken cancellationToken)

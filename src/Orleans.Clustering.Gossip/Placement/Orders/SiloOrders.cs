@@ -28,7 +28,7 @@ internal sealed class SiloOrders(GossipNode node, ClusterMember silo)
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            // The start is awaited in any case, because the order to cancel could overtake it.
+            // The wait for the start ignores the token, because the order to cancel could otherwise overtake the start.
             var reply = await AskAsync(new SiloOrder(OrderKind.Start, job), CancellationToken.None).ConfigureAwait(false);
             while (reply.IsRunning)
             {

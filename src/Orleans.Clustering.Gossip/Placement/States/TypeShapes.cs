@@ -63,7 +63,7 @@ internal sealed class TypeShapes
             }
             catch (Exception e) when (e is TypeLoadException or IOException)
             {
-                // The silo lacks an assembly for the type, so it cannot take such a value. The missing shape says so.
+                // The silo lacks an assembly for the type, so it cannot take such a value. It publishes no shape for the type.
             }
         }
 

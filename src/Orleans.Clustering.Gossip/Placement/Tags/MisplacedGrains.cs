@@ -20,7 +20,7 @@ internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mov
         {
             if (Job is not { IsRunning: true })
             {
-                // The tag may have gone to another silo a moment ago, and gossip is still bringing that.
+                // The tag may have gone to another silo a moment ago, and gossip may not have spread the change yet.
                 Job = new MoveJob(new MoveRun(mover, grains.All.Where(destinations.IsMisplaced), StayReason.Busy, StayReason.MissingTag), OnEndedAsync);
             }
 

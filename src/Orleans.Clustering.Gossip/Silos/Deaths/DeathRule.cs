@@ -153,7 +153,7 @@ internal sealed class DeathRule(DeathTimeouts timeouts, int turn)
     {
         if (seen.IsUnlisted)
         {
-            return false; // the platform's list holds on both sides of a cut
+            return false; // the platform's list holds on both sides of a partition
         }
 
         return timeouts.IgnoresPorts ? _silence.StepsWithoutMajority >= MaxStepsWithoutMajority : !seen.HearsOthers;
