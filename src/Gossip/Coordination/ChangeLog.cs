@@ -21,8 +21,14 @@ internal sealed class ChangeLog
     private readonly ImmutableArray<StoredChange> _changes;
     private readonly DroppedChanges? _dropped;
 
-    public ChangeLog(long startVersion, ImmutableArray<StoredChange> changes, int bytes, DroppedChanges? dropped = null, long turnover = 0) =>
-        (StartVersion, _changes, Bytes, _dropped, Turnover) = (startVersion, changes, bytes, dropped, turnover);
+    public ChangeLog(long startVersion, ImmutableArray<StoredChange> changes, int bytes, DroppedChanges? dropped = null, long turnover = 0)
+    {
+        StartVersion = startVersion;
+        _changes = changes;
+        Bytes = bytes;
+        _dropped = dropped;
+        Turnover = turnover;
+    }
 
     public static ChangeLog Empty { get; } = new(0, [], 0);
 
@@ -54,9 +60,18 @@ internal sealed class ChangeLog
             return kept;
         }
 
-        var older = _dropped?.Since(version, prefix)?.Where(change => change.Version <= StartVersion).OrderBy(static change => change.Version)
-            .Select(change => new StoredChange(change.Version, change.Key, store.Find(change.Key))).ToList();
-        return older?.TrueForAll(static change => change.Entry?.Version == change.Version) == true ? older.Concat(kept) : null;
+        if (_dropped?.Since(version, prefix) is not { } dropped)
+        {
+            return null;
+        }
+
+        var rebuilt = dropped
+            .Where(change => change.Version <= StartVersion)
+            .OrderBy(static change => change.Version)
+            .Select(change => new StoredChange(change.Version, change.Key, store.Find(change.Key)))
+            .ToList();
+        var areAllCurrent = rebuilt.TrueForAll(static change => change.Entry?.Version == change.Version);
+        return areAllCurrent ? rebuilt.Concat(kept) : null;
     }
 
     /// <summary>Adds a change.</summary>
@@ -67,7 +82,8 @@ internal sealed class ChangeLog
     /// </param>
     public ChangeLog Add(StoredChange change, StoredEntry? replaced)
     {
-        var (size, replacedSize) = (SizeOf(change), replaced?.Value.Length ?? 0);
+        var size = SizeOf(change);
+        var replacedSize = replaced?.Value.Length ?? 0;
         var bytes = Bytes + size + (replaced?.Version > StartVersion ? replacedSize : 0);
         return new(StartVersion, _changes, bytes, _dropped, Turnover + size + replacedSize) { Added = Added.Push(change) };
     }
@@ -82,21 +98,29 @@ internal sealed class ChangeLog
             return this;
         }
 
-        var dropped = count == 0 ? _dropped : _dropped ?? new DroppedChanges(StartVersion);
+        var dropped = _dropped;
         for (var i = 0; i < count; i++)
         {
             var change = At(i, added);
-            dropped!.Add(change.Key, change.Version);
+            dropped ??= new DroppedChanges(StartVersion);
+            dropped.Add(change.Key, change.Version);
         }
 
         return new ChangeLog(startVersion, Without(count, added), bytes, dropped, Turnover);
     }
 
-    /// <summary>Gets the latest changes that fit in a state that is encoded whole, and has <paramref name="room"/> bytes left.</summary>
-    public ChangeLog ForEncoding(int room, StoreEntries store)
+    /// <summary>Gets the latest changes that fit in a state that is encoded whole, and has <paramref name="freeBytes"/> left.</summary>
+    public ChangeLog ForEncoding(int freeBytes, StoreEntries store)
     {
-        var (limit, added) = (Math.Min(room, MaxEncodedBytes), ListAdded());
-        return Bytes > limit && FindCut(added, limit, store) is var (count, startVersion, bytes) ? new(startVersion, Without(count, added), bytes) : this;
+        var limit = Math.Min(freeBytes, MaxEncodedBytes);
+        if (Bytes <= limit)
+        {
+            return this;
+        }
+
+        var added = ListAdded();
+        var (count, startVersion, bytes) = FindCut(added, limit, store);
+        return new ChangeLog(startVersion, Without(count, added), bytes);
     }
 
     public static int SizeOf(StoredChange change) => CoordinationLimits.Overhead + Encoding.UTF8.GetByteCount(change.Key);
@@ -104,12 +128,27 @@ internal sealed class ChangeLog
     /// <summary>Finds how many of the oldest changes must go, and the start and the size of the rest.</summary>
     private (int Count, long StartVersion, int Bytes) FindCut(StoredChange[] added, int maxBytes, StoreEntries store)
     {
-        var (bytes, count, startVersion, total) = (Bytes, 0, StartVersion, _changes.Length + added.Length);
-        while (count < total && (total - count > MaxCount || bytes > maxBytes || At(count, added).Version == startVersion))
+        var total = _changes.Length + added.Length;
+        var count = 0;
+        var startVersion = StartVersion;
+        var bytes = Bytes;
+        while (count < total)
         {
-            var change = At(count++, added);
-            startVersion = change.Version; // changes of one version are dropped together
-            bytes -= SizeOf(change) + (change.Entry is { } entry && store.Find(entry.Key)?.Version != entry.Version ? entry.Value.Length : 0);
+            var change = At(count, added);
+            var fits = total - count <= MaxCount && bytes <= maxBytes;
+            var wouldSplitTransaction = change.Version == startVersion;
+            if (fits && !wouldSplitTransaction)
+            {
+                break;
+            }
+
+            count++;
+            startVersion = change.Version;
+            bytes -= SizeOf(change);
+            if (change.Entry is { } entry && store.Find(entry.Key)?.Version != entry.Version)
+            {
+                bytes -= entry.Value.Length; // only the log still held this value
+            }
         }
 
         return (count, startVersion, bytes);
@@ -125,11 +164,19 @@ internal sealed class ChangeLog
     private IEnumerable<StoredChange> After(long version)
     {
         var all = All;
-        int low = 0, high = all.Length;
+        var low = 0;
+        var high = all.Length;
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            (low, high) = all[middle].Version <= version ? (middle + 1, high) : (low, middle);
+            if (all[middle].Version <= version)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
         }
 
         return all.Skip(low);

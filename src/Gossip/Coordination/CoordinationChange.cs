@@ -53,7 +53,8 @@ internal sealed record OpenLease(
 /// <param name="Lease">The number of the lease.</param>
 /// <param name="ListsAfter">
 /// The result lists the locks that the lease holds and was granted after this version. Older library versions ignore it, and list all of the lease's locks.
-/// The voters never replay a renewal, so they need not agree on its result. Older versions would refuse a new field, so it uses that of a request.
+/// The voters never replay a renewal, so they need not agree on its result. Older versions would refuse a new field, so this one reuses the field
+/// number of <see cref="RequestLock.Request"/>.
 /// </param>
 [WireKind(OperationFormat.RenewKind)]
 internal sealed record RenewLease([Field(3, Max = MaxNumber)] long Lease, [Field(4, Max = MaxNumber)] long ListsAfter = 0) : CoordinationChange;

@@ -17,5 +17,8 @@ internal readonly partial record struct CoordinationEvent(
     [Field(3, IsSigned = true)] long Token,
     [Field(4, IsSigned = true)] long Version)
 {
+    /// <summary>Creates an event that grants nothing, and only makes the node's watches read again.</summary>
+    public static CoordinationEvent ForVersion(long version) => new(Lease: 0, Request: 0, Token: 0, version);
+
     public byte[] Encode() => WireEncoding.Encode(this, Write);
 }

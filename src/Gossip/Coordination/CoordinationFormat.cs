@@ -11,9 +11,16 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
 
     public IRegisterState Empty { get; } = CoordinationState.Empty with { LocalLeaseTime = leaseTime };
 
-    public static byte[] Encode(CoordinationState state) => state.IsLarge
-        ? throw new InvalidOperationException("A large state is encoded only in pieces. Older library versions would read it whole, and apply other limits.")
-        : EncodeWhole(state with { Store = state.Store with { Log = state.Store.Log.ForEncoding(CoordinationLimits.MaxBytes - state.Bytes, state.Store) } });
+    public static byte[] Encode(CoordinationState state)
+    {
+        if (state.IsLarge)
+        {
+            throw new InvalidOperationException("A large state is encoded only in pieces. Older library versions would read it whole, and apply other limits.");
+        }
+
+        var log = state.Store.Log.ForEncoding(CoordinationLimits.MaxBytes - state.Bytes, state.Store);
+        return EncodeWhole(state with { Store = state.Store with { Log = log } });
+    }
 
     public bool TryRead(ReadOnlySpan<byte> bytes, out IRegisterState state)
     {

@@ -11,7 +11,11 @@ public sealed class CoordinationLimitException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public CoordinationLimitException(string subject, long size, long limit, string remedy)
-        : base($"{subject} would be {size}, but the limit is {limit}. {remedy}") => (Size, Limit) = (size, limit);
+        : base($"{subject} would be {size}, but the limit is {limit}. {remedy}")
+    {
+        Size = size;
+        Limit = limit;
+    }
 
     /// <summary>The requested size, in the unit that the message names.</summary>
     public long Size { get => Get(0L); private init => Set(value); }

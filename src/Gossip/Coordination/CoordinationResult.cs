@@ -29,9 +29,13 @@ internal sealed partial record CoordinationResult(
         var reader = new WireReader(bytes);
         while (reader.Next())
         {
-            if (reader.Field is LockGrant.TokenField or LockGrant.RequestField)
+            if (reader.Field == LockGrant.TokenField)
             {
-                reader.Read(ref reader.Field == LockGrant.TokenField ? ref token : ref request);
+                reader.Read(ref token);
+            }
+            else if (reader.Field == LockGrant.RequestField)
+            {
+                reader.Read(ref request);
             }
         }
 

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using Gossip.Agreement;
 
 namespace Gossip.Coordination;
@@ -7,6 +5,7 @@ namespace Gossip.Coordination;
 /// <summary>
 /// The leases, the locks and the store. Together they form one register: a value that the voters agree on. Immutable. Applying an operation never throws.
 /// </summary>
+/// <remarks><see cref="LockRules"/> and <see cref="WriteRules"/> define the effect of the operations that users send.</remarks>
 internal sealed record CoordinationState : IRegisterState
 {
     /// <summary>
@@ -57,7 +56,7 @@ internal sealed record CoordinationState : IRegisterState
 
     public long Height => Version;
 
-    /// <summary>Only their size limits the batches of a large state, so that a voter that restarts seldom needs the whole state.</summary>
+    /// <summary>The number of batches kept for lagging voters. A large state is costly to send whole, so only their total size limits its batches.</summary>
     public int HistoryCapacity => IsLarge ? int.MaxValue : History.UsualCapacity;
 
     /// <summary>The size in bytes, as <see cref="CoordinationLimits.MaxBytes"/> counts it, excluding the store's change log.</summary>
@@ -65,9 +64,6 @@ internal sealed record CoordinationState : IRegisterState
 
     /// <summary>The size of each share.</summary>
     public ShareSizes Shares => Store.Shares.Sizes with { Locks = Locks.Bytes };
-
-    /// <summary>The size that <see cref="CoordinationLimits.MaxBytes"/> limits when a lease or a lock is added.</summary>
-    private int LockBytes => IsLarge ? Locks.Bytes : Bytes;
 
     /// <summary>Finds an entry of the store.</summary>
     public StoredEntry? Find(string key) => Store.Find(key);
@@ -84,18 +80,23 @@ internal sealed record CoordinationState : IRegisterState
     /// <summary>Finds the lease of a <see cref="LockRequest"/>.</summary>
     public NodeLease? FindLease(long number) => Locks.Leases.GetValueOrDefault(number);
 
-    public IRegisterState Apply(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result) =>
-        ApplyInBatch(change, out result) is var after && ReferenceEquals(after, this) ? this : after.EndBatch();
+    public IRegisterState Apply(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result)
+    {
+        var after = ApplyInBatch(change, out result);
+        return ReferenceEquals(after, this) ? this : after.EndBatch();
+    }
 
     public IRegisterState EndBatch() => TrimChangeLog();
 
     public IRegisterState ApplyInBatch(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result)
     {
-        var operationResult = new CoordinationResult(CoordinationOutcome.Unsupported, Version);
+        if (!OperationFormat.TryRead(change, out var operation) || !Supports(operation))
+        {
+            result = OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Unsupported, Version));
+            return this;
+        }
 
-        // Older library versions cannot decode a large value, so a small store treats it as they do.
-        var isSupported = OperationFormat.TryRead(change, out var operation) && (IsLarge || (operation as WriteStore)?.FindLargeValue() is null);
-        var after = isSupported ? ApplyInBatch(operation, out operationResult) : this;
+        var after = ApplyInBatch(operation, out var operationResult);
         result = OperationFormat.Encode(operationResult);
         return after;
     }
@@ -139,209 +140,63 @@ internal sealed record CoordinationState : IRegisterState
     /// </summary>
     public CoordinationState Apply(CoordinationChange change, out CoordinationResult result) => ApplyInBatch(change, out result).TrimChangeLog();
 
-    private CoordinationState ApplyInBatch(CoordinationChange change, out CoordinationResult result)
-    {
-        var baseState = (Version == 0 || Locks.IsPaused) && change.Floor > Version ? StartAtVersion(change.Floor) : this;
-        (var after, result) = change switch
-        {
-            RenewLease renew => Renew(renew),
-            OpenLease open => baseState.Open(open),
-            CloseLease close => baseState.EndLeases([close.Lease]).WithResult(),
-            SetWatching watch => baseState.Watch(watch),
-            RequestLock request => baseState.Request(request),
-            ReleaseLock release => baseState.Release(release),
-            WriteStore write => baseState.Write(write),
-            RaiseVersion raise => (Math.Max(raise.Above + 1, raise.Floor) is var first && first > Version ? StartAtVersion(first) : this).WithResult(),
-            EnlargeStore => IsLarge ? WithResult() : (baseState with { IsLarge = true, Version = baseState.Version + 1 }).WithResult(number: 1),
-            AdvanceTime time => baseState.Advance(time).WithResult(),
-            RestoreState restore =>
-                Version == 0 ? (restore.State with { LocalLeaseTime = LocalLeaseTime }).WithResult() : WithResult(CoordinationOutcome.Refused),
-            _ => throw new ArgumentOutOfRangeException(nameof(change), change, "Not an operation."),
-        };
-        return ReferenceEquals(after, this) && change is not RenewLease ? this with { } : after;
-    }
-
-    private CoordinationState StartAtVersion(long floor) =>
-        this with { Version = floor, Store = Store with { Log = new ChangeLog(floor, [], 0, turnover: Store.Log.Turnover) } };
-
-    private (CoordinationState After, CoordinationResult Result) WithResult(CoordinationOutcome outcome = CoordinationOutcome.Done, long number = 0) =>
+    /// <summary>Ends an operation with this state, and with a result that carries this state's version.</summary>
+    public (CoordinationState After, CoordinationResult Result) WithResult(CoordinationOutcome outcome = CoordinationOutcome.Done, long number = 0) =>
         (this, new CoordinationResult(outcome, Version, number));
 
-    private (CoordinationState After, CoordinationResult Result) Renew(RenewLease renew) => Locks.Leases.TryGetValue(renew.Lease, out var lease)
-        ? (this, new CoordinationResult(CoordinationOutcome.Done, Version)
-        {
-            HeldLocks = lease.Requests.IsEmpty ? [] : [.. Locks.GrantsSince(renew.ListsAfter).Where(grant => grant.Lease == renew.Lease).Reverse()],
-        })
-        : WithResult(CoordinationOutcome.Ended);
+    /// <summary>Older library versions cannot decode a large value, so a small store treats it as they do.</summary>
+    private bool Supports(CoordinationChange change) => IsLarge || change is not WriteStore write || write.FindLargeValue() is null;
 
-    /// <summary>Opens a lease. First ends any earlier lease of the same node and generation, because the node has abandoned that lease.</summary>
-    private (CoordinationState After, CoordinationResult Result) Open(OpenLease open)
+    private CoordinationState ApplyInBatch(CoordinationChange change, out CoordinationResult result)
     {
-        var state = EndLeases(Locks.Leases.Where(lease => lease.Value.Owner == open.Owner).Select(lease => lease.Key));
-        var number = state.Version + 1;
-        var after = state with
+        // A floor applies only to a new register, and to a successor that has granted no lock yet.
+        var takesFloor = Version == 0 || Locks.IsPaused;
+        var start = takesFloor ? WithVersionAtLeast(change.Floor) : this;
+        (var after, result) = change switch
         {
-            Version = number,
-            LongestLease = open.Duration > LongestLease ? open.Duration : LongestLease,
-            Locks = state.Locks.AddLease(new NodeLease(open.Owner, open.Duration, open.Address) { Watches = open.Watches }, number),
+            RenewLease renew => LockRules.Renew(this, renew),
+            OpenLease open => LockRules.Open(start, open),
+            CloseLease close => LockRules.EndLeases(start, [close.Lease]).WithResult(),
+            SetWatching watch => LockRules.Watch(start, watch),
+            RequestLock request => LockRules.Request(start, request),
+            ReleaseLock release => LockRules.Release(start, release),
+            WriteStore write => WriteRules.Apply(start, write),
+            RaiseVersion raise => WithVersionAtLeast(Math.Max(raise.Above + 1, raise.Floor)).WithResult(),
+            EnlargeStore when IsLarge => WithResult(),
+            EnlargeStore => (start with { IsLarge = true, Version = start.Version + 1 }).WithResult(number: 1),
+            AdvanceTime time => start.Advance(time).WithResult(),
+            RestoreState restore when Version == 0 => (restore.State with { LocalLeaseTime = LocalLeaseTime }).WithResult(),
+            RestoreState => WithResult(CoordinationOutcome.Refused),
+            _ => throw new ArgumentOutOfRangeException(nameof(change), change, "Not an operation."),
         };
-        return after.LockBytes > CoordinationLimits.MaxBytes ? WithResult(CoordinationOutcome.Full, after.LockBytes) : after.WithResult(number: number);
+        if (ReferenceEquals(after, this) && change is not RenewLease)
+        {
+            return this with { }; // a new object makes the voters record the result
+        }
+
+        return after;
     }
 
-    private (CoordinationState After, CoordinationResult Result) Watch(SetWatching watch) => Locks.Leases.ContainsKey(watch.Lease)
-        ? (this with { Locks = Locks.Watch(watch.Lease, watch.Watches) }).WithResult()
-        : WithResult(CoordinationOutcome.Ended);
-
-    private (CoordinationState After, CoordinationResult Result) Request(RequestLock request)
+    private CoordinationState WithVersionAtLeast(long floor)
     {
-        if (!Locks.Leases.TryGetValue(request.Lease, out var lease))
+        if (floor <= Version)
         {
-            return WithResult(CoordinationOutcome.Ended);
+            return this;
         }
 
-        if (lease.Requests.TryGetValue(request.Request, out var claim))
-        {
-            var isHeld = Locks.Locks[claim.Lock].Holders.ContainsKey(claim.Key);
-            return isHeld ? WithResult(number: claim.Key) : WithResult(CoordinationOutcome.Waiting);
-        }
-
-        var lockState = Locks.Locks.GetValueOrDefault(request.Name);
-        if (lockState is not null && lockState.Permits != request.Terms.Permits)
-        {
-            return WithResult(CoordinationOutcome.PermitsMismatch, lockState.Permits);
-        }
-
-        if (!request.Waits && (Locks.IsPaused || lockState is { Waiting.IsEmpty: false } || lockState?.CanGrant(request.Terms.IsShared) == false))
-        {
-            return WithResult(CoordinationOutcome.Refused);
-        }
-
-        var version = Version;
-        var locks = Locks.Add(request.Name, request.Terms, new LockRequest(request.Lease, request.Request, request.Terms.IsShared), ref version);
-        var after = this with { Version = version, Locks = locks };
-        return after.LockBytes > CoordinationLimits.MaxBytes ? WithResult(CoordinationOutcome.Full, after.LockBytes)
-            : locks.Locks[request.Name].Holders.ContainsKey(version) ? after.WithResult(number: version)
-            : after.WithResult(CoordinationOutcome.Waiting);
-    }
-
-    private (CoordinationState After, CoordinationResult Result) Release(ReleaseLock release)
-    {
-        List<long> ended = [];
-        var version = Version;
-        var locks = Locks.Remove(release.Lease, release.Request, release.Next, ref version, ended);
-        return ReferenceEquals(locks, Locks) ? WithResult(CoordinationOutcome.Ended) : WithEndedLocks(locks, version, ended).WithResult();
-    }
-
-    private CoordinationState EndLeases(IEnumerable<long> leases)
-    {
-        List<long> ended = [];
-        var (locks, version) = (Locks, Version);
-        foreach (var lease in leases)
-        {
-            locks = locks.EndLease(lease, ref version, ended);
-        }
-
-        return ReferenceEquals(locks, Locks) ? this : WithEndedLocks(locks, version, ended);
-    }
-
-    /// <summary>Builds the state after locks or leases have ended, and removes the store entries that were bound to them.</summary>
-    private CoordinationState WithEndedLocks(LockTable locks, long version, List<long> ended)
-    {
-        var store = Store;
-        version++;
-        foreach (var number in ended)
-        {
-            store = store.RemoveBoundTo(number, version);
-        }
-
-        return this with { Version = version, Locks = locks, Store = store };
+        var emptyLog = new ChangeLog(floor, [], 0, turnover: Store.Log.Turnover);
+        return this with { Version = floor, Store = Store with { Log = emptyLog } };
     }
 
     private CoordinationState Advance(AdvanceTime time)
     {
-        var state = EndLeases(time.ExpiredLeases);
+        var state = LockRules.EndLeases(this, time.ExpiredLeases);
         var clock = time.Clock > Clock ? time.Clock : Clock;
         var version = Version == 0 ? 0 : state.Version + 1; // stays 0 until an operation with a Floor sets the first version
         state = state with { Version = version, Clock = clock, Store = state.Store.Expire(clock, version) };
-        return time.EndsPause && Locks.IsPaused
-            ? state with { Pause = TimeSpan.Zero, Locks = state.Locks.Resume(ref version), Version = version }
-            : state;
+        return time.EndsPause && Locks.IsPaused ? LockRules.EndPause(state) : state;
     }
 
-    private (CoordinationState After, CoordinationResult Result) Write(WriteStore write)
-    {
-        foreach (var condition in write.Conditions)
-        {
-            if (!IsSatisfied(condition))
-            {
-                return WithResult(condition.Kind == StoreConditionKind.Held ? CoordinationOutcome.Ended : CoordinationOutcome.Refused);
-            }
-        }
-
-        var (store, version, sum) = (Store, Version + 1, 0L);
-        foreach (var edit in write.Edits)
-        {
-            switch (edit)
-            {
-                case SetEntry set when set.BoundTo > 0 && !Locks.IsInUse(set.BoundTo):
-                    return WithResult(CoordinationOutcome.Ended);
-                case SetEntry set:
-                    store = store.Put(new StoredEntry(set.Key, set.Kind, set.Value, version)
-                    {
-                        Expires = set.TimeToLive > TimeSpan.Zero ? Clock + set.TimeToLive : TimeSpan.Zero,
-                        BoundTo = set.BoundTo,
-                    });
-                    break;
-                case AddToEntry add when StoreEntries.ComputeSum(store.Find(add.Key), add.Amount) is { } newValue:
-                    var entry = store.Find(add.Key) ?? new StoredEntry(add.Key, PayloadKind.Text, default, version);
-                    store = store.Put(entry with { Value = Encoding.UTF8.GetBytes(newValue.ToString(CultureInfo.InvariantCulture)), Version = version });
-                    sum = newValue;
-                    break;
-                case AddToEntry:
-                    return WithResult(CoordinationOutcome.InvalidNumber);
-                default:
-                    store = store.Remove(edit.Key, version);
-                    break;
-            }
-        }
-
-        return ReferenceEquals(store, Store) ? WithResult()
-            : IsLarge ? CommitToLarge(store, version, sum, write.SparesOwnEntries)
-            : CommitToSmall(store, version, sum);
-    }
-
-    private (CoordinationState After, CoordinationResult Result) CommitToSmall(StoreEntries store, long version, long sum) =>
-        store.Bytes > Store.Bytes && store.Bytes + Unknown.Length + Math.Max(Locks.Bytes, CoordinationLimits.LockReserve) > CoordinationLimits.MaxBytes
-            ? WithResult(CoordinationOutcome.Full)
-            : (this with { Version = version, Store = store }).WithResult(number: sum);
-
-    private (CoordinationState After, CoordinationResult Result) CommitToLarge(StoreEntries store, long version, long sum, bool sparesOwn)
-    {
-        if (store.Shares.SizesFor(sparesOwn).FindExcess(Store.Shares.SizesFor(sparesOwn)) is { } excess)
-        {
-            return (this, new CoordinationResult(CoordinationOutcome.Full, Version) { Share = excess });
-        }
-
-        var evicted = 0;
-        for (; store.Shares.NextToEvict(sparesOwn) is { } key; evicted++)
-        {
-            store = store.Remove(key, version);
-        }
-
-        var share = evicted == 0 ? null : new ShareResult(ShareKind.Cache, Evicted: evicted);
-        return (this with { Version = version, Store = store }, new CoordinationResult(CoordinationOutcome.Done, version, sum) { Share = share });
-    }
-
-    private bool IsSatisfied(in StoreCondition condition) => condition.Kind switch
-    {
-        StoreConditionKind.Absent => Find(condition.Key) is null,
-        StoreConditionKind.Exists => Find(condition.Key) is not null,
-        StoreConditionKind.Version => Find(condition.Key)?.Version == condition.Number,
-        StoreConditionKind.Held => FindLock(condition.Key)?.Holders.ContainsKey(condition.Number) == true,
-        _ => false,
-    };
-
-    /// <summary>Drops the oldest changes from the store's change log.</summary>
     private CoordinationState TrimChangeLog()
     {
         var log = Store.Log.Trim(Store);

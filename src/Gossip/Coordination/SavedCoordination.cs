@@ -30,7 +30,8 @@ internal readonly partial record struct SavedCoordination(
 
     private static void Write(ref WireWriter writer, CoordinationState state, EntryTree entries)
     {
-        var (locks, logStart) = (state.Locks, state.Store.Log.StartVersion);
+        var locks = state.Locks;
+        var logStart = state.Store.Log.StartVersion;
         SavedCoordination saved = new(state.Version, state.Clock, state.Pause, state.LongestLease, locks.Leases, locks.Locks, [], logStart, [], state.Unknown);
         Write(ref writer, saved, entries, state.Store);
     }

@@ -7,7 +7,7 @@ namespace Gossip.Coordination;
 /// <param name="Written">Entries to write.</param>
 /// <param name="Removed">The keys of entries to remove.</param>
 /// <param name="Rest">All of the state except its entries. Empty in all other pieces.</param>
-/// <param name="Bytes">With the rest, the size that the entries must have by then. It shows a piece that is missing, or a wrong basis.</param>
+/// <param name="Bytes">In the last piece, the size of all entries. Another size reveals a missing piece, or pieces applied to the wrong state.</param>
 [WireMessage(RefusesUnknown = true)]
 internal readonly partial record struct StatePiece(
     [Field(1)] ImmutableArray<StoredEntry> Written,
@@ -26,7 +26,9 @@ internal readonly partial record struct StatePiece(
             yield break;
         }
 
-        var (written, removed, bytes) = (ImmutableArray.CreateBuilder<StoredEntry>(), ImmutableArray.CreateBuilder<RemovedEntry>(), 0);
+        var written = ImmutableArray.CreateBuilder<StoredEntry>();
+        var removed = ImmutableArray.CreateBuilder<RemovedEntry>();
+        var bytes = 0;
         foreach (var (key, entry) in state.Store.Entries.EditsSince(basis.Store.Entries))
         {
             if (entry is null)
@@ -70,10 +72,17 @@ internal readonly partial record struct StatePiece(
             return null;
         }
 
-        return Rest.IsEmpty ? state with { Store = store, IsLarge = false }
-            : store.Bytes == Bytes && SavedCoordination.TryRead(Rest.Span, out var saved) && saved.Restore(store) is { } whole
-            ? whole with { IsLarge = true, LocalLeaseTime = state.LocalLeaseTime }
-            : null;
+        if (Rest.IsEmpty)
+        {
+            return state with { Store = store, IsLarge = false }; // incomplete until the last piece
+        }
+
+        if (store.Bytes != Bytes || !SavedCoordination.TryRead(Rest.Span, out var saved))
+        {
+            return null;
+        }
+
+        return saved.Restore(store) is { } whole ? whole with { IsLarge = true, LocalLeaseTime = state.LocalLeaseTime } : null;
     }
 }
 

@@ -44,7 +44,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
 
     public AgreementEngine Engine { get; private set; } = null!;
 
-    public LeaseTimers Counts { get; private set; } = null!;
+    public LockStoreMaintenance Counts { get; private set; } = null!;
 
     public LockAgent Agent { get; private set; } = null!;
 
@@ -72,7 +72,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
             acceptor.Apply(record);
         }
 
-        (_outbox, _locks, Counts, _tickAt) = (new AgreementOutbox(), new LockOutbox(), new LeaseTimers(GetFloor), long.MaxValue);
+        (_outbox, _locks, Counts, _tickAt) = (new AgreementOutbox(), new LockOutbox(), new LockStoreMaintenance(GetFloor), long.MaxValue);
         var leaseTime = !world.Setup.HasMixedLeases ? world.Setup.LeaseTime
             : world.Chance(0.3) ? TimeSpan.FromSeconds(2)
             : world.Between(2, world.Setup.LeaseTime.TotalSeconds);

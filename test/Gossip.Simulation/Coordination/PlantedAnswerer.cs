@@ -6,7 +6,7 @@ namespace Gossip.Simulation.Coordination;
 /// <summary>Answers the reads of other nodes from the state that a plant chooses.</summary>
 internal sealed class PlantedAnswerer(CoordinationPlant plant) : IAnswerer
 {
-    private readonly ReadAnswerer _inner = new();
+    private readonly ReadHandler _inner = new();
     private RegisterValue? _previous;
 
     public byte[] Answer(long now, RegisterValue value, ReadOnlySpan<byte> question)

@@ -259,12 +259,12 @@ public sealed class GossipStoreTests
     public void Watch_at_a_position_that_the_store_has_not_reached_reports_a_gap()
     {
         var state = CoordinationState.Empty.Apply(new WriteStore([], [new SetEntry("a", PayloadKind.Text, default)]) { Floor = 5 }, out _);
-        var reader = new StoreReader("", position: 7);
+        var reader = new WatchCursor("", position: 7);
         Assert.True(Read(reader, CoordinationState.Empty).Single() is { HasGap: true, Change: { Key: "", Entry: null } });
         Assert.True(Read(reader, state).Single() is { HasGap: false, Change.Key: "a" });
-        Assert.True(Read(new StoreReader("", position: 7), state).Single().HasGap);
+        Assert.True(Read(new WatchCursor("", position: 7), state).Single().HasGap);
 
-        static IEnumerable<(StoredChange Change, long Position, bool HasGap)> Read(StoreReader reader, CoordinationState state) =>
+        static IEnumerable<(StoredChange Change, long Position, bool HasGap)> Read(WatchCursor reader, CoordinationState state) =>
             reader.Read(reader.Question.Answer(state, Guid.Empty));
     }
 

@@ -198,7 +198,7 @@ public sealed class StoredValueTests
         var share = new StoreShare("application", Size: 0, Limit: 200 * LongText.Length);
         for (var i = 0; i < 146; i++)
         {
-            _facts = new(StoreSurvey.FillOf(share, pendingBytes: 0));
+            _facts = new(StoreFactsCache.FillOf(share, pendingBytes: 0));
             share = share with { Size = share.Size + Store(new Noted<string>(LongText)).Size };
         }
 
@@ -212,7 +212,7 @@ public sealed class StoredValueTests
     [InlineData(50, 25, (int)StoreFill.High)]
     [InlineData(75, 0, (int)StoreFill.High)]
     public void Writes_under_way_count_towards_the_fill(int size, int pending, int fill) =>
-        Assert.Equal((StoreFill)fill, StoreSurvey.FillOf(new("application", size, 100), pending));
+        Assert.Equal((StoreFill)fill, StoreFactsCache.FillOf(new("application", size, 100), pending));
 
     [Fact]
     public void Value_that_does_not_fit_whole_can_still_be_read_as_its_interface()

@@ -22,10 +22,13 @@ internal sealed class BackupReader(Stream source, Stream? copy, CancellationToke
     public async Task<StoreBackup> ReadAsync(Func<ImmutableArray<BackupEntry>, ValueTask>? onBlock = null)
     {
         var header = await ReadHeaderAsync().ConfigureAwait(false);
-        var (lastKey, count, size) = ("", 0, 0L);
+        var lastKey = "";
+        var count = 0;
+        var size = 0L;
         while (true)
         {
-            var (start, checksum) = (_position, _hash.GetCurrentHash());
+            var start = _position;
+            var checksum = _hash.GetCurrentHash();
             if (!BackupBlock.TryRead((await ReadFrameAsync().ConfigureAwait(false)).Span, out var block))
             {
                 throw Damaged($"the frame at byte {start} is malformed");
@@ -33,9 +36,17 @@ internal sealed class BackupReader(Stream source, Stream? copy, CancellationToke
 
             if (block.Entries.IsEmpty)
             {
-                return !block.Checksum.Span.SequenceEqual(checksum) ? throw Damaged("its checksum does not match its content")
-                    : await source.ReadAsync(_buffer, cancellationToken).ConfigureAwait(false) > 0 ? throw Damaged($"other data follows at byte {_position}")
-                    : new StoreBackup(header.Version, DateTimeOffset.FromUnixTimeMilliseconds(header.UnixMilliseconds), header.Prefix, count, size);
+                if (!block.Checksum.Span.SequenceEqual(checksum))
+                {
+                    throw Damaged("its checksum does not match its content");
+                }
+
+                if (await source.ReadAsync(_buffer, cancellationToken).ConfigureAwait(false) > 0)
+                {
+                    throw Damaged($"other data follows at byte {_position}");
+                }
+
+                return new StoreBackup(header.Version, DateTimeOffset.FromUnixTimeMilliseconds(header.UnixMilliseconds), header.Prefix, count, size);
             }
 
             foreach (var entry in block.Entries)
@@ -45,7 +56,9 @@ internal sealed class BackupReader(Stream source, Stream? copy, CancellationToke
                     throw Damaged($"the frame at byte {start} has a key that is out of order, or lacks the prefix");
                 }
 
-                (lastKey, count, size) = (entry.Key, count + 1, size + entry.Size);
+                lastKey = entry.Key;
+                count++;
+                size += entry.Size;
             }
 
             if (onBlock is not null)
@@ -69,13 +82,20 @@ internal sealed class BackupReader(Stream source, Stream? copy, CancellationToke
                 StoreBackupFailure.Damaged, "The data lacks the signature of a backup. If it is compressed or encrypted, undo that first.");
         }
 
-        return !BackupHeader.TryRead((await ReadFrameAsync().ConfigureAwait(false)).Span, out var header) || header.Format <= 0
-            ? throw Damaged("its header is malformed")
-            : header.Format > BackupFormat.Number
-                ? throw new StoreBackupException(
-                    StoreBackupFailure.Unsupported,
-                    $"The backup has format {header.Format}, but this version of the library reads only format {BackupFormat.Number}. Use a newer version.")
-            : header;
+        var frame = await ReadFrameAsync().ConfigureAwait(false);
+        if (!BackupHeader.TryRead(frame.Span, out var header) || header.Format <= 0)
+        {
+            throw Damaged("its header is malformed");
+        }
+
+        if (header.Format > BackupFormat.Number)
+        {
+            throw new StoreBackupException(
+                StoreBackupFailure.Unsupported,
+                $"The backup has format {header.Format}, but this version of the library reads only format {BackupFormat.Number}. Use a newer version.");
+        }
+
+        return header;
     }
 
     /// <summary>Returns the payload of the next frame. It is valid until the next read.</summary>
@@ -91,9 +111,13 @@ internal sealed class BackupReader(Stream source, Stream? copy, CancellationToke
 
         Array.Resize(ref _buffer, Math.Max(_buffer.Length, LogFrame.HeaderSize + length));
         await FillAsync(LogFrame.HeaderSize, length).ConfigureAwait(false);
-        return LogFrame.TryRead(_buffer, out var sequence, out _) && sequence == _frames++
-            ? _buffer.AsMemory(LogFrame.HeaderSize, length)
-            : throw Damaged($"the frame at byte {start} has a wrong checksum or number");
+        if (!LogFrame.TryRead(_buffer, out var sequence, out _) || sequence != _frames)
+        {
+            throw Damaged($"the frame at byte {start} has a wrong checksum or number");
+        }
+
+        _frames++;
+        return _buffer.AsMemory(LogFrame.HeaderSize, length);
     }
 
     private async ValueTask FillAsync(int offset, int count)

@@ -13,12 +13,15 @@ internal sealed class BackupWriter(Stream destination, CancellationToken cancell
     private long _frames;
 
     /// <summary>Whether to write on the calling thread. A file's asynchronous writes need the thread pool.</summary>
-    public bool Blocks { get; init; }
+    public bool IsSynchronous { get; init; }
 
-    /// <summary>Writes the whole backup. Without its last frame, which only a complete list of pages gets, no reader accepts it.</summary>
+    /// <summary>Writes the whole backup. The checksum comes last, so no reader accepts the output of an export that failed midway.</summary>
     public async Task<StoreBackup> WriteAsync(IAsyncEnumerable<StorePage> pages, string prefix, DateTimeOffset now)
     {
-        var (version, time, count, size) = (0L, Math.Max(0, now.ToUnixTimeMilliseconds()), 0, 0L);
+        var time = Math.Max(0, now.ToUnixTimeMilliseconds());
+        var version = 0L;
+        var count = 0;
+        var size = 0L;
         await foreach (var page in pages.ConfigureAwait(false))
         {
             if (_frames == 0)
@@ -38,7 +41,9 @@ internal sealed class BackupWriter(Stream destination, CancellationToken cancell
                 }
 
                 _block.Add(entry);
-                (_blockBytes, count, size) = (_blockBytes + entrySize, count + 1, size + entrySize);
+                _blockBytes += entrySize;
+                count++;
+                size += entrySize;
             }
         }
 
@@ -73,7 +78,7 @@ internal sealed class BackupWriter(Stream destination, CancellationToken cancell
     private ValueTask WriteBytesAsync(byte[] bytes)
     {
         _hash.AppendData(bytes);
-        if (!Blocks)
+        if (!IsSynchronous)
         {
             return destination.WriteAsync(bytes, cancellationToken);
         }

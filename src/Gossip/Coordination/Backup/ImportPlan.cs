@@ -22,8 +22,8 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
     private ShareSizes _before;
     private ShareSizes _after;
 
-    /// <summary>The most by which each share grows on the way. An entry that shrinks makes room only when its turn comes.</summary>
-    private ShareSizes _growth;
+    /// <summary>The largest growth of each share during the import. It can exceed the final growth, because later entries may shrink.</summary>
+    private ShareSizes _peakGrowth;
 
     public int Count { get; private set; }
 
@@ -41,8 +41,7 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
         }
 
         var existing = await FindAsync(entry.Key).ConfigureAwait(false);
-        var isSame = existing is not null && existing.Kind == entry.Kind && existing.Value.Span.SequenceEqual(entry.Value.Span)
-            && existing.BoundTo == 0 && (existing.Expires > TimeSpan.Zero) == (entry.TimeToLive > TimeSpan.Zero);
+        var isSame = existing is not null && HasSameContent(existing, entry);
         if (existing is not null && !isSame && !overwrite)
         {
             throw new StoreBackupException(
@@ -51,11 +50,13 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
                 + "To replace existing entries, set ImportOptions.Overwrite (in the tool: --overwrite).");
         }
 
-        _versions.Enqueue(existing is null ? Absent : isSame && existing.Version > backup.Version ? Restored : existing.Version);
-        (Count, Size, _largestValue) = (Count + 1, Size + entry.Size, Math.Max(_largestValue, entry.Value.Length));
-        _after = Add(existing is null ? _after : Add(_after, existing, sign: -1), entry.ToStored());
-        var share = ShareKinds.Of(entry.ToStored());
-        _growth = _growth.Add(share, Math.Max(0, _after.SizeOf(share) - _before.SizeOf(share) - _growth.SizeOf(share)));
+        var isRestored = isSame && existing!.Version > backup.Version;
+        var replacedVersion = existing?.Version ?? Absent;
+        _versions.Enqueue(isRestored ? Restored : replacedVersion);
+        Count++;
+        Size += entry.Size;
+        _largestValue = Math.Max(_largestValue, entry.Value.Length);
+        TrackGrowth(existing, entry.ToStored());
     }
 
     /// <summary>Checks that the planned entries fit, and makes the store large if they need that.</summary>
@@ -67,7 +68,7 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
             // The rest of the store counts too.
         }
 
-        var peak = Enum.GetValues<ShareKind>().Aggregate(_before, (sizes, share) => sizes.Add(share, _growth.SizeOf(share)));
+        var peak = Enum.GetValues<ShareKind>().Aggregate(_before, (sizes, share) => sizes.Add(share, _peakGrowth.SizeOf(share)));
         if (peak.FindExcess(_before) is { } excess)
         {
             throw new CoordinationLimitException(
@@ -99,6 +100,29 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
 
     private static ShareSizes Add(ShareSizes sizes, StoredEntry entry, int sign = 1) => sizes.Add(ShareKinds.Of(entry), sign * StoreEntries.SizeOf(entry));
 
+    private static bool HasSameContent(StoredEntry existing, BackupEntry entry)
+    {
+        var hasSameValue = existing.Kind == entry.Kind && existing.Value.Span.SequenceEqual(entry.Value.Span);
+        var hasSameKindOfLifetime = existing.BoundTo == 0 && (existing.Expires > TimeSpan.Zero) == (entry.TimeToLive > TimeSpan.Zero);
+        return hasSameValue && hasSameKindOfLifetime;
+    }
+
+    private void TrackGrowth(StoredEntry? replaced, StoredEntry imported)
+    {
+        if (replaced is not null)
+        {
+            _after = Add(_after, replaced, sign: -1);
+        }
+
+        _after = Add(_after, imported);
+        var share = ShareKinds.Of(imported);
+        var growth = _after.SizeOf(share) - _before.SizeOf(share);
+        if (growth > _peakGrowth.SizeOf(share))
+        {
+            _peakGrowth = _peakGrowth.Add(share, growth - _peakGrowth.SizeOf(share));
+        }
+    }
+
     /// <summary>Moves on to a key of the store. Returns null if the store lacks it.</summary>
     private async ValueTask<StoredEntry?> FindAsync(string key)
     {
@@ -126,10 +150,12 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
             return false;
         }
 
-        (_page, _index) = (pages.Current.Entries, 0);
+        _page = pages.Current.Entries;
+        _index = 0;
         foreach (var entry in _page)
         {
-            (_before, _after) = (Add(_before, entry), Add(_after, entry));
+            _before = Add(_before, entry);
+            _after = Add(_after, entry);
         }
 
         return true;

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Gossip.Coordination;
 
-/// <summary>One import. It reads the backup three times: to verify it, to compare it with the store, and to write it. Only the last changes it.</summary>
+/// <summary>One import. It reads the backup three times: to verify it, to compare it with the store, and to write it. Only the last pass writes.</summary>
 internal sealed class StoreImport(GossipStore store, CoordinationSource source, ImportOptions options, CancellationToken cancellationToken)
 {
     /// <summary>The number of transactions under way. They share rounds and flushes. More would only wait, and use up their timeout.</summary>
@@ -18,7 +18,8 @@ internal sealed class StoreImport(GossipStore store, CoordinationSource source, 
         using var verifier = new BackupReader(stream, copy, cancellationToken);
         var backup = await verifier.ReadAsync().ConfigureAwait(false);
 
-        // No clock starts a store above this limit. It rises faster than any store's version, so a store that imports a backup can import its own ones too.
+        // A store's first version is a time in microseconds, so no real version exceeds the latest date. Adding the current time makes the limit rise
+        // faster than any version. A store that has imported a backup at the limit can therefore still import its own backups.
         if ((ulong)backup.Version > HybridTimestamp.ToMicros(DateTimeOffset.MaxValue) + HybridTimestamp.ToMicros(now))
         {
             throw new StoreBackupException(
@@ -72,15 +73,25 @@ internal sealed class StoreImport(GossipStore store, CoordinationSource source, 
 
     private async Task RaiseVersionAsync(ICoordination coordination, StoreBackup backup)
     {
-        // An older coordinator cannot raise the version. An empty write shows whether it must: that write starts a new store at the current time.
-        // A backup without entries has no other purpose than to raise the version to the clock.
-        if (!await coordination.TryRaiseVersionAsync(backup.Version, cancellationToken).ConfigureAwait(false) && (backup.Count == 0
-            || (await coordination.WriteAsync(new WriteStore([], []), cancellationToken).ConfigureAwait(false)).Version <= backup.Version))
+        if (await coordination.TryRaiseVersionAsync(backup.Version, cancellationToken).ConfigureAwait(false))
         {
-            throw new CoordinationUnavailableException(
-                "The store's version must be raised, and the nodes that keep the store (the voters) cannot do that. Nothing was imported. "
-                + "Update all nodes to the library version that this node runs.", mayHaveHappened: false);
+            return;
         }
+
+        // An older coordinator cannot raise the version, but the version may be high enough already. An empty write reveals it, and starts a new store at
+        // the current time. That does not help a backup without entries, whose only purpose is to raise the version to the clock.
+        if (backup.Count > 0)
+        {
+            var probe = await coordination.WriteAsync(new WriteStore([], []), cancellationToken).ConfigureAwait(false);
+            if (probe.Version > backup.Version)
+            {
+                return;
+            }
+        }
+
+        throw new CoordinationUnavailableException(
+            "The store's version must be raised, and the nodes that keep the store (the voters) cannot do that. Nothing was imported. "
+            + "Update all nodes to the library version that this node runs.", mayHaveHappened: false);
     }
 
     /// <summary>Runs the writes, and adds to any failure that the store now holds a part of the backup.</summary>
@@ -106,7 +117,11 @@ internal sealed class StoreImport(GossipStore store, CoordinationSource source, 
         var missing = entries.Select(entry => (Entry: entry, Options: plan.Take(entry))).Where(static write => write.Options is not null).ToList();
         if (missing.Count > 0)
         {
-            await (_writes.Count == Window ? _writes.Dequeue() : Task.CompletedTask).ConfigureAwait(false);
+            if (_writes.Count == Window)
+            {
+                await _writes.Dequeue().ConfigureAwait(false);
+            }
+
             _writes.Enqueue(CommitAsync(changes =>
                 missing.ForEach(write => changes.Set(write.Entry.Key, new MessagePayload(write.Entry.Kind, write.Entry.Value), write.Options))));
         }

@@ -32,7 +32,8 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
                 : EndTermWhenIneligibleAsync(term, node.WaitUntilStartedAsync(view => !MayLead(view), termCancellation.Token));
             try
             {
-                isDone = await LeadOnceAsync(name, work, term, termCancellation.Token).ConfigureAwait(false) && !cancellationToken.IsCancellationRequested;
+                var hasWorkFinished = await LeadOnceAsync(name, work, term, termCancellation.Token).ConfigureAwait(false);
+                isDone = hasWorkFinished && !cancellationToken.IsCancellationRequested;
             }
             catch (OperationCanceledException) when (termCancellation.IsCancellationRequested)
             {
@@ -117,6 +118,7 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
         term.Finished.SetResult();
     }
 
+    /// <summary>Waits for the lock, and runs the work. Returns true if the work finished on its own, and false if the term ended first.</summary>
     private async Task<bool> LeadOnceAsync(string name, Func<GossipLock, CancellationToken, Task> work, Term term, CancellationToken cancellationToken)
     {
         var held = (await usage.AcquireAsync(name, LockTerms.Exclusive, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false))!;
@@ -128,7 +130,11 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
             await work(new Leadership(held, term), cancellationToken).ConfigureAwait(false);
             return !HasEnded();
         }
-        catch (Exception e) when (e is OperationCanceledException or LockLostException && (HasEnded() || (e as LockLostException)?.Name == name))
+        catch (OperationCanceledException) when (HasEnded())
+        {
+            return false;
+        }
+        catch (LockLostException e) when (HasEnded() || e.Name == name)
         {
             return false;
         }
@@ -196,7 +202,8 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
                     return false;
                 }
 
-                (Next, _hasEnded) = (next, true);
+                Next = next;
+                _hasEnded = true;
                 scheduler.Cancel(_cancellation);
                 return true;
             }

@@ -19,7 +19,9 @@ public sealed class GossipLocks : IGossipLocks
 
     internal GossipLocks(INodeContext node, CoordinationSource source, MessagingService? messages = null, bool allowsHandOver = false)
     {
-        (_node, _source, Usage) = (node, source, new LockUsage(node, source));
+        _node = node;
+        _source = source;
+        Usage = new LockUsage(node, source);
         _elections = new Elections(node, Usage);
         _handOvers = messages is null ? null : new HandOverRequests(node, messages, _elections, allowsHandOver);
         _handOvers?.Serve();
@@ -101,7 +103,8 @@ public sealed class GossipLocks : IGossipLocks
             var holder = answer.Holders.FirstOrDefault();
             if (isFirst || holder?.Token != last?.Token)
             {
-                (isFirst, last) = (false, holder);
+                isFirst = false;
+                last = holder;
                 yield return holder;
             }
         }

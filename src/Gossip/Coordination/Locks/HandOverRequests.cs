@@ -88,8 +88,11 @@ internal sealed class HandOverRequests(INodeContext node, MessagingService messa
         else if (node.SpreadsMetadata && node.Clients.Find(request.Leader) is not null)
         {
             var payload = MessagePayload.FromBytes(WireEncoding.Encode(request, HandOverRequest.Write));
-            var (_, passed) = await messages.AskAsync(request.Leader, HandOverMessageType, payload, cancellationToken).ConfigureAwait(false);
-            answer = passed.Outcome is SendOutcome.Handled or SendOutcome.Refused ? passed : answer;
+            var (_, forwarded) = await messages.AskAsync(request.Leader, HandOverMessageType, payload, cancellationToken).ConfigureAwait(false);
+            if (forwarded.Outcome is SendOutcome.Handled or SendOutcome.Refused)
+            {
+                answer = forwarded;
+            }
         }
 
         return answer.Outcome == SendOutcome.Handled ? answer.Reply : throw new AnswerException(answer);

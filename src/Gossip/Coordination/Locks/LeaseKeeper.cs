@@ -12,17 +12,21 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
     private static readonly TimeSpan RefusalRetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How long a request for a lease keeps its identity. A late copy of an earlier request would end the next lease. The voters refuse such a copy only when
-    /// all older changes of this node have ended, which takes up to two minutes.
+    /// How long one <see cref="OpenLease"/> is resent before a new operation replaces it. A delayed copy of the replaced operation would end the new lease.
+    /// The voters refuse such a copy only when all older changes of this node have ended, which takes up to two minutes.
     /// </summary>
     private static readonly TimeSpan OpenTimeout = TimeSpan.FromMinutes(5);
 
     private readonly LeaseTiming _timing = new(leaseTime);
     private readonly List<long> _queuedConfirmations = [];
     private readonly List<long> _inFlightConfirmations = [];
+
+    /// <summary>The version up to which this node knows its grants. A renewal asks only for later ones.</summary>
     private long _listedThrough;
     private LeaseValidity? _validity;
     private int _leaseEpoch;
+
+    /// <summary>Whether no lease may be requested: an <see cref="OpenLease"/> is in flight, or the node backs off until <see cref="_retryOpenAt"/>.</summary>
     private bool _isOpening;
     private long _retryOpenAt = long.MaxValue;
     private bool _isRenewing;
@@ -35,6 +39,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
     /// <summary>The number of the lease, or 0 without one.</summary>
     public long Number { get; private set; }
 
+    /// <summary>Whether the voters have this node's lease, as far as this node knows. An open lease may have expired by this node's clocks.</summary>
     public bool IsOpen => Number != 0;
 
     public bool IsValid => _validity is not null;
@@ -122,14 +127,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
         _nextCheck = IsOpen || _isOpening ? now.Ticks + _timing.CheckPeriod.Ticks : long.MaxValue;
         if (IsOpen && !_isWatchSent)
         {
-            _isWatchSent = true;
-            operations.Send(now, new SetWatching(Number, _watches), LockOperations.Timeout, (_, result) =>
-            {
-                if (result is null)
-                {
-                    _isWatchSent = false;
-                }
-            });
+            SendWatching(now);
         }
     }
 
@@ -157,6 +155,18 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
 
     private bool IsRenewalDue(in Moment now) =>
         now.Ticks >= _renewAt || _validity?.GetElapsed(now) >= _timing.RenewalPeriod || _queuedConfirmations.Count > 0;
+
+    private void SendWatching(in Moment now)
+    {
+        _isWatchSent = true;
+        operations.Send(now, new SetWatching(Number, _watches), LockOperations.Timeout, (_, result) =>
+        {
+            if (result is null)
+            {
+                _isWatchSent = false;
+            }
+        });
+    }
 
     private void Open(in Moment now)
     {
@@ -201,7 +211,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
         {
             if (lease != Number)
             {
-                return;
+                return; // the answer belongs to an earlier lease
             }
 
             _isRenewing = false;

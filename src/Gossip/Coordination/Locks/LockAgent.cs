@@ -149,11 +149,16 @@ internal sealed class LockAgent
             }
 
             _claims.OnOperationEnded(claim);
-            if (isRelease && result is not null)
+            if (result is null)
+            {
+                return; // timed out; the claim is due again, so the next update sends what it still needs
+            }
+
+            if (isRelease)
             {
                 _claims.Remove(claim);
             }
-            else if (result is not null)
+            else
             {
                 OnRequestResult(claim, result);
             }

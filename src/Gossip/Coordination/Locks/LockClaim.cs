@@ -15,7 +15,7 @@ internal sealed class LockClaim(long number, string name, LockTerms terms, bool 
     /// <summary>The deadline for acquiring the lock, in monotonic ticks.</summary>
     public long Deadline { get; } = deadline;
 
-    /// <summary>The stage. A claim starts as one that no caller wants.</summary>
+    /// <summary>The stage. Only <see cref="LockClaims"/> sets it. The initial value is the one stage that its counts and deadlines leave out.</summary>
     public ClaimStage Stage { get; set; } = ClaimStage.Releasing;
 
     /// <summary>The ticket (local id) of the operation in flight for this request; 0 if there is none.</summary>

@@ -67,7 +67,17 @@ internal sealed class LockClaims(LockOutbox outbox)
     }
 
     /// <summary>Handles a request that the voters have stored.</summary>
-    public void OnAccepted(LockClaim claim) => SetStage(claim, claim.Stage == ClaimStage.Pending ? ClaimStage.Queued : claim.Stage);
+    public void OnAccepted(LockClaim claim)
+    {
+        if (claim.Stage == ClaimStage.Pending)
+        {
+            SetStage(claim, ClaimStage.Queued);
+        }
+        else
+        {
+            _due.Enqueue(claim.Number); // a grant or a release has overtaken the answer
+        }
+    }
 
     /// <summary>Handles a lock that was granted under the current lease. Releases the lock if no caller on this node is waiting for it.</summary>
     public void OnGranted(long request, long token, bool isLeaseValid)
@@ -129,13 +139,20 @@ internal sealed class LockClaims(LockOutbox outbox)
         }
     }
 
-    /// <summary>Makes all requests due, in the order in which they were made.</summary>
+    /// <summary>Makes all requests due after a change of the lease, oldest first. Queue positions ended with the old lease, and are requested again.</summary>
     public void Restart()
     {
         foreach (var claim in _claims.Values)
         {
             claim.PendingTicket = 0;
-            SetStage(claim, claim.Stage == ClaimStage.Queued ? ClaimStage.Pending : claim.Stage);
+            if (claim.Stage == ClaimStage.Queued)
+            {
+                SetStage(claim, ClaimStage.Pending);
+            }
+            else
+            {
+                _due.Enqueue(claim.Number);
+            }
         }
     }
 

@@ -63,7 +63,9 @@ internal sealed record LockTable
     /// <summary>Adds a request to a lock's queue, and grants it immediately if possible.</summary>
     public LockTable Add(string name, LockTerms terms, LockRequest request, ref long version)
     {
-        var (existing, position) = (Locks.GetValueOrDefault(name), ++version);
+        version++;
+        var position = version;
+        var existing = Locks.GetValueOrDefault(name);
         var state = existing ?? new LockState(terms.Permits);
         var lease = Leases[request.Lease];
         var table = this with
@@ -72,7 +74,7 @@ internal sealed record LockTable
             Locks = Locks.SetItem(name, state with { Waiting = state.Waiting.Add(position, request) }),
             Bytes = Bytes + SizeOf(request) + (existing is null ? SizeOf(name, state) : 0),
         };
-        return table.Grant(name, ref version);
+        return table.GrantInOrder(name, ref version);
     }
 
     /// <summary>Removes a request, and grants its lock to the next waiting requests.</summary>
@@ -111,8 +113,12 @@ internal sealed record LockTable
             return table;
         }
 
-        table = next.IsNone || IsPaused ? table : table.GrantAheadOfQueue(claim.Lock, next, ref version);
-        return table.Grant(claim.Lock, ref version);
+        if (!next.IsNone && !IsPaused)
+        {
+            table = table.GrantAheadOfQueue(claim.Lock, next, ref version);
+        }
+
+        return table.GrantInOrder(claim.Lock, ref version);
     }
 
     /// <summary>Ends a lease. Its locks pass to the next waiting requests.</summary>
@@ -141,14 +147,14 @@ internal sealed record LockTable
         version++;
         foreach (var name in Locks.Keys)
         {
-            table = table.Grant(name, ref version);
+            table = table.GrantInOrder(name, ref version);
         }
 
         return table;
     }
 
     /// <summary>Grants a lock to the waiting requests in queue order, and stops at the first one that cannot hold it yet.</summary>
-    private LockTable Grant(string name, ref long version)
+    private LockTable GrantInOrder(string name, ref long version)
     {
         var table = this;
         while (!table.IsPaused && table.Locks[name] is { Waiting.IsEmpty: false } state)
@@ -159,7 +165,8 @@ internal sealed record LockTable
                 break;
             }
 
-            table = table.Grant(name, position, ++version);
+            version++;
+            table = table.Grant(name, position, token: version);
         }
 
         return table;
@@ -171,10 +178,18 @@ internal sealed record LockTable
         var state = Locks[name];
         foreach (var (position, request) in state.Waiting)
         {
-            if (Leases[request.Lease].Owner.Id == node)
+            if (Leases[request.Lease].Owner.Id != node)
             {
-                return state.CanGrant(request.IsShared) ? Grant(name, position, ++version) : this;
+                continue;
             }
+
+            if (!state.CanGrant(request.IsShared))
+            {
+                return this;
+            }
+
+            version++;
+            return Grant(name, position, token: version);
         }
 
         return this;

@@ -17,7 +17,8 @@ internal sealed class LockUsage
 
     public LockUsage(INodeContext node, CoordinationSource source)
     {
-        (_hooks, _source) = (node.Hooks, source);
+        _hooks = node.Hooks;
+        _source = source;
         var meter = node.Meter;
         meter.Gauge("gossip.locks.held", "{lock}", "Locks and leaderships that this node holds.", () => Held.Value);
         meter.Gauge("gossip.locks.waiting", "{request}", "This node's lock requests that are waiting to be granted.", () => _waiting.Value);

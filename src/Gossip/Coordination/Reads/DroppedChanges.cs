@@ -1,7 +1,7 @@
 namespace Gossip.Coordination;
 
 /// <summary>
-/// Remembers which keys the changes touched that a <see cref="ChangeLog"/> has dropped, so that a watch of other keys has no gap. Thread-safe.
+/// Remembers the keys of the changes that a <see cref="ChangeLog"/> has dropped, so that a watch of other keys has no gap. Thread-safe.
 /// </summary>
 /// <remarks>
 /// It is local to a process, and all logs that descend from one log share it. So it may know changes that a log still has, or that were never chosen. That,
@@ -27,7 +27,7 @@ internal sealed class DroppedChanges(long startVersion)
             if (index == _ranges.Count || string.CompareOrdinal(_ranges[index].First, key) > 0)
             {
                 _ranges.Insert(index, new KeyRange(key, key, version, Earlier: 0));
-                MakeRoom();
+                MergeIfFull();
             }
             else if (_ranges[index] is var range && range.Latest != version)
             {
@@ -68,17 +68,25 @@ internal sealed class DroppedChanges(long startVersion)
 
     private int FirstNotBefore(string key)
     {
-        int low = 0, high = _ranges.Count;
+        var low = 0;
+        var high = _ranges.Count;
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            (low, high) = string.CompareOrdinal(_ranges[middle].Last, key) < 0 ? (middle + 1, high) : (low, middle);
+            if (string.CompareOrdinal(_ranges[middle].Last, key) < 0)
+            {
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle;
+            }
         }
 
         return low;
     }
 
-    private void MakeRoom()
+    private void MergeIfFull()
     {
         if (_ranges.Count <= MaxRanges)
         {

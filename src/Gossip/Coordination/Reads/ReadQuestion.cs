@@ -44,11 +44,17 @@ internal sealed partial record ReadQuestion(
     /// <summary>For a further page: the state of the first one, if this node holds it. It is not sent.</summary>
     public CoordinationState? State { get; init; }
 
-    /// <summary>Gets text that can be sent, and matches the same keys.</summary>
-    public static string ToSendable(string key) =>
-        Encoding.UTF8.GetByteCount(key) > CoordinationLimits.MaxNameBytes || (!Ascii.IsValid(key) && key.EnumerateRunes().Contains(Rune.ReplacementChar))
-            ? NoKey
-            : key;
+    /// <summary>Replaces a key that the wire format refuses by one that it accepts. Neither matches any entry.</summary>
+    public static string ToSendable(string key)
+    {
+        if (Encoding.UTF8.GetByteCount(key) > CoordinationLimits.MaxNameBytes)
+        {
+            return NoKey;
+        }
+
+        var isValidText = Ascii.IsValid(key) || !key.EnumerateRunes().Contains(Rune.ReplacementChar);
+        return isValidText ? key : NoKey;
+    }
 
     public byte[] Encode() => WireEncoding.Encode(this with { Key = ToSendable(Key) }, Write);
 
@@ -76,7 +82,8 @@ internal sealed partial record ReadQuestion(
     private static ImmutableArray<T> TakePage<T>(IEnumerable<T> items, Func<T, int> sizeOf, out T? next, Func<T, T, bool>? belongTogether = null)
         where T : class
     {
-        var (page, bytes) = (ImmutableArray.CreateBuilder<T>(), 0);
+        var page = ImmutableArray.CreateBuilder<T>();
+        var bytes = 0;
         next = null;
         foreach (var item in items)
         {
@@ -97,26 +104,34 @@ internal sealed partial record ReadQuestion(
     {
         var entries = state.Store.From(string.CompareOrdinal(From, Key) > 0 ? From : Key)
             .TakeWhile(entry => entry.Key.StartsWith(Key, StringComparison.Ordinal));
-        entries = Kind == ReadKind.Keys ? entries.Select(static entry => new StoredEntry(entry.Key, default, default, entry.Version)) : entries;
-        return answer with { Entries = TakePage(entries, StoreEntries.SizeOf, out var next), Next = next is null ? null : this with { From = next.Key } };
+        if (Kind == ReadKind.Keys)
+        {
+            entries = entries.Select(static entry => new StoredEntry(entry.Key, default, default, entry.Version));
+        }
+
+        var page = TakePage(entries, StoreEntries.SizeOf, out var next);
+        return answer with { Entries = page, Next = next is null ? null : this with { From = next.Key } };
     }
 
     /// <summary>Returns null if the changes are not known.</summary>
     private ReadAnswer? ListChanges(CoordinationState state, ReadAnswer answer)
     {
-        if (Number == 0 || Number > state.Version || (Register != Guid.Empty && Register != answer.Register)
-            || state.Store.Log.Since(Number, Key, state.Store) is not { } changes)
+        var isSameRegister = Register == Guid.Empty || Register == answer.Register;
+        var canResume = isSameRegister && Number != 0 && Number <= state.Version;
+        if (!canResume || state.Store.Log.Since(Number, Key, state.Store) is not { } changes)
         {
             return null;
         }
 
         var page = TakePage(
             changes, static change => ChangeLog.SizeOf(change) + (change.Entry?.Value.Length ?? 0), out var next, static (a, b) => a.Version == b.Version);
-        return answer with
+        if (next is not null)
         {
-            Changes = page,
-            Next = next is not null ? this with { Number = page[^1].Version } : WantsKeys ? new ReadQuestion(ReadKind.Keys, Key) { Snapshot = Snapshot } : null,
-        };
+            return answer with { Changes = page, Next = this with { Number = page[^1].Version } };
+        }
+
+        var keysQuestion = WantsKeys ? new ReadQuestion(ReadKind.Keys, Key) { Snapshot = Snapshot } : null;
+        return answer with { Changes = page, Next = keysQuestion };
     }
 
     private ReadAnswer ListHolders(CoordinationState state, ReadAnswer answer)

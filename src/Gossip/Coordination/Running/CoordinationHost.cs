@@ -12,8 +12,8 @@ namespace Gossip.Coordination;
 /// </summary>
 internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
 {
-    private readonly LeaseTimers _leaseTimers;
-    private readonly ReadAnswerer _answerer = new();
+    private readonly LockStoreMaintenance _maintenance;
+    private readonly ReadHandler _readHandler = new();
     private readonly WatchedNames _watched;
     private readonly Feed<long> _versions = new(-1); // the highest version number that this node knows
     private readonly TimeProvider _time;
@@ -25,10 +25,13 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
 
     public CoordinationHost(INodeContext node, AgreementSetup setup, IAcceptorStorage storage, TableOptions options, RegisterMetrics metrics)
     {
-        (_time, _operationTimeout) = (node.TimeProvider, options.OperationTimeout);
-        _leaseTimers = new LeaseTimers(GetFloor, () => EvictionRule.IsKnownToVoters(node.View));
-        Agreement = new AgreementHost(node, NodeCoordination.Role, setup with { Maintenance = _leaseTimers, Answerer = _answerer }, storage, metrics, this);
-        (Reads, _watched) = (new NodeReads(node, Agreement, _operationTimeout), new WatchedNames(Agreement));
+        _time = node.TimeProvider;
+        _operationTimeout = options.OperationTimeout;
+        _maintenance = new LockStoreMaintenance(GetFloor, () => EvictionRule.IsKnownToVoters(node.View));
+        var lockStoreSetup = setup with { Maintenance = _maintenance, Answerer = _readHandler };
+        Agreement = new AgreementHost(node, NodeCoordination.Role, lockStoreSetup, storage, metrics, this);
+        Reads = new NodeReads(node, Agreement, _operationTimeout);
+        _watched = new WatchedNames(Agreement);
         Locks = new NodeLocks(node, Agreement, options, Encode, _versions);
         _cleanupTask = Scheduler.For(_time).Start(CleanUpWhenEndedAsync);
         Agreement.Start();
@@ -100,19 +103,19 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
         if (register.Incarnation != _register.Value)
         {
             _register = new StrongBox<Guid>(register.Incarnation);
-            _versions.Publish(-1); // the numbers begin anew
+            _versions.Publish(-1); // versions of different registers cannot be compared
         }
 
-        foreach (var (to, coordinationEvent) in _leaseTimers.Events)
+        foreach (var (to, coordinationEvent) in _maintenance.Events)
         {
             Agreement.Router.SendEvent(to, coordinationEvent.Encode());
         }
 
-        _leaseTimers.Events.Clear();
+        _maintenance.Events.Clear();
         _watched.Announce();
-        if (_answerer.SnapshotCount > 0)
+        if (_readHandler.SnapshotCount > 0)
         {
-            _answerer.Expire(Agreement.Pump.Now, Agreement.Held?.State as CoordinationState);
+            _readHandler.Expire(Agreement.Pump.Now, Agreement.Held?.State as CoordinationState);
         }
     }
 
@@ -125,12 +128,14 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
 
         if (inquiry.Page is { } question)
         {
-            return _answerer.AnswerPage(now, question);
+            return _readHandler.AnswerPage(now, question);
         }
 
-        if (_leaseTimers.Filter.Set(now, from, inquiry.Watched) && engine is { IsLeading: true, Known.State.Height: var version })
+        var haveWatchesChanged = _maintenance.Filter.Set(now, from, inquiry.Watched);
+        if (haveWatchesChanged && engine is { IsLeading: true, Known.State.Height: var version })
         {
-            _leaseTimers.Events.Add((from, new CoordinationEvent(0, 0, 0, version))); // the node's former names may have hidden a change from a new watch
+            // Until this message, the filter may have held back a notification that the node's new watch needs.
+            _maintenance.Events.Add((from, CoordinationEvent.ForVersion(version)));
         }
 
         return null;

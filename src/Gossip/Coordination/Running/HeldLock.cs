@@ -16,7 +16,7 @@ internal sealed class HeldLock(NodeLocks owner, string name, Scheduler scheduler
     private CancellationTokenSource? _lost; // created on demand, because cancelling it takes another thread
     private volatile bool _hasEnded;
     private long _token;
-    private int _series = -1;
+    private int _leaseEpoch = -1;
     private int _isReleased;
 
     public string Name => name;
@@ -39,12 +39,12 @@ internal sealed class HeldLock(NodeLocks owner, string name, Scheduler scheduler
                 _lost ??= new CancellationTokenSource();
             }
 
-            WaitUntilLostShowsTheEnd();
+            WaitForLostIfEnded();
             return _lost.Token;
         }
     }
 
-    public bool IsHeld => !_hasEnded && owner.IsLeaseValid(Volatile.Read(ref _series));
+    public bool IsHeld => !_hasEnded && owner.IsLeaseValid(Volatile.Read(ref _leaseEpoch));
 
     /// <summary>The number of the request. Accessed only on the lock store's processing loop (its pump).</summary>
     public long RequestId { get; set; }
@@ -59,7 +59,7 @@ internal sealed class HeldLock(NodeLocks owner, string name, Scheduler scheduler
         if (Interlocked.Exchange(ref _isReleased, 1) == 0)
         {
             MarkEnded();
-            WaitUntilLostShowsTheEnd();
+            WaitForLostIfEnded();
             owner.Release(this, next);
         }
 
@@ -72,7 +72,7 @@ internal sealed class HeldLock(NodeLocks owner, string name, Scheduler scheduler
         if (update.Kind == LockUpdateKind.Granted)
         {
             Volatile.Write(ref _token, update.Token);
-            Volatile.Write(ref _series, owner.Lease?.LeaseEpoch ?? -1);
+            Volatile.Write(ref _leaseEpoch, owner.Lease?.LeaseEpoch ?? -1);
         }
         else
         {
@@ -107,9 +107,10 @@ internal sealed class HeldLock(NodeLocks owner, string name, Scheduler scheduler
     }
 
     /// <summary>Waits for the thread that cancels <see cref="Lost"/> to begin, which takes microseconds. Does not wait for the token's callbacks.</summary>
-    private void WaitUntilLostShowsTheEnd()
+    private void WaitForLostIfEnded()
     {
-        for (var spin = default(SpinWait); _hasEnded && _lost is { IsCancellationRequested: false };)
+        var spin = default(SpinWait);
+        while (_hasEnded && _lost is { IsCancellationRequested: false })
         {
             spin.SpinOnce();
         }

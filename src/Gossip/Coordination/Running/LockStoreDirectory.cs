@@ -18,14 +18,14 @@ internal sealed class LockStoreDirectory(INodeContext node, RegisterSettings set
     /// <summary>Writes the entries of a state as a backup.</summary>
     public static Task ExportAsync(CoordinationState state, string path, DateTimeOffset now) => BackupFiles.ReplaceAsync(path, async file =>
     {
-        using var writer = new BackupWriter(file, CancellationToken.None) { Blocks = true }; // votes wait for it
+        using var writer = new BackupWriter(file, CancellationToken.None) { IsSynchronous = true }; // voting waits for this, and must not need the thread pool
         StorePage[] pages = [new(state.Version, state.Clock, [.. state.List("")])];
         return await writer.WriteAsync(pages.ToAsyncEnumerable(), prefix: "", now).ConfigureAwait(false);
     });
 
     /// <summary>
-    /// Opens the acceptor store. The first such store reuses the id of the node's acceptor store for the table, because the hidden table row names the first
-    /// voters by that id. A re-created store needs a new id, because it has lost the promises that the first store made.
+    /// Opens the acceptor's storage. The first time, it reuses the node's replica id for the table, because the hidden table row names the first voters by
+    /// that id. Re-created storage needs a new id, because it has lost the promises that were made under the first one.
     /// </summary>
     public async Task<IAcceptorStorage> OpenAsync(CancellationToken cancellationToken)
     {

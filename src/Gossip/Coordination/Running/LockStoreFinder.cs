@@ -53,8 +53,8 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
     public RegisterOrigin? FindLastKnownOrigin()
     {
         var peers = new PeerDirectory(Role.Facts).Read(node.View);
-        if (peers.Where(static peer => peer is { IsPresent: true, Notice.HistoryId.IsNone: false }).MaxBy(static peer => peer.Notice!.HistoryId.Ordinal)
-            is not { Notice.HistoryId: var historyId } holder)
+        var holders = peers.Where(static peer => peer is { IsPresent: true, Notice.HistoryId.IsNone: false });
+        if (holders.MaxBy(static peer => peer.Notice!.HistoryId.Ordinal) is not { Notice.HistoryId: var historyId } holder)
         {
             return null;
         }
@@ -74,8 +74,7 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
     {
         var view = node.View;
         var self = table.Agreement.Setup;
-        if (engine.Configuration is { } current && current.Acceptors.All(voter => MaySupport(voter.Node))
-            && current.Acceptors.Count(voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving) >= current.Majority)
+        if (engine.Configuration is { } current && current.Acceptors.All(voter => MaySupport(voter.Node)) && HasServingMajority(current))
         {
             return current.Acceptors;
         }
@@ -91,6 +90,9 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
         }
 
         return VoterPolicy.ChooseFirst(candidates);
+
+        bool HasServingMajority(Configuration voters) =>
+            voters.Acceptors.Count(voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving) >= voters.Majority;
 
         bool MaySupport(NodeId id) => view.Find(id) is not { IsLocal: false } member || member.Abilities.UsesStore;
     }

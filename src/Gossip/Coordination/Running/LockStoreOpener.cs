@@ -52,10 +52,10 @@ internal sealed class LockStoreOpener : IAsyncDisposable
 
     public LockStoreFinder Finder { get; }
 
-    /// <summary>Whether this node's data directory has a store of the register.</summary>
+    /// <summary>Whether this node's data directory has the acceptor's files for the register.</summary>
     public bool HasDirectory => _directory.Exists;
 
-    /// <summary>Whether this node has opened the register, has a store of it from before a restart, or knows its voters from gossip.</summary>
+    /// <summary>Whether this node has opened the register, has its files from before a restart, or knows its voters from gossip.</summary>
     public bool IsKnown => Host is not null || _directory.Exists || Finder.FindAnnouncedOrigin() is not null;
 
     /// <summary>Opens the register, unless it is open. Returns null if it does not exist and <paramref name="createIfMissing"/> is false.</summary>
@@ -75,7 +75,7 @@ internal sealed class LockStoreOpener : IAsyncDisposable
             if (storage is { Recovered: not { KnowsRegister: true } })
             {
                 await storage.DisposeAsync().ConfigureAwait(false);
-                storage = null; // the previous process ended before it joined the register, or the store was damaged
+                storage = null; // the previous process ended before it joined the register, or the files were damaged
             }
 
             if (storage is null)
@@ -130,7 +130,7 @@ internal sealed class LockStoreOpener : IAsyncDisposable
         var host = new CoordinationHost(_node, setup, storage, _options, _settings.Metrics);
         host.Agreement.BatchHandled = (engine, _) => ReportFirstMajority(engine);
         Volatile.Write(ref _host, host);
-        host.Agreement.OnViewChanged(_node.View); // a change since the host read the view has found no host to tell
+        host.Agreement.OnViewChanged(_node.View); // a view change between the host's creation and the line above was not forwarded
         _rowKeeper = Task.Run(() => CoordinationRowKeeper.RunAsync(host.Agreement, _table.Client, _node), CancellationToken.None);
         if (tableSetup.OffersVote)
         {

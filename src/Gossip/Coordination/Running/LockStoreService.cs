@@ -50,9 +50,9 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
         if (Host is { } host)
         {
             host.Agreement.OnViewChanged(view);
-            if (!node.SpreadsMetadata && IsUnknownToMembers(view) && Interlocked.Exchange(ref _isSearching, 1) == 0)
+            if (!node.SpreadsMetadata && IsUnknownToMembers(view) && TryClaimSearch())
             {
-                _search = _scheduler.Start(() => ReviveAsync(host));
+                _search = _scheduler.Start(() => RecreateAsync(host));
             }
         }
         else if (view.Members.Any(static member => member.SystemMetadata.ContainsKey(Role.Facts.Notice)))
@@ -137,11 +137,14 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
     /// </summary>
     private void StartSearch()
     {
-        if ((table.Agreement.Setup.OffersVote || _isOpening) && Interlocked.Exchange(ref _isSearching, 1) == 0)
+        if ((table.Agreement.Setup.OffersVote || _isOpening) && TryClaimSearch())
         {
             _search = _scheduler.Start(SearchAsync);
         }
     }
+
+    /// <summary>Lets only one search run at a time. Returns false if one is running.</summary>
+    private bool TryClaimSearch() => Interlocked.Exchange(ref _isSearching, 1) == 0;
 
     private async Task SearchAsync()
     {
@@ -180,7 +183,7 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
     /// Creates the register anew for a client that has outlived it, which happens when all members restart without data. Members do not create the register
     /// until they use it themselves. The client switches to the new register once its voters announce it.
     /// </summary>
-    private async Task ReviveAsync(CoordinationHost host)
+    private async Task RecreateAsync(CoordinationHost host)
     {
         do
         {

@@ -42,7 +42,12 @@ internal sealed class NodeLocks : IAsyncDisposable
     /// <param name="versions">Gets the lock store's version from each result.</param>
     public NodeLocks(INodeContext node, AgreementHost register, TableOptions options, Func<CoordinationChange, byte[]> encode, Feed<long> versions)
     {
-        (_node, _register, _pump, _encode, _versions, _operationTimeout) = (node, register, register.Pump, encode, versions, options.OperationTimeout);
+        _node = node;
+        _register = register;
+        _pump = register.Pump;
+        _encode = encode;
+        _versions = versions;
+        _operationTimeout = options.OperationTimeout;
         _agent = new LockAgent(register.Setup.Self, register.Setup.Address.ToString(), options.LeaseTime, _outbox);
         _scheduler = Scheduler.For(node.TimeProvider);
         _timer = new DeadlineTimer(_scheduler, _pump.Clock, () => Post(() => _agent.OnTick(_pump.Clock.Now)));
@@ -55,11 +60,11 @@ internal sealed class NodeLocks : IAsyncDisposable
     public long Renewals => Volatile.Read(ref _renewals);
 
     /// <summary>
-    /// Whether the node's lease is valid now and still belongs to the given <see cref="LeaseValidity.LeaseEpoch"/>. A new series begins each time the node
+    /// Whether the node's lease is valid now and still belongs to the given <see cref="LeaseValidity.LeaseEpoch"/>. A new epoch begins each time the node
     /// loses its locks, so a later renewal cannot revive them.
     /// </summary>
-    public bool IsLeaseValid(int series) =>
-        _agent.Validity is { } lease && lease.LeaseEpoch == series && lease.GetRemaining(_pump.Clock.Now) > TimeSpan.Zero;
+    public bool IsLeaseValid(int epoch) =>
+        _agent.Validity is { } lease && lease.LeaseEpoch == epoch && lease.GetRemaining(_pump.Clock.Now) > TimeSpan.Zero;
 
     public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan acquireTimeout, CancellationToken cancellationToken)
     {
@@ -74,9 +79,7 @@ internal sealed class NodeLocks : IAsyncDisposable
             }
 
             var now = _pump.Clock.Now;
-            var deadline = acquireTimeout == Timeout.InfiniteTimeSpan
-                ? long.MaxValue
-                : now.Ticks + Math.Min((acquireTimeout > TimeSpan.Zero ? acquireTimeout : _operationTimeout).Ticks, long.MaxValue / 2);
+            var deadline = GetDeadline(now.Ticks, acquireTimeout);
             pending.RequestId = _agent.Request(now, name, terms, waits: acquireTimeout != TimeSpan.Zero, deadline);
             _locks.Add(pending.RequestId, pending);
         });
@@ -108,7 +111,8 @@ internal sealed class NodeLocks : IAsyncDisposable
         var confirmed = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(() =>
         {
-            _confirmations.Add(++_lastTicket, confirmed);
+            _lastTicket++;
+            _confirmations.Add(_lastTicket, confirmed);
             _agent.Confirm(_pump.Clock.Now, _lastTicket, held.RequestId);
         });
         if (!await _pump.WaitAsync(confirmed.Task, cancellationToken).ConfigureAwait(false))
@@ -131,9 +135,10 @@ internal sealed class NodeLocks : IAsyncDisposable
     {
         var wasWatching = _watchers > 0;
         _watchers += isStarting ? 1 : -1;
-        if (wasWatching != _watchers > 0 && !_isClosed)
+        var isWatching = _watchers > 0;
+        if (isWatching != wasWatching && !_isClosed)
         {
-            _agent.Watch(_pump.Clock.Now, _watchers > 0);
+            _agent.Watch(_pump.Clock.Now, isWatching);
         }
     });
 
@@ -211,6 +216,19 @@ internal sealed class NodeLocks : IAsyncDisposable
         await _timer.DisposeAsync().ConfigureAwait(false);
     }
 
+    private long GetDeadline(long now, TimeSpan acquireTimeout)
+    {
+        if (acquireTimeout == Timeout.InfiniteTimeSpan)
+        {
+            return long.MaxValue;
+        }
+
+        // A request that does not wait for the lock still waits for the voters' answer.
+        var timeout = acquireTimeout > TimeSpan.Zero ? acquireTimeout : _operationTimeout;
+        return now + Math.Min(timeout.Ticks, long.MaxValue / 2);
+    }
+
+    /// <summary>Refuses new requests, and fails the waiting ones. Held locks are only cancelled: they stay until their users release them.</summary>
     private void EndRequests()
     {
         _isClosed = true;
@@ -236,21 +254,7 @@ internal sealed class NodeLocks : IAsyncDisposable
     /// <summary>Processes the agent's outbox. Lock updates come first, so that users learn of a lost lock before another node can acquire it.</summary>
     private void ProcessOutbox()
     {
-        var (lostCount, lostName) = (0, "");
-        foreach (var update in _outbox.Updates)
-        {
-            if (update.Kind == LockUpdateKind.Granted ? _locks.TryGetValue(update.Request, out var held) : _locks.Remove(update.Request, out held))
-            {
-                held.OnUpdate(update);
-                (lostCount, lostName) = update.Kind == LockUpdateKind.Lost ? (lostCount + 1, held.Name) : (lostCount, lostName);
-            }
-        }
-
-        if (lostCount > 0)
-        {
-            LockLog.Lost(_node.Logger, lostCount, UntrustedText.Clean(lostName));
-        }
-
+        ReportUpdates();
         if (_locks.Count == 0)
         {
             _drained?.TrySetResult();
@@ -271,6 +275,36 @@ internal sealed class NodeLocks : IAsyncDisposable
 
         _outbox.Clear();
         _timer.Arm(_agent.NextDeadline);
+    }
+
+    private void ReportUpdates()
+    {
+        var lostCount = 0;
+        var lostName = "";
+        foreach (var update in _outbox.Updates)
+        {
+            if (!_locks.TryGetValue(update.Request, out var held))
+            {
+                continue;
+            }
+
+            if (update.Kind != LockUpdateKind.Granted)
+            {
+                _locks.Remove(update.Request);
+            }
+
+            held.OnUpdate(update);
+            if (update.Kind == LockUpdateKind.Lost)
+            {
+                lostCount++;
+                lostName = held.Name;
+            }
+        }
+
+        if (lostCount > 0)
+        {
+            LockLog.Lost(_node.Logger, lostCount, UntrustedText.Clean(lostName));
+        }
     }
 
     private void OnResult(long ticket, CoordinationChange change, ClientResult answer)
@@ -303,7 +337,13 @@ internal sealed class NodeLocks : IAsyncDisposable
     private async ValueTask<IHeldLock?> HandleTimeoutAsync(string name, TimeSpan acquireTimeout, CancellationToken cancellationToken)
     {
         var status = await _register.GetStatusAsync(cancellationToken).ConfigureAwait(false);
-        return status.HasQuorum && acquireTimeout > TimeSpan.Zero && acquireTimeout < _operationTimeout ? null : throw new CoordinationUnavailableException(
+        var wasTimeoutShort = acquireTimeout > TimeSpan.Zero && acquireTimeout < _operationTimeout;
+        if (status.HasQuorum && wasTimeoutShort)
+        {
+            return null;
+        }
+
+        throw new CoordinationUnavailableException(
             $"The lock '{name}' was not acquired, because no majority of the voters answered in time. {status.Diagnosis}", mayHaveHappened: false);
     }
 }

@@ -10,7 +10,7 @@ namespace Gossip.Coordination;
 internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeSpan timeout) : ICoordinationReader
 {
     /// <summary>The time after which the request for a page is first repeated. It doubles each time.</summary>
-    private static readonly TimeSpan RepeatDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<(NodeId Source, ulong Tag), TaskCompletionSource<ReadOnlyMemory<byte>>> _pages = [];
     private ulong _lastTag;
@@ -27,14 +27,18 @@ internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeS
             return Decode(await FetchPageAsync(question, cancellationToken).ConfigureAwait(false), question.Source)
                 ?? throw new CoordinationUnavailableException(
                     $"The list was not read to its end, because node {question.Source.DisplayName} has stopped, or has dropped its snapshot. A voter keeps a "
-                    + $"snapshot for {ReadAnswerer.Retention.TotalSeconds:0} s after each page. Read the list again.", mayHaveHappened: false);
+                    + $"snapshot for {ReadHandler.Retention.TotalSeconds:0} s after each page. Read the list again.", mayHaveHappened: false);
         }
 
         var result = await register.AskAsync(question, timeout, cancellationToken).ConfigureAwait(false);
-        return result.Value is { } value ? Answer(question, (CoordinationState)value.State, value.HistoryId.Incarnation)
-            : Decode(result.Result, result.Source) ?? throw new CoordinationUnavailableException(
-                $"Node {result.Source.DisplayName} does not support this kind of read. Update all nodes to the library version that this node runs.",
-                mayHaveHappened: false);
+        if (result.Value is { } value)
+        {
+            return Answer(question, (CoordinationState)value.State, value.HistoryId.Incarnation);
+        }
+
+        return Decode(result.Result, result.Source) ?? throw new CoordinationUnavailableException(
+            $"Node {result.Source.DisplayName} does not support this kind of read. Update all nodes to the library version that this node runs.",
+            mayHaveHappened: false);
     }
 
     public void OnReply(NodeId from, InquiryReply reply) => _pages.GetValueOrDefault((from, reply.Tag))?.TrySetResult(reply.Body);
@@ -45,22 +49,31 @@ internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeS
         return answer.Next is { } next ? answer with { Next = next with { State = state, Register = incarnation } } : answer;
     }
 
-    private static ReadAnswer? Decode(ReadOnlyMemory<byte> bytes, NodeId source) => bytes.IsEmpty || !ReadAnswer.TryRead(bytes.Span, out var answer) ? null
-        : answer.Next is { } next ? answer with { Next = next with { Source = source } }
-        : answer;
+    private static ReadAnswer? Decode(ReadOnlyMemory<byte> bytes, NodeId source)
+    {
+        if (bytes.IsEmpty || !ReadAnswer.TryRead(bytes.Span, out var answer))
+        {
+            return null;
+        }
+
+        return answer.Next is { } next ? answer with { Next = next with { Source = source } } : answer;
+    }
 
     /// <summary>Returns an empty buffer if the source is gone, or does not answer in time.</summary>
     private async Task<ReadOnlyMemory<byte>> FetchPageAsync(ReadQuestion question, CancellationToken cancellationToken)
     {
         var inquiry = new Inquiry(new CoordinationInquiry(question, []).Encode()) { Tag = Interlocked.Increment(ref _lastTag) };
-        var reply = _pages[(question.Source, inquiry.Tag)] = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        var (page, startedAt) = (register.Pump.WaitAsync(reply.Task, cancellationToken), node.TimeProvider.GetTicks());
+        var reply = new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _pages[(question.Source, inquiry.Tag)] = reply;
+        var page = register.Pump.WaitAsync(reply.Task, cancellationToken);
+        var startedAt = node.TimeProvider.GetTicks();
         try
         {
-            for (var delay = RepeatDelay; !page.IsCompleted; delay *= 2)
+            for (var delay = FirstRetryDelay; !page.IsCompleted; delay *= 2)
             {
                 var remaining = timeout - node.TimeProvider.Since(startedAt);
-                if (remaining <= TimeSpan.Zero || (delay > RepeatDelay && node.View.Find(question.Source) is not { IsPresent: true }))
+                var isRetry = delay > FirstRetryDelay;
+                if (remaining <= TimeSpan.Zero || (isRetry && node.View.Find(question.Source) is not { IsPresent: true }))
                 {
                     break;
                 }

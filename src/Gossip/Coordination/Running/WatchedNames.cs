@@ -4,7 +4,7 @@ using Gossip.Registers;
 
 namespace Gossip.Coordination;
 
-/// <summary>Counts what the watches of this node follow, and announces it to the <see cref="WatchFilter"/> of each voter.</summary>
+/// <summary>Counts the prefixes and locks that this node watches, and announces them to the <see cref="WatchFilter"/> of each voter.</summary>
 internal sealed class WatchedNames(AgreementHost register)
 {
     private ImmutableDictionary<WatchedName, int> _counts = ImmutableDictionary<WatchedName, int>.Empty;
@@ -15,7 +15,8 @@ internal sealed class WatchedNames(AgreementHost register)
     /// <summary>Counts a watch as started or ended. Thread-safe.</summary>
     public void Update(WatchedName name, bool isStarting) => register.Pump.Post((_, _) =>
     {
-        var (before, count) = (_counts.Count, _counts.GetValueOrDefault(name) + (isStarting ? 1 : -1));
+        var before = _counts.Count;
+        var count = _counts.GetValueOrDefault(name) + (isStarting ? 1 : -1);
         Volatile.Write(ref _counts, count == 0 ? _counts.Remove(name) : _counts.SetItem(name, count));
         _hasChanged |= _counts.Count != before;
     });
@@ -26,12 +27,22 @@ internal sealed class WatchedNames(AgreementHost register)
     /// <summary>Sends the names if they or the voters have changed, or if it is time to repeat them. Called on the pump.</summary>
     public void Announce()
     {
-        if (_counts.IsEmpty || register.Voters is not { } voters || (!_hasChanged && ReferenceEquals(voters, _announcedTo) && register.Pump.Now < _announceAt))
+        if (_counts.IsEmpty || register.Voters is not { } voters)
         {
             return;
         }
 
-        (_hasChanged, _announcedTo, _announceAt) = (false, voters, register.Pump.Now + WatchFilter.Period.Ticks);
+        var isDue = _hasChanged || !ReferenceEquals(voters, _announcedTo) || register.Pump.Now >= _announceAt;
+        if (!isDue)
+        {
+            return;
+        }
+
+        _hasChanged = false;
+        _announcedTo = voters;
+        _announceAt = register.Pump.Now + WatchFilter.Period.Ticks;
+
+        // If the names exceed a limit, an empty message asks for all notifications.
         var body = _counts.Count <= CoordinationInquiry.MaxWatched ? new CoordinationInquiry(null, [.. _counts.Keys]).Encode() : [];
         foreach (var voter in voters.Acceptors)
         {

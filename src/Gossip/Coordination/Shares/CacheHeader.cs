@@ -19,9 +19,13 @@ internal readonly record struct CacheHeader(long Sliding, long Absolute, long Re
     public bool IsPlausible => Renewed is > 1960 * Year and < 2200 * Year && (Sliding, Absolute) switch
     {
         (_, 0) => Sliding > 0,
-        (0, _) => Absolute > Renewed - Year && Absolute <= DateTime.MaxValue.Ticks,
-        _ => Sliding is > 0 and <= Year && Absolute > Renewed - Year && (Absolute < Renewed + (100 * Year) || Absolute == DateTime.MaxValue.Ticks),
+        (0, _) => IsAbsoluteRecentOrLater && Absolute <= DateTime.MaxValue.Ticks,
+        _ => Sliding is > 0 and <= Year && IsAbsoluteRecentOrLater && IsAbsoluteWithinCenturyOrNever,
     };
+
+    private bool IsAbsoluteRecentOrLater => Absolute > Renewed - Year;
+
+    private bool IsAbsoluteWithinCenturyOrNever => Absolute < Renewed + (100 * Year) || Absolute == DateTime.MaxValue.Ticks;
 
     public static CacheHeader Read(ReadOnlySpan<byte> bytes) => new(
         BinaryPrimitives.ReadInt64LittleEndian(bytes),

@@ -14,10 +14,20 @@ internal static class EvictionRule
     public static bool IsKnownToVoters(ClusterView view) => UsageNotice.ReadAll(view).All(static notice => notice.SparesOwnEntries);
 
     /// <summary>Marks a write that could otherwise evict an entry of the application. Returns other changes as they are.</summary>
-    public static ReadOnlyMemory<byte> Mark(ReadOnlyMemory<byte> change, CoordinationState state, Func<bool>? isKnownToVoters = null) =>
-        state is { IsLarge: true, Store.Shares: { OwnBytes: > 0 } shares }
-        && shares.SizesFor(sparesOwn: false).Cache + change.Length + MaxGrowth > ShareSizes.CacheBytes
-        && OperationFormat.TryRead(change.Span, out var operation) && operation is WriteStore write && isKnownToVoters?.Invoke() != false
-            ? OperationFormat.Encode(write with { SparesOwnEntries = true })
-            : change;
+    public static ReadOnlyMemory<byte> Mark(ReadOnlyMemory<byte> change, CoordinationState state, Func<bool>? isKnownToVoters = null)
+    {
+        if (state is not { IsLarge: true, Store.Shares: { OwnBytes: > 0 } shares })
+        {
+            return change;
+        }
+
+        var mayEvict = shares.SizesFor(sparesOwn: false).Cache + change.Length + MaxGrowth > ShareSizes.CacheBytes;
+        if (!mayEvict || !OperationFormat.TryRead(change.Span, out var operation) || operation is not WriteStore write)
+        {
+            return change;
+        }
+
+        var canVotersReplay = isKnownToVoters?.Invoke() ?? true;
+        return canVotersReplay ? OperationFormat.Encode(write with { SparesOwnEntries = true }) : change;
+    }
 }

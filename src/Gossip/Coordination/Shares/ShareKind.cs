@@ -18,13 +18,14 @@ internal static class ShareKinds
 
     /// <summary>Gets the share of an entry. The voters must agree on it, so the prefixes can never change.</summary>
     /// <remarks>The cache gives each entry a time to live and a header. Any other entry with its prefix is the application's.</remarks>
-    public static ShareKind Of(StoredEntry entry) =>
-        entry.Key.StartsWith("orleans/reminders/", StringComparison.Ordinal) ? ShareKind.Reminders
-        : entry.Key.StartsWith("orleans/leases/", StringComparison.Ordinal) ? ShareKind.Leases
-        : entry.Key.StartsWith("orleans/state/", StringComparison.Ordinal) ? ShareKind.GrainState
-        : ExpiresInCachePrefix(entry) && entry is { Kind: PayloadKind.Bytes, BoundTo: 0, Value.Length: >= CacheHeader.Size }
-            && CacheHeader.Read(entry.Value.Span).IsPlausible ? ShareKind.Cache
-        : ShareKind.Application;
+    public static ShareKind Of(StoredEntry entry) => entry.Key switch
+    {
+        var key when key.StartsWith("orleans/reminders/", StringComparison.Ordinal) => ShareKind.Reminders,
+        var key when key.StartsWith("orleans/leases/", StringComparison.Ordinal) => ShareKind.Leases,
+        var key when key.StartsWith("orleans/state/", StringComparison.Ordinal) => ShareKind.GrainState,
+        _ when ExpiresInCachePrefix(entry) && HasCacheFormat(entry) => ShareKind.Cache,
+        _ => ShareKind.Application,
+    };
 
     public static bool ExpiresInCachePrefix(StoredEntry entry) => entry.Expires > TimeSpan.Zero && entry.Key.StartsWith(CachePrefix, StringComparison.Ordinal);
 
@@ -49,4 +50,7 @@ internal static class ShareKinds
         ShareKind.Locks => "Hold fewer locks, or let fewer requests wait at the same time.",
         _ => "Delete entries, or let them expire with SetOptions.TimeToLive.",
     };
+
+    private static bool HasCacheFormat(StoredEntry entry) =>
+        entry is { Kind: PayloadKind.Bytes, BoundTo: 0, Value.Length: >= CacheHeader.Size } && CacheHeader.Read(entry.Value.Span).IsPlausible;
 }

@@ -49,13 +49,21 @@ internal readonly partial record struct ShareSizes(
     /// <summary>Gets the size that a share can reach while the others keep theirs.</summary>
     public int LimitOf(ShareKind share)
     {
+        if (share is ShareKind.Cache or ShareKind.Locks)
+        {
+            return ReserveOf(share);
+        }
+
         var limit = LargeStoreBytes - CacheBytes;
         foreach (var other in Growing)
         {
-            limit -= other == share ? 0 : Math.Max(SizeOf(other), ReserveOf(other));
+            if (other != share)
+            {
+                limit -= Math.Max(SizeOf(other), ReserveOf(other));
+            }
         }
 
-        return share is ShareKind.Cache or ShareKind.Locks ? ReserveOf(share) : Math.Max(limit, ReserveOf(share));
+        return Math.Max(limit, ReserveOf(share));
     }
 
     public ShareSizes Add(ShareKind share, int bytes) => share switch

@@ -19,8 +19,7 @@ internal sealed class SmallStoreEviction(CoordinationSource source)
             return 0; // a small store refuses the value, whatever is evicted
         }
 
-        if (Interlocked.Add(ref _written, bytes) < CheckBytes || Interlocked.Exchange(ref _written, 0) < CheckBytes
-            || await source(cancellationToken).ConfigureAwait(false) is not { IsHeldSmall: true } coordination)
+        if (!TryClaimCheck(bytes) || await source(cancellationToken).ConfigureAwait(false) is not { IsHeldSmall: true } coordination)
         {
             return 0;
         }
@@ -34,8 +33,8 @@ internal sealed class SmallStoreEviction(CoordinationSource source)
         }
 
         // However full the store is, the cache keeps half of what the other entries leave.
-        var room = Math.Max(TargetBytes - others, (CoordinationLimits.SmallStoreBytes - others) / 2) - bytes;
-        var evicted = cached.OrderByDescending(static entry => entry.Version).Where(entry => (room -= StoreEntries.SizeOf(entry)) < 0).ToList();
+        var capacity = Math.Max(TargetBytes - others, (CoordinationLimits.SmallStoreBytes - others) / 2) - bytes;
+        var evicted = FindOldestBeyond(capacity, cached);
         foreach (var entries in evicted.Chunk(CoordinationLimits.MaxEdits))
         {
             await coordination.WriteAsync(new WriteStore([], [.. entries.Select(static entry => new DeleteEntry(entry.Key))]), cancellationToken)
@@ -43,5 +42,32 @@ internal sealed class SmallStoreEviction(CoordinationSource source)
         }
 
         return evicted.Count;
+    }
+
+    private static List<StoredEntry> FindOldestBeyond(int capacity, List<StoredEntry> cached)
+    {
+        List<StoredEntry> oldest = [];
+        var size = 0;
+        foreach (var entry in cached.OrderByDescending(static entry => entry.Version))
+        {
+            size += StoreEntries.SizeOf(entry);
+            if (size > capacity)
+            {
+                oldest.Add(entry);
+            }
+        }
+
+        return oldest;
+    }
+
+    /// <summary>Counts a write. When a check is due, returns true for only one of the concurrent writers.</summary>
+    private bool TryClaimCheck(int bytes)
+    {
+        if (Interlocked.Add(ref _written, bytes) < CheckBytes)
+        {
+            return false;
+        }
+
+        return Interlocked.Exchange(ref _written, 0) >= CheckBytes;
     }
 }

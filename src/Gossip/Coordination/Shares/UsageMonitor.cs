@@ -53,8 +53,7 @@ internal sealed class UsageMonitor(INodeContext node, Func<AgreementHost?> getRe
         {
             await RefreshAsync(register, node.Stopped).ConfigureAwait(false);
             var notice = _own is { } own ? own.RoundUp() with { OutdatedClient = FindOutdatedClient() } : null;
-            var isNews = (notice is null ? null : notice with { Version = announced?.Version ?? 0 }) != announced;
-            if (isNews && await TryAnnounceAsync(notice).ConfigureAwait(false))
+            if (HasUsageChanged(announced, notice) && await TryAnnounceAsync(notice).ConfigureAwait(false))
             {
                 announced = notice;
             }
@@ -70,11 +69,27 @@ internal sealed class UsageMonitor(INodeContext node, Func<AgreementHost?> getRe
         }
     }
 
-    /// <summary>Names a client of this node that has a small store and no large one, or returns an empty string.</summary>
-    private string FindOutdatedClient() =>
-        node.ClientDirectory.Find(static client => client.UsesStore && !client.UsesLargeStore) is { } found
-            ? found.Address is { } address ? $"{found.Id} at {address.Address}" : $"{found.Id}"
-            : "";
+    /// <summary>Compares two notices without their versions, because the version rises with every write.</summary>
+    private static bool HasUsageChanged(UsageNotice? announced, UsageNotice? current)
+    {
+        if (announced is null || current is null)
+        {
+            return announced != current;
+        }
+
+        return announced != current with { Version = announced.Version };
+    }
+
+    /// <summary>Names a client of this node whose library version supports only a small store, or returns an empty string.</summary>
+    private string FindOutdatedClient()
+    {
+        if (node.ClientDirectory.Find(static client => client.UsesStore && !client.UsesLargeStore) is not { } found)
+        {
+            return "";
+        }
+
+        return found.Address is { } address ? $"{found.Id} at {address.Address}" : $"{found.Id}";
+    }
 
     private async Task<bool> TryAnnounceAsync(UsageNotice? notice)
     {

@@ -25,10 +25,7 @@ internal sealed partial record UsageNotice(
     public static UsageNotice Of(CoordinationState state) => new(state.Version, state.IsLarge, state.Shares, SparesOwnEntries: true);
 
     /// <summary>Reads the notices of the other members that are present.</summary>
-    public static IEnumerable<UsageNotice> ReadAll(ClusterView view) => view.Members
-        .Select(static member => member is { IsLocal: false, IsPresent: true } && member.SystemMetadata.TryGetValue(MetadataKey, out MetadataValue value)
-            && value.TryGet(out byte[]? bytes) && TryRead(bytes, out var notice) ? notice : null)
-        .OfType<UsageNotice>();
+    public static IEnumerable<UsageNotice> ReadAll(ClusterView view) => view.Members.Select(ReadFrom).OfType<UsageNotice>();
 
     public byte[] Encode() => WireEncoding.Encode(this, Write);
 
@@ -67,5 +64,15 @@ internal sealed partial record UsageNotice(
             OutdatedNodes = [.. outdated.Where(static node => !node.IsMissing).Select(static node => node.Name)],
             Warning = string.Join(' ', warnings),
         };
+    }
+
+    private static UsageNotice? ReadFrom(ClusterMember member)
+    {
+        if (member.IsLocal || !member.IsPresent || !member.SystemMetadata.TryGetValue(MetadataKey, out MetadataValue value))
+        {
+            return null;
+        }
+
+        return value.TryGet(out byte[]? bytes) && TryRead(bytes, out var notice) ? notice : null;
     }
 }

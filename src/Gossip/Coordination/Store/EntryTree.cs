@@ -17,7 +17,11 @@ internal sealed class EntryTree : IEnumerable<StoredEntry>
     /// <summary>The number of levels below the root.</summary>
     private readonly int _depth;
 
-    private EntryTree(Slot[] root, int depth) => (_root, _depth) = (root, depth);
+    private EntryTree(Slot[] root, int depth)
+    {
+        _root = root;
+        _depth = depth;
+    }
 
     public static EntryTree Empty { get; } = new([], 0);
 
@@ -29,21 +33,25 @@ internal sealed class EntryTree : IEnumerable<StoredEntry>
             node = node[ChildIndex(node, key)].Child;
         }
 
-        return Search(node, key) is >= 0 and var index ? node[index].Entry : null;
+        var index = Search(node, key);
+        return index >= 0 ? node[index].Entry : null;
     }
 
     /// <summary>Writes and removes entries. The edits must be in ordinal order of their keys, with no key twice.</summary>
     public EntryTree With(params ReadOnlySpan<EntryEdit> edits)
     {
-        var (root, depth) = (Edit(_root, _depth, edits), _depth);
-        for (; root.Length > MaxSlots; depth++)
+        var root = Edit(_root, _depth, edits);
+        var depth = _depth;
+        while (root.Length > MaxSlots)
         {
             root = Group(root);
+            depth++;
         }
 
-        for (; depth > 0 && root.Length == 1; depth--)
+        while (depth > 0 && root.Length == 1)
         {
             root = root[0].Child;
+            depth--;
         }
 
         return root.Length == 0 ? Empty : new EntryTree(root, depth);
@@ -69,21 +77,31 @@ internal sealed class EntryTree : IEnumerable<StoredEntry>
     /// <summary>Enumerates the edits that turn another tree into this one, in order. Nodes that both trees share are skipped.</summary>
     public IEnumerable<EntryEdit> EditsSince(EntryTree basis)
     {
-        var (before, after) = (new Walk(basis), new Walk(this));
+        var before = new Walk(basis);
+        var after = new Walk(this);
         while (true)
         {
-            var (hasOld, hasNew) = (before.TryPeek(out var old, out var oldDepth), after.TryPeek(out var now, out var nowDepth));
+            var hasOld = before.TryPeek(out var old, out var oldDepth);
+            var hasNew = after.TryPeek(out var now, out var nowDepth);
             if (!hasOld && !hasNew)
             {
                 yield break;
             }
 
-            var order = !hasOld ? 1 : !hasNew ? -1 : string.CompareOrdinal(old.Key, now.Key);
-            if (order == 0 && (ReferenceEquals(old.Item, now.Item) || (oldDepth == 0 && nowDepth == 0 && old.Entry.HasContentOf(now.Entry))))
+            // This merges two sorted sequences. The slot with the lower key goes first, and of two with the same key, the taller one is opened.
+            var order = (hasOld, hasNew) switch
             {
-                _ = (before.Take(), after.Take());
+                (false, _) => 1,
+                (_, false) => -1,
+                _ => string.CompareOrdinal(old.Key, now.Key),
+            };
+            var isOldFirst = order < 0 || (order == 0 && oldDepth >= nowDepth);
+            if (order == 0 && IsUnchanged(old, now))
+            {
+                before.Take();
+                after.Take();
             }
-            else if (oldDepth > 0 && (order < 0 || (order == 0 && oldDepth >= nowDepth)))
+            else if (oldDepth > 0 && isOldFirst)
             {
                 before.Open();
             }
@@ -91,10 +109,20 @@ internal sealed class EntryTree : IEnumerable<StoredEntry>
             {
                 after.Open();
             }
+            else if (order < 0)
+            {
+                before.Take();
+                yield return new EntryEdit(old.Key, null);
+            }
             else
             {
-                _ = order <= 0 ? before.Take() : default;
-                yield return order < 0 ? new EntryEdit(old.Key, null) : new EntryEdit(now.Key, after.Take().Entry);
+                if (order == 0)
+                {
+                    before.Take(); // overwritten
+                }
+
+                after.Take();
+                yield return new EntryEdit(now.Key, now.Entry);
             }
         }
     }
@@ -102,6 +130,16 @@ internal sealed class EntryTree : IEnumerable<StoredEntry>
     public IEnumerator<StoredEntry> GetEnumerator() => From("").GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    private static bool IsUnchanged(Slot old, Slot now)
+    {
+        if (ReferenceEquals(old.Item, now.Item))
+        {
+            return true;
+        }
+
+        return old.Item is StoredEntry oldEntry && now.Item is StoredEntry newEntry && oldEntry.HasContentOf(newEntry);
+    }
 
     /// <summary>Returns the slots of a node after the edits. There may be too many or too few for one node.</summary>
     private static Slot[] Edit(Slot[] node, int depth, ReadOnlySpan<EntryEdit> edits)
@@ -114,16 +152,28 @@ internal sealed class EntryTree : IEnumerable<StoredEntry>
         // From the last edit to the first, so that the children that still have edits to come keep their bounds.
         while (!edits.IsEmpty)
         {
-            var (index, first) = (ChildIndex(node, edits[^1].Key), edits.Length - 1);
+            var index = ChildIndex(node, edits[^1].Key);
+            var first = edits.Length - 1;
             while (first > 0 && (index == 0 || string.CompareOrdinal(edits[first - 1].Key, node[index].Key) >= 0))
             {
                 first--;
             }
 
-            var (slots, end) = (Edit(node[index].Child, depth - 1, edits[first..]), index + 1);
+            var slots = Edit(node[index].Child, depth - 1, edits[first..]);
+            var end = index + 1;
             if (slots.Length < MinSlots && node.Length > 1)
             {
-                slots = index > 0 ? [.. node[--index].Child, .. slots] : [.. slots, .. node[end++].Child];
+                // An underfull child merges with a sibling. Group splits the result again if it is too large.
+                if (index > 0)
+                {
+                    index--;
+                    slots = [.. node[index].Child, .. slots];
+                }
+                else
+                {
+                    slots = [.. slots, .. node[end].Child];
+                    end++;
+                }
             }
 
             node = [.. node.AsSpan(0, index), .. Group(slots), .. node.AsSpan(end)];
@@ -138,10 +188,19 @@ internal sealed class EntryTree : IEnumerable<StoredEntry>
         var count = leaf.Length;
         foreach (var (key, entry) in edits)
         {
-            count += (entry is null ? 0 : 1) - (Search(leaf, key) < 0 ? 0 : 1);
+            if (Search(leaf, key) >= 0)
+            {
+                count--;
+            }
+
+            if (entry is not null)
+            {
+                count++;
+            }
         }
 
-        var (slots, written) = (new Slot[count], 0);
+        var slots = new Slot[count];
+        var written = 0;
         foreach (var (key, entry) in edits)
         {
             var index = Search(leaf, key);
@@ -173,7 +232,11 @@ internal sealed class EntryTree : IEnumerable<StoredEntry>
     }
 
     /// <summary>Finds the last slot whose key is not above the given one, or else the first slot.</summary>
-    private static int ChildIndex(Slot[] node, string key) => Search(node, key) is var index && index >= 0 ? index : Math.Max(~index - 1, 0);
+    private static int ChildIndex(Slot[] node, string key)
+    {
+        var index = Search(node, key);
+        return index >= 0 ? index : Math.Max(~index - 1, 0);
+    }
 
     private static int Search(ReadOnlySpan<Slot> node, string key) => node.BinarySearch(new SoughtKey(key));
 

@@ -26,7 +26,7 @@ public sealed class GossipStore : IGossipStore
     internal static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(36_525);
 
     private readonly INodeContext _node;
-    private readonly StoreSurvey _survey;
+    private readonly StoreFactsCache _facts;
     private readonly StoredForms _forms;
     private readonly CoordinationSource _source;
     private readonly MessageTypeRegistry _types;
@@ -36,9 +36,12 @@ public sealed class GossipStore : IGossipStore
 
     internal GossipStore(INodeContext node, SiloRoster silos, CoordinationSource source, MessageTypeRegistry types, bool storesWholeValues = false)
     {
-        _survey = new StoreSurvey(node, silos, () => ReadUsage(), storesWholeValues);
-        (_node, _source, _types, _eviction) = (node, source, types, new SmallStoreEviction(source));
-        _forms = new StoredForms(types, _survey.Read);
+        _facts = new StoreFactsCache(node, silos, () => ReadUsage(), storesWholeValues);
+        _node = node;
+        _source = source;
+        _types = types;
+        _eviction = new SmallStoreEviction(source);
+        _forms = new StoredForms(types, _facts.Read);
         node.Meter.Counter("gossip.store.evictions", "{entry}", "Entries of the cache that this node's writes evicted to make room.", () => _evictions.Value);
     }
 
@@ -89,7 +92,15 @@ public sealed class GossipStore : IGossipStore
     public async Task<bool> DeleteAsync(string key, long? ifVersion = null, CancellationToken cancellationToken = default)
     {
         var transaction = CreateTransaction().Delete(key);
-        _ = ifVersion is { } version ? transaction.IfVersion(key, version) : transaction.IfExists(key);
+        if (ifVersion is { } version)
+        {
+            transaction.IfVersion(key, version);
+        }
+        else
+        {
+            transaction.IfExists(key);
+        }
+
         return await WriteAsync(transaction, cancellationToken).ConfigureAwait(false) is not null;
     }
 
@@ -112,10 +123,10 @@ public sealed class GossipStore : IGossipStore
     {
         ArgumentNullException.ThrowIfNull(prefix);
         ArgumentOutOfRangeException.ThrowIfNegative(after);
-        var reader = new StoreReader(prefix, after);
-        await foreach (var answer in _source.WatchAsync(_node, () => reader.Question, cancellationToken).ConfigureAwait(false))
+        var cursor = new WatchCursor(prefix, after);
+        await foreach (var answer in _source.WatchAsync(_node, () => cursor.Question, cancellationToken).ConfigureAwait(false))
         {
-            foreach (var (change, position, hasGap) in reader.Read(answer))
+            foreach (var (change, position, hasGap) in cursor.Read(answer))
             {
                 yield return new StoreChange(change.Key, ToPublicEntry(change.Entry), position, hasGap);
             }
@@ -126,7 +137,11 @@ public sealed class GossipStore : IGossipStore
     public async Task<StoreBackup> ExportAsync(Stream destination, string prefix = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(destination);
-        _ = prefix is "" ? prefix : CoordinationLimitException.ValidateName(prefix, "the prefix");
+        if (prefix is not "")
+        {
+            CoordinationLimitException.ValidateName(prefix, "the prefix");
+        }
+
         var coordination = await _source(cancellationToken).ConfigureAwait(false);
         using var writer = new BackupWriter(destination, cancellationToken);
         return await writer.WriteAsync(coordination.ListAsync(prefix, cancellationToken), prefix, _node.TimeProvider.GetUtcNow()).ConfigureAwait(false);
@@ -153,11 +168,14 @@ public sealed class GossipStore : IGossipStore
     private Task<CoordinationResult?> WriteAsync(StoreTransaction transaction, CancellationToken cancellationToken) =>
         transaction.BundledKey is null ? WriteAsync(transaction, transaction.Build(), cancellationToken) : WriteBundlesAsync(transaction, cancellationToken);
 
-    /// <summary>The limits are promised for one form of a value. A write that exceeds one has changed nothing.</summary>
+    /// <summary>
+    /// Writes values in both MessagePack and Orleans' form. The documented limits hold for a single form, so a write that exceeds one is retried with a
+    /// single form. The retry is safe, because a write that exceeds a limit changes nothing.
+    /// </summary>
     private async Task<CoordinationResult?> WriteBundlesAsync(StoreTransaction transaction, CancellationToken cancellationToken)
     {
         var bothForms = 2 * transaction.Size;
-        _survey.AddPending(bothForms);
+        _facts.AddPending(bothForms);
         try
         {
             return await WriteBothFormsAsync(transaction, cancellationToken).ConfigureAwait(false);
@@ -174,7 +192,7 @@ public sealed class GossipStore : IGossipStore
         }
         finally
         {
-            _survey.AddPending(-bothForms);
+            _facts.AddPending(-bothForms);
         }
     }
 

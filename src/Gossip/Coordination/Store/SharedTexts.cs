@@ -19,7 +19,7 @@ internal static class SharedTexts
     /// <summary>A shorter text takes no more room than a reference to it, and could be found by chance.</summary>
     private const int MinLength = 16;
 
-    /// <summary>Each text that Orleans' form lacks costs a search to its end.</summary>
+    /// <summary>The number of failed searches after which matching stops. Each one scans the rest of Orleans' form.</summary>
     private const int MaxMisses = 32;
 
     private const int MaxFraming = 8;
@@ -38,7 +38,12 @@ internal static class SharedTexts
                 found.Add(new(start, searchFrom + distance, length));
                 searchFrom += distance + length;
             }
-            else if (++misses == MaxMisses)
+            else
+            {
+                misses++;
+            }
+
+            if (misses == MaxMisses)
             {
                 break;
             }

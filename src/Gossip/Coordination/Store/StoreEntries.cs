@@ -81,7 +81,8 @@ internal sealed record StoreEntries
     /// <summary>Removes the entries that are bound to the given fencing token or lease number.</summary>
     public StoreEntries RemoveBoundTo(long number, long version)
     {
-        var (remaining, first) = (this, Bound.IndexOf(new EntryIndexKey(number, "")));
+        var remaining = this;
+        var first = Bound.IndexOf(new EntryIndexKey(number, ""));
         for (var i = first < 0 ? ~first : first; i < Bound.Count && Bound[i].Number == number; i++)
         {
             remaining = remaining.Remove(Bound[i].Key, version);
@@ -100,12 +101,20 @@ internal sealed record StoreEntries
             return amount;
         }
 
+        if (entry.Kind != PayloadKind.Text || entry.Value.Length > MaxDigits)
+        {
+            return null;
+        }
+
         Span<char> text = stackalloc char[MaxDigits];
-        return entry.Kind == PayloadKind.Text && entry.Value.Length <= MaxDigits && Encoding.UTF8.TryGetChars(entry.Value.Span, text, out var length)
-            && long.TryParse(text[..length], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
-            && (amount < 0 ? number >= long.MinValue - amount : number <= long.MaxValue - amount)
-            ? number + amount
-            : null;
+        if (!Encoding.UTF8.TryGetChars(entry.Value.Span, text, out var length)
+            || !long.TryParse(text[..length], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
+        {
+            return null;
+        }
+
+        var overflows = amount < 0 ? number < long.MinValue - amount : number > long.MaxValue - amount;
+        return overflows ? null : number + amount;
     }
 
     private StoreEntries Change(StoredChange change, StoredEntry? before) =>
@@ -119,12 +128,18 @@ internal sealed record StoreEntries
         Expiring = Reindex(Expiring, before?.Key, before?.Expires.Ticks, after?.Key, after?.Expires.Ticks),
         Bound = Reindex(Bound, before?.Key, before?.BoundTo, after?.Key, after?.BoundTo),
         Shares = Shares.Replace(before, after),
-        Bytes = Bytes - (before is null ? 0 : SizeOf(before)) + (after is null ? 0 : SizeOf(after)),
+        Bytes = Bytes - SizeOrZero(before) + SizeOrZero(after),
     };
+
+    private static int SizeOrZero(StoredEntry? entry) => entry is null ? 0 : SizeOf(entry);
 
     private static ImmutableSortedSet<EntryIndexKey> Reindex(ImmutableSortedSet<EntryIndexKey> index, string? oldKey, long? old, string? newKey, long? now)
     {
-        index = old > 0 ? index.Remove(new EntryIndexKey(old.Value, oldKey!)) : index;
+        if (old > 0)
+        {
+            index = index.Remove(new EntryIndexKey(old.Value, oldKey!));
+        }
+
         return now > 0 ? index.Add(new EntryIndexKey(now.Value, newKey!)) : index;
     }
 }

@@ -11,15 +11,23 @@ public sealed class StoreEntry
     private readonly MessageTypeRegistry _types;
 
     /// <summary>Creates an entry, for a test. <see cref="MessagePayload.From{T}(T)"/> encodes its value, but the store keeps a whole number as text.</summary>
-    public StoreEntry(string key, MessagePayload value, long version = 1) => (Key, Value, Version, _types) = (key, value, version, new MessageTypeRegistry());
+    public StoreEntry(string key, MessagePayload value, long version = 1)
+        : this(key, value, version, new MessageTypeRegistry())
+    {
+    }
 
     internal StoreEntry(StoredEntry entry, MessageTypeRegistry types)
         : this(entry.Key, StoredBundle.Open(entry.Kind, entry.Value), entry.Version, types)
     {
     }
 
-    private StoreEntry(string key, MessagePayload value, long version, MessageTypeRegistry types) =>
-        (Key, Value, Version, _types) = (key, value, version, types);
+    private StoreEntry(string key, MessagePayload value, long version, MessageTypeRegistry types)
+    {
+        Key = key;
+        Value = value;
+        Version = version;
+        _types = types;
+    }
 
     /// <summary>Gets the key.</summary>
     public string Key { get; }
@@ -47,14 +55,27 @@ public sealed class StoreEntry
     /// <typeparam name="T">The type.</typeparam>
     /// <returns>The value, never null.</returns>
     /// <exception cref="PayloadException">The value has a different encoding, or cannot be decoded as the type.</exception>
-    public T Read<T>() => typeof(T) == typeof(MessagePayload) ? (T)(object)Value
-        : typeof(T) == typeof(object) && Value.Kind is PayloadKind.Text or PayloadKind.Bytes ? (T)Value.ReadValue()!
-        : _types.Decode<T>(
-            Value.Kind == PayloadKind.Text && !MessagePayload.IsBuiltInType<T>()
-                && long.TryParse(Value.Encoded.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
-                ? MessagePayload.FromValue(number)
-                : Value,
-            ValueUse.Stored);
+    public T Read<T>()
+    {
+        if (typeof(T) == typeof(MessagePayload))
+        {
+            return (T)(object)Value;
+        }
+
+        if (typeof(T) == typeof(object) && Value.Kind is PayloadKind.Text or PayloadKind.Bytes)
+        {
+            return (T)Value.ReadValue()!;
+        }
+
+        // The store keeps whole numbers as text, so that the voters can increment them.
+        var mayBeNumber = Value.Kind == PayloadKind.Text && !MessagePayload.IsBuiltInType<T>();
+        if (mayBeNumber && long.TryParse(Value.Encoded.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
+        {
+            return _types.Decode<T>(MessagePayload.FromValue(number), ValueUse.Stored);
+        }
+
+        return _types.Decode<T>(Value, ValueUse.Stored);
+    }
 
     /// <summary>Returns the key with the version, for logs.</summary>
     /// <returns>The text.</returns>

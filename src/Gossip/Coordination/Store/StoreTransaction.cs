@@ -90,7 +90,11 @@ public class StoreTransaction
         options ??= new SetOptions();
         CoordinationLimitException.ValidateName(key, "the key");
         var bundle = value.Bundle;
-        value = bundle is null ? value : FormRule.SingleFormOf(bundle);
+        if (bundle is not null)
+        {
+            value = FormRule.SingleFormOf(bundle);
+        }
+
         var size = CheckedSize(key, value);
         if (options.TimeToLive is { } time && (time <= TimeSpan.Zero || time > GossipStore.MaxTimeToLive))
         {
@@ -98,9 +102,7 @@ public class StoreTransaction
                 nameof(options), time, "SetOptions.TimeToLive must be more than zero and at most 100 years. Leave it null for entries that never expire.");
         }
 
-        _ = options.IfAbsent ? IfAbsent(key) : this;
-        _ = options.IfVersion is { } version ? IfVersion(key, version) : this;
-        _ = options.While is { } held ? While(held) : this;
+        AddConditions(key, options);
         if (options.BoundTo is { } boundLock)
         {
             _locks.Add(boundLock);
@@ -109,7 +111,8 @@ public class StoreTransaction
         AddEdit(new SetEntry(key, value.Kind, value.Encoded, options.TimeToLive ?? default, options.BoundTo?.Token ?? 0), size);
         if (bundle is not null && FormRule.ForEncoded(bundle) is not ValueForm.CommonOnly and var form)
         {
-            (_bundles ??= new(StringComparer.Ordinal))[key] = bundle with { Layout = form };
+            _bundles ??= new(StringComparer.Ordinal);
+            _bundles[key] = bundle with { Layout = form };
         }
 
         return this;
@@ -140,11 +143,17 @@ public class StoreTransaction
     internal WriteStore Build()
     {
         var count = Math.Max(_conditions.Count, _edits.Count);
-        return count > MaxCount
-            ? throw new CoordinationLimitException("The number of changes or conditions in the transaction", count, MaxCount, "Split the transaction.")
-            : Size > MaxSize
-                ? throw new CoordinationLimitException("The size of the transaction in bytes", Size, MaxSize, "Write less data in one transaction.")
-            : new WriteStore([.. _conditions], [.. _edits.Values]);
+        if (count > MaxCount)
+        {
+            throw new CoordinationLimitException("The number of changes or conditions in the transaction", count, MaxCount, "Split the transaction.");
+        }
+
+        if (Size > MaxSize)
+        {
+            throw new CoordinationLimitException("The size of the transaction in bytes", Size, MaxSize, "Write less data in one transaction.");
+        }
+
+        return new WriteStore([.. _conditions], [.. _edits.Values]);
     }
 
     /// <summary>Builds the write with both forms of its values. Throws <see cref="CoordinationLimitException"/> if only one form fits.</summary>
@@ -176,6 +185,24 @@ public class StoreTransaction
         ? value.Size
         : throw new CoordinationLimitException(
             $"The size in bytes of the value of '{key}'", value.Size, GossipStore.MaxValueSize, "Keep large data elsewhere, and store only its location.");
+
+    private void AddConditions(string key, SetOptions options)
+    {
+        if (options.IfAbsent)
+        {
+            IfAbsent(key);
+        }
+
+        if (options.IfVersion is { } version)
+        {
+            IfVersion(key, version);
+        }
+
+        if (options.While is { } held)
+        {
+            While(held);
+        }
+    }
 
     private StoreTransaction AddCondition(StoreConditionKind kind, string key, long number = 0)
     {

@@ -30,7 +30,7 @@ public sealed class NodeReadsTests
 
         Assert.Equal(Count, expected.Count);
         Assert.Equal(expected, [first.ToString(), .. await cluster.RunAsync(RestAsync(entries), Token)]);
-        await cluster.AdvanceAsync(ReadAnswerer.Retention + TimeSpan.FromSeconds(2), Token);
+        await cluster.AdvanceAsync(ReadHandler.Retention + TimeSpan.FromSeconds(2), Token);
         var error = await Assert.ThrowsAsync<CoordinationUnavailableException>(() => cluster.RunAsync(RestAsync(paused), Token));
         Assert.Contains("Read the list again", error.Message, StringComparison.Ordinal);
         Assert.Equal("p/99", (await cluster.RunAsync(reader.ListAsync("p/", Token), Token))[Count - 1].Key);

@@ -12,7 +12,7 @@ public sealed class ReadQuestionTests
 {
     private static readonly byte[] Large = new byte[CoordinationLimits.SmallValueBytes];
 
-    private readonly ReadAnswerer _answerer = new();
+    private readonly ReadHandler _answerer = new();
     private CoordinationState _state = CoordinationState.Empty;
 
     public ReadQuestionTests() => Set("first");
@@ -61,21 +61,21 @@ public sealed class ReadQuestionTests
     public void Snapshots_are_bounded_in_number_time_and_replaced_bytes()
     {
         var oldest = Pin();
-        for (var i = 0; i < ReadAnswerer.MaxSnapshots; i++)
+        for (var i = 0; i < ReadHandler.MaxSnapshots; i++)
         {
             Set("other");
             Ask(new ReadQuestion(ReadKind.Entries), now: 1);
         }
 
-        Assert.Equal(ReadAnswerer.MaxSnapshots, _answerer.SnapshotCount);
+        Assert.Equal(ReadHandler.MaxSnapshots, _answerer.SnapshotCount);
         Assert.Empty(_answerer.AnswerPage(1, oldest));
-        _answerer.Expire(ReadAnswerer.Retention.Ticks, _state);
-        Assert.Equal(ReadAnswerer.MaxSnapshots, _answerer.SnapshotCount);
-        _answerer.Expire(ReadAnswerer.Retention.Ticks + 1, _state);
+        _answerer.Expire(ReadHandler.Retention.Ticks, _state);
+        Assert.Equal(ReadHandler.MaxSnapshots, _answerer.SnapshotCount);
+        _answerer.Expire(ReadHandler.Retention.Ticks + 1, _state);
         Assert.Equal(0, _answerer.SnapshotCount);
 
         var overtaken = Pin();
-        for (var i = 0; i < ReadAnswerer.MaxTurnover / Large.Length; i++)
+        for (var i = 0; i < ReadHandler.MaxTurnover / Large.Length; i++)
         {
             Set("0", Large);
         }
@@ -142,7 +142,7 @@ public sealed class ReadQuestionTests
 
         Fuzz.Run("question", [.. asked.Items.Select(static item => item.Body.ToArray())], Bound, Factor, input => _answerer.Answer(0, value, input));
         Fuzz.Run("answer", [.. findings.Answers.Select(static item => item.Body.ToArray())], Bound, Factor, static input =>
-            _ = ReadAnswer.TryRead(input, out var answer) ? new StoreReader("", position: 1).Read(answer).Count() : 0);
+            _ = ReadAnswer.TryRead(input, out var answer) ? new WatchCursor("", position: 1).Read(answer).Count() : 0);
         Fuzz.Run("inquiry", [new CoordinationInquiry(questions[2], [new("a", true), new("b", false)]).Encode()], Bound, Factor, input =>
             _ = CoordinationInquiry.TryRead(input, out var inquiry) && inquiry.Page is { } page ? _answerer.AnswerPage(0, page) : null);
         Fuzz.Run("query", [AgreementFormat.Encode(new Query(default, true, asked)), AgreementFormat.Encode(new Inquiry(new byte[9]))], Bound, Factor, input =>

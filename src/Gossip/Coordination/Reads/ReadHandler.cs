@@ -4,7 +4,7 @@ namespace Gossip.Coordination;
 
 /// <summary>Answers the reads of other nodes, and keeps the states whose further pages they may ask for. Pure (no I/O or clocks).</summary>
 /// <remarks>States share what has not changed. So a snapshot costs only the entries that were replaced since, which <see cref="MaxTurnover"/> bounds.</remarks>
-internal sealed class ReadAnswerer : IAnswerer
+internal sealed class ReadHandler : IAnswerer
 {
     /// <summary>The greatest number of snapshots. Each silo of a large cluster may list the reminders at the same time.</summary>
     public const int MaxSnapshots = 256;
@@ -32,7 +32,9 @@ internal sealed class ReadAnswerer : IAnswerer
     {
         foreach (var (number, (state, _, usedAt)) in _snapshots)
         {
-            if (now - usedAt >= Retention.Ticks || (current is not null && Math.Abs(current.Store.Log.Turnover - state.Store.Log.Turnover) > MaxTurnover))
+            var isUnused = now - usedAt >= Retention.Ticks;
+            var retainsTooMuch = current is not null && Math.Abs(current.Store.Log.Turnover - state.Store.Log.Turnover) > MaxTurnover;
+            if (isUnused || retainsTooMuch)
             {
                 _snapshots.Remove(number);
             }

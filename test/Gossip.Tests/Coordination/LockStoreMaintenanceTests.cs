@@ -5,16 +5,16 @@ using Xunit;
 namespace Gossip.Tests.Coordination;
 
 /// <summary>What the coordinator counts, with a clock that the test sets.</summary>
-public sealed class LeaseTimersTests
+public sealed class LockStoreMaintenanceTests
 {
     private const long Floor = 1L << 40;
     private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(10);
 
-    private readonly LeaseTimers _counts = new(static () => Floor);
+    private readonly LockStoreMaintenance _counts = new(static () => Floor);
     private CoordinationState _state = CoordinationState.Empty;
     private long _now = TimeSpan.FromHours(1).Ticks;
 
-    public LeaseTimersTests() => _counts.OnBecameCoordinator(_now, note: null);
+    public LockStoreMaintenanceTests() => _counts.OnBecameCoordinator(_now, note: null);
 
     [Fact]
     public void Lease_ends_after_its_full_time_without_a_renewal()

@@ -3,9 +3,11 @@ namespace Gossip.Coordination;
 /// <summary>Finds the changes of the store that a watcher has not seen yet. It keeps the versions of its keys, to find the differences after a gap.</summary>
 /// <param name="prefix">The prefix of the keys to watch.</param>
 /// <param name="position">The version up to which the watcher has seen all changes; 0 for a new watch.</param>
-internal sealed class StoreReader(string prefix, long position)
+internal sealed class WatchCursor(string prefix, long position)
 {
     private long _position = position;
+
+    /// <summary>The version of each key that the watcher knows. Null before the first answer.</summary>
     private Dictionary<string, long>? _versions;
     private Guid _register;
     private bool _hasGap;
@@ -24,7 +26,11 @@ internal sealed class StoreReader(string prefix, long position)
             {
                 // The changes of one version form a transaction. The position advances only with the last of them, so a watch that is resumed mid-transaction
                 // sees them all again.
-                _position = previous.Version < change.Version ? previous.Version : _position;
+                if (previous.Version < change.Version)
+                {
+                    _position = previous.Version;
+                }
+
                 yield return (previous, _position, _hasGap);
                 _hasGap = false;
             }
@@ -47,7 +53,8 @@ internal sealed class StoreReader(string prefix, long position)
 
     private void Remember(ReadAnswer answer)
     {
-        (_position, _register) = (answer.Version, answer.Register);
+        _position = answer.Version;
+        _register = answer.Register;
         if (_versions is null || answer.ReplacesChanges)
         {
             _versions = new(StringComparer.Ordinal);
@@ -70,10 +77,13 @@ internal sealed class StoreReader(string prefix, long position)
     }
 
     /// <summary>Compares the current entries with those that the watcher knows, and returns the differences as changes of a single version.</summary>
-    private IEnumerable<StoredChange> Compare(ReadAnswer answer) =>
-        (_versions?.Keys.Except(answer.Entries.Select(static entry => entry.Key), StringComparer.Ordinal) ?? []).Order(StringComparer.Ordinal)
-            .Select(key => new StoredChange(answer.Version, key, Entry: null))
-            .Concat(
-                answer.Entries.Where(entry => _versions?.GetValueOrDefault(entry.Key) != entry.Version)
-                    .Select(entry => new StoredChange(answer.Version, entry.Key, entry)));
+    private IEnumerable<StoredChange> Compare(ReadAnswer answer)
+    {
+        var removedKeys = _versions?.Keys.Except(answer.Entries.Select(static entry => entry.Key), StringComparer.Ordinal) ?? [];
+        var removals = removedKeys.Order(StringComparer.Ordinal).Select(key => new StoredChange(answer.Version, key, Entry: null));
+        var writes = answer.Entries
+            .Where(entry => _versions?.GetValueOrDefault(entry.Key) != entry.Version)
+            .Select(entry => new StoredChange(answer.Version, entry.Key, entry));
+        return removals.Concat(writes);
+    }
 }

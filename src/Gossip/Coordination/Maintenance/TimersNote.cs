@@ -3,7 +3,7 @@ using Gossip.Wire;
 
 namespace Gossip.Coordination;
 
-/// <summary>The state of a coordinator's <see cref="LeaseTimers"/> at the start of a round. The next coordinator continues from it.</summary>
+/// <summary>The state of a coordinator's <see cref="LeaseTimers"/> and <see cref="ExpiryClock"/> at the start of a round, for the next coordinator.</summary>
 /// <param name="Clock">The time on the register's clock.</param>
 /// <param name="Paused">How long a successor has granted no locks.</param>
 /// <param name="Silences">For some leases, the time since their last renewal. All other leases get their full time again.</param>

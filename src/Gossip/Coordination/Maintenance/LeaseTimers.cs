@@ -1,0 +1,116 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Coordination;
+
+/// <summary>The coordinator's timers for the expiry of leases, and for the end of a successor's <see cref="CoordinationState.Pause"/>. Pure.</summary>
+/// <remarks>
+/// A lease always expires for its holder first. The holder measures the lease from when it sent its last confirmed renewal. The coordinator measures it from
+/// when the last renewal arrived, which is later. A new coordinator continues the timers in the <see cref="TimersNote"/> of the latest round, which covers
+/// all confirmed renewals. It restarts all other timers. That is safe too, because a majority accepted each confirmed renewal before promising the new ballot.
+/// </remarks>
+internal sealed class LeaseTimers
+{
+    /// <summary>The largest number of leases in a note. It keeps the messages of a round small.</summary>
+    private const int MaxNotedLeases = 32;
+
+    /// <summary>The interval at which the coordinator checks the time.</summary>
+    public static readonly TimeSpan Period = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>
+    /// The longest normal gap between two checks. A longer gap means that the process was paused, or that there was no coordinator. Renewals could not be
+    /// processed meanwhile, so the rest of the gap is added to all leases.
+    /// </summary>
+    private static readonly TimeSpan LongestGap = TimeSpan.FromMilliseconds(600);
+
+    private readonly Dictionary<long, long> _renewedAt = [];
+
+    /// <summary>The leases for the next note: those that have gone longest without a renewal.</summary>
+    private long[] _notedLeases = [];
+
+    /// <summary>The time of the last check, on the node's monotonic clock. All other times here are measured in <see cref="_runningTime"/>.</summary>
+    private long _checkedAt;
+
+    /// <summary>The time that counts towards leases. It leaves out the part of each gap that exceeds <see cref="LongestGap"/>.</summary>
+    private long _runningTime;
+    private long _scanAt;
+    private long _pausedSince;
+
+    public long NextDeadline => _checkedAt + (_scanAt > _runningTime ? _scanAt - _runningTime : Period.Ticks);
+
+    /// <summary>How long a successor has granted no locks. Meaningful only during its pause.</summary>
+    public TimeSpan PauseElapsed => TimeSpan.FromTicks(_runningTime - _pausedSince);
+
+    /// <summary>Gives all leases and the pause their full time again.</summary>
+    public void Restart(long now)
+    {
+        _checkedAt = now;
+        _scanAt = _runningTime;
+        _pausedSince = _runningTime;
+        _notedLeases = [];
+        _renewedAt.Clear();
+    }
+
+    /// <summary>Continues the timers of the previous coordinator.</summary>
+    public void ContinueFrom(TimersNote note, TimeSpan age)
+    {
+        var notedAt = _runningTime - Math.Min(age.Ticks, LongestGap.Ticks);
+        _pausedSince = notedAt - note.Paused.Ticks;
+        foreach (var (lease, silence) in note.Silences)
+        {
+            _renewedAt[lease] = notedAt - silence.Ticks;
+        }
+    }
+
+    /// <summary>Gets the <see cref="TimersNote.Silences"/> for the next coordinator.</summary>
+    public ImmutableArray<(long Lease, TimeSpan Silence)> ListSilences() =>
+        [.. _notedLeases.Select(lease => (lease, TimeSpan.FromTicks(_runningTime - _renewedAt[lease])))];
+
+    public void Advance(long now)
+    {
+        _runningTime += Math.Min(now - _checkedAt, LongestGap.Ticks);
+        _checkedAt = now;
+    }
+
+    public void OnRenewalReceived(long now, long lease)
+    {
+        Advance(now);
+        _renewedAt[lease] = _runningTime;
+    }
+
+    /// <summary>Finds the expired leases. Each round calls this, so it visits the leases only when a check is due or their number has changed.</summary>
+    public ImmutableArray<long> FindExpired(ImmutableSortedDictionary<long, NodeLease> leases)
+    {
+        var isScanDue = _runningTime >= _scanAt || _renewedAt.Count != leases.Count;
+        return isScanDue ? Scan(leases) : [];
+    }
+
+    private ImmutableArray<long> Scan(ImmutableSortedDictionary<long, NodeLease> leases)
+    {
+        var expired = ImmutableArray.CreateBuilder<long>();
+        _scanAt = _runningTime + Period.Ticks;
+        foreach (var (number, lease) in leases)
+        {
+            _renewedAt.TryAdd(number, _runningTime); // a lease without a timer gets its full time
+            var expiry = _renewedAt[number] + lease.Duration.Ticks;
+            if (expiry <= _runningTime)
+            {
+                expired.Add(number);
+            }
+            else
+            {
+                _scanAt = Math.Min(_scanAt, expiry);
+            }
+        }
+
+        if (_renewedAt.Count > leases.Count)
+        {
+            foreach (var ended in _renewedAt.Keys.Where(number => !leases.ContainsKey(number)).ToList())
+            {
+                _renewedAt.Remove(ended);
+            }
+        }
+
+        _notedLeases = [.. leases.Keys.OrderBy(number => _renewedAt[number]).Take(MaxNotedLeases)];
+        return expired.ToImmutable();
+    }
+}
