@@ -25,12 +25,16 @@ internal sealed class ClusterKeyManager : IDeletableKeyManager, IHealthCheck, ID
     private volatile CancellationTokenSource _changed = new();
     private volatile IReadOnlyCollection<IKey> _known = [];
     private volatile KeyCopy? _parsed;
-    private volatile Lazy<IKey?>? _spare;
+    private volatile Lazy<IKey?>? _fallback;
     private volatile Exception? _failure;
 
     public ClusterKeyManager(XmlKeyManager keys, IGossipLocks locks, StoreRepository repository, Meter meter, UsableKeys usable, TimeProvider time)
     {
-        (_keys, _locks, _repository, _usable, _time) = (keys, locks, repository, usable, time);
+        _keys = keys;
+        _locks = locks;
+        _repository = repository;
+        _usable = usable;
+        _time = time;
         _lookups = new(repository.TryRefreshAsync);
         meter.CreateObservableUpDownCounter("gossip.data_protection.keys", () => (long)_known.Count, "{key}", "The keys that this instance has read.");
         meter.CreateObservableCounter("gossip.data_protection.created", () => (long)_createdHere.Count, "{key}", "The keys that this instance has created.");
@@ -46,16 +50,19 @@ internal sealed class ClusterKeyManager : IDeletableKeyManager, IHealthCheck, ID
     {
         using var held = _locks.AcquireAsync(_repository.LockName, LockTimeout).GetAwaiter().GetResult();
         _repository.Refresh();
-        var key = Parse().FirstOrDefault(other => !_createdHere.ContainsKey(other.KeyId)
-            && IsNear(other.CreationDate, _time.GetUtcNow()) && IsNear(other.ActivationDate, activationDate) && IsNear(other.ExpirationDate, expirationDate)
-            && _usable.CanProtect(other));
+        var key = Parse().FirstOrDefault(other => IsNewFromOtherInstance(other) && HasRequestedDates(other) && _usable.CanProtect(other));
         if (key is null)
         {
             key = _keys.CreateNewKey(activationDate, expirationDate);
             _createdHere[key.KeyId] = true;
         }
 
-        return Changed(key);
+        OnChanged();
+        return key;
+
+        bool IsNewFromOtherInstance(IKey other) => !_createdHere.ContainsKey(other.KeyId) && IsNear(other.CreationDate, _time.GetUtcNow());
+
+        bool HasRequestedDates(IKey other) => IsNear(other.ActivationDate, activationDate) && IsNear(other.ExpirationDate, expirationDate);
 
         static bool IsNear(DateTimeOffset one, DateTimeOffset other) => (one - other).Duration() < Tolerance;
     }
@@ -76,11 +83,12 @@ internal sealed class ClusterKeyManager : IDeletableKeyManager, IHealthCheck, ID
     {
         _repository.Load();
         _repository.TryRefreshAsync().GetAwaiter().GetResult();
-        _ = Changed(Parse()); // after a failure, ASP.NET Core keeps its ring for two minutes, so revocations must not depend on it
+        Parse(); // after a failure, ASP.NET Core keeps its ring for two minutes, so revocations must not depend on it
+        OnChanged();
     }
 
     /// <summary>Finds the key to protect with while no key can be created. It may have expired. Null if the store answers.</summary>
-    public IKey? FindSpare() => GetKnown().Count > 0 && _repository.Failure is not null ? _spare?.Value : null;
+    public IKey? FindFallback() => GetKnown().Count > 0 && _repository.Failure is not null ? _fallback?.Value : null;
 
     public bool IsRevoked(Guid id) => _known.Any(key => key.KeyId == id && key.IsRevoked);
 
@@ -109,18 +117,40 @@ internal sealed class ClusterKeyManager : IDeletableKeyManager, IHealthCheck, ID
         OnChanged();
     }
 
-    public bool DeleteKeys(Func<IKey, bool> shouldDelete) => Changed(_keys.DeleteKeys(shouldDelete));
+    public bool DeleteKeys(Func<IKey, bool> shouldDelete)
+    {
+        var areDeleted = _keys.DeleteKeys(shouldDelete);
+        OnChanged();
+        return areDeleted;
+    }
 
     /// <summary>Makes ASP.NET Core read the keys again.</summary>
     public void OnChanged() => Interlocked.Exchange(ref _changed, new()).Cancel();
 
-    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
-        (_failure ?? _repository.Failure) is not { } error ? HealthCheckResult.Healthy()
-        : new(_known.Count > 0 ? HealthStatus.Degraded : HealthStatus.Unhealthy, $"The keys of Data Protection could not be read. {error.Message}", error));
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        if ((_failure ?? _repository.Failure) is not { } error)
+        {
+            return Task.FromResult(HealthCheckResult.Healthy());
+        }
+
+        var status = _known.Count > 0 ? HealthStatus.Degraded : HealthStatus.Unhealthy;
+        return Task.FromResult(new HealthCheckResult(status, $"The keys of Data Protection could not be read. {error.Message}", error));
+    }
 
     public void Dispose() => Interlocked.Exchange(ref _changed, new()).Dispose(); // a late renewal still needs a token
 
-    private IReadOnlyCollection<IKey> GetKnown() => ReferenceEquals(_parsed, _repository.Copy) ? _known : Changed(Parse());
+    private IReadOnlyCollection<IKey> GetKnown()
+    {
+        if (ReferenceEquals(_parsed, _repository.Copy))
+        {
+            return _known;
+        }
+
+        var keys = Parse();
+        OnChanged();
+        return keys;
+    }
 
     private IReadOnlyCollection<IKey> Parse()
     {
@@ -129,10 +159,13 @@ internal sealed class ClusterKeyManager : IDeletableKeyManager, IHealthCheck, ID
             _repository.Load();
             lock (_gate)
             {
-                var (copy, keys) = (_repository.Copy, _keys.GetAllKeys());
-                _spare = new(() => keys.Where(key => key.ActivationDate < _time.GetUtcNow() + Tolerance)
+                var copy = _repository.Copy; // read first, so that a concurrent change leaves the keys marked as outdated
+                var keys = _keys.GetAllKeys();
+                _fallback = new(() => keys.Where(key => key.ActivationDate < _time.GetUtcNow() + Tolerance)
                     .OrderByDescending(static key => key.ActivationDate).FirstOrDefault(_usable.CanProtect));
-                (_known, _parsed, _failure) = (keys, copy, null);
+                _known = keys;
+                _parsed = copy;
+                _failure = null;
                 return keys;
             }
         }
@@ -141,11 +174,5 @@ internal sealed class ClusterKeyManager : IDeletableKeyManager, IHealthCheck, ID
             _failure = e;
             throw;
         }
-    }
-
-    private T Changed<T>(T result)
-    {
-        OnChanged();
-        return result;
     }
 }

@@ -17,7 +17,14 @@ internal sealed class ClusterKeyRing(IKeyRingProvider rings, ClusterKeyManager k
         try
         {
             // ASP.NET Core builds no first ring while a key is due and cannot be created.
-            return _last is null && keys.FindSpare() is { } spare ? new Ring(new SpareRing(spare), keys) : _last = new Ring(rings.GetCurrentKeyRing(), keys);
+            if (_last is null && keys.FindFallback() is { } fallback)
+            {
+                return new Ring(new FallbackRing(fallback), keys);
+            }
+
+            var current = new Ring(rings.GetCurrentKeyRing(), keys);
+            _last = current;
+            return current;
         }
         catch (GossipException) when (_last is { } last)
         {
@@ -26,7 +33,7 @@ internal sealed class ClusterKeyRing(IKeyRingProvider rings, ClusterKeyManager k
         }
     }
 
-    private sealed class SpareRing(IKey key) : IKeyRing
+    private sealed class FallbackRing(IKey key) : IKeyRing
     {
         public IAuthenticatedEncryptor? DefaultAuthenticatedEncryptor => key.CreateEncryptor();
 

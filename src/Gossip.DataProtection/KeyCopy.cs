@@ -4,7 +4,10 @@ using System.Xml.Linq;
 namespace Gossip.DataProtection;
 
 /// <summary>The keys and revocations of one key ring, as an instance last read them.</summary>
-/// <param name="Mark">The name of an entry that the store had then. A store without it has lost its data, so a key that it lacks was not deleted.</param>
+/// <param name="Mark">
+/// The key of a marker entry that the store had at that read. If the marker is gone, the store has lost its data, and missing keys must be written back.
+/// Otherwise, missing keys were deleted on purpose.
+/// </param>
 /// <param name="Entries">The XML of each element, by its name within the ring.</param>
 internal sealed record KeyCopy(string? Mark, ImmutableDictionary<string, string> Entries)
 {

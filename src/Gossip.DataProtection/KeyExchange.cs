@@ -6,7 +6,7 @@ namespace Gossip.DataProtection;
 /// <summary>Passes a key ring from a running instance to a new one, without the voters. Encrypted keys stay encrypted.</summary>
 internal sealed class KeyExchange(GossipNode node, string prefix)
 {
-    private const int MessageType = 123; // as a request; FusionCache has the messages of this type
+    private const int MessageType = 123; // shared with FusionCache, which uses this number only for one-way messages
 
     private static readonly RequestOptions Options = new() { Timeout = TimeSpan.FromSeconds(2) };
 
@@ -16,7 +16,7 @@ internal sealed class KeyExchange(GossipNode node, string prefix)
         return new ValueTask<MessagePayload>(ToPayload((isOwn ? copy() : KeyCopy.Empty).ToXml()));
     });
 
-    /// <summary>Returns the first answer that has keys, so that a sick member delays nothing.</summary>
+    /// <summary>Returns the first answer that has keys, so that an unresponsive member delays nothing.</summary>
     public async Task<KeyCopy?> FetchAsync()
     {
         if (node.State != GossipNodeState.Running)

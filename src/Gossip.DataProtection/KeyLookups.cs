@@ -15,9 +15,14 @@ internal sealed class KeyLookups(Func<Task> read)
     {
         lock (_gate)
         {
-            if (_reads.TryGetValue(key, out var known) || _reads.Values.Where(static each => !each.IsCompleted).Skip(MaxRunning - 1).Any())
+            if (_reads.TryGetValue(key, out var known))
             {
-                return known ?? Task.CompletedTask;
+                return known;
+            }
+
+            if (_reads.Values.Count(static each => !each.IsCompleted) >= MaxRunning)
+            {
+                return Task.CompletedTask;
             }
 
             if (_reads.Count == MaxRemembered)
@@ -25,7 +30,9 @@ internal sealed class KeyLookups(Func<Task> read)
                 _reads.Remove(_reads.First(static each => each.Value.IsCompleted).Key);
             }
 
-            return _reads[key] = read();
+            var started = read();
+            _reads[key] = started;
+            return started;
         }
     }
 }

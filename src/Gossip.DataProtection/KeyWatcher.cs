@@ -35,7 +35,7 @@ internal sealed class KeyWatcher(StoredKeys stored, StoreRepository repository, 
         }
     }
 
-    /// <summary>An attempt can outlast the period, and holds a thread.</summary>
+    /// <summary>Retries a failed read. Only one attempt runs at a time, because each blocks a thread and can outlast the timer's period.</summary>
     private void Retry()
     {
         if (Interlocked.Exchange(ref _isRetrying, 1) == 0)

@@ -9,7 +9,7 @@ namespace Gossip.DataProtection;
 internal sealed class StoreRepository : IDeletableXmlRepository, IDisposable
 {
     /// <summary>The longest wait for the voters by a caller that can do without them.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
     private readonly StoredKeys _stored;
@@ -23,7 +23,10 @@ internal sealed class StoreRepository : IDeletableXmlRepository, IDisposable
 
     public StoreRepository(StoredKeys stored, GossipNode node, ILogger logger)
     {
-        (_stored, _exchange, _time, _logger) = (stored, new KeyExchange(node, stored.Prefix), node.Time, logger);
+        _stored = stored;
+        _exchange = new KeyExchange(node, stored.Prefix);
+        _time = node.Time;
+        _logger = logger;
         _offer = _exchange.Offer(() => Copy);
     }
 
@@ -73,7 +76,12 @@ internal sealed class StoreRepository : IDeletableXmlRepository, IDisposable
         Task load;
         lock (_gate)
         {
-            load = _load = _load is null or { IsFaulted: true } or { IsCanceled: true } ? Task.Run(LoadAsync) : _load;
+            if (_load is null or { IsFaulted: true } or { IsCanceled: true })
+            {
+                _load = Task.Run(LoadAsync);
+            }
+
+            load = _load;
         }
 
         load.GetAwaiter().GetResult();
@@ -137,7 +145,7 @@ internal sealed class StoreRepository : IDeletableXmlRepository, IDisposable
                 held = Copy;
                 read = await _stored.SynchronizeAsync(held, Former).ConfigureAwait(false);
             }
-            while (!ReferenceEquals(Interlocked.CompareExchange(ref _copy, read.IsSameAs(held) ? held : read, held), held));
+            while (!TryReplaceCopy(held, read));
 
             Volatile.Write(ref _failure, null);
             return null;
@@ -149,9 +157,16 @@ internal sealed class StoreRepository : IDeletableXmlRepository, IDisposable
         }
     }
 
+    /// <summary>Returns false if a concurrent read has replaced the copy. An unchanged ring keeps its object, because callers compare references.</summary>
+    private bool TryReplaceCopy(KeyCopy held, KeyCopy read)
+    {
+        var next = read.IsSameAs(held) ? held : read;
+        return ReferenceEquals(Interlocked.CompareExchange(ref _copy, next, held), held);
+    }
+
     private async Task<bool> EndsSoonAsync(Task read)
     {
-        await read.WaitAsync(Patience, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await read.WaitAsync(ReadTimeout, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return read.IsCompleted;
     }
 

@@ -9,7 +9,7 @@ namespace Gossip.DataProtection;
 /// <summary>Chooses the keys that may protect new data. Applications that share a ring can differ in how they encrypt its keys.</summary>
 internal sealed class UsableKeys(IDefaultKeyResolver resolver, StoreRepository repository, KeyManagementOptions options, ILogger logger) : IDefaultKeyResolver
 {
-    /// <summary>ASP.NET Core marks each secret with this attribute, and encrypts the two together.</summary>
+    /// <summary>ASP.NET Core marks each secret with this attribute, which is visible only while the secret is not encrypted.</summary>
     private static readonly XName PlainSecret = XName.Get("requiresEncryption", "http://schemas.asp.net/2015/03/dataProtection");
 
     /// <summary>Keeps revoked keys in the list, because ASP.NET Core replaces a revoked key instead of returning to an older one.</summary>
@@ -20,7 +20,13 @@ internal sealed class UsableKeys(IDefaultKeyResolver resolver, StoreRepository r
     {
         try
         {
-            return !key.IsRevoked && (options.XmlEncryptor is null or NullXmlEncryptor || IsEncrypted(key)) && key.CreateEncryptor() is not null;
+            if (key.IsRevoked)
+            {
+                return false;
+            }
+
+            var allowsPlainKeys = options.XmlEncryptor is null or NullXmlEncryptor;
+            return (allowsPlainKeys || IsEncrypted(key)) && key.CreateEncryptor() is not null;
         }
         catch (Exception e)
         {

@@ -27,7 +27,8 @@ public static class GossipScheduleServiceCollectionExtensions
         where TJob : class, IScheduledJob
     {
         ArgumentNullException.ThrowIfNull(services);
-        var (timetable, name) = (Timetable.Parse(cron, options ?? new(), TimeProvider.System.GetUtcNow()), options?.Name ?? typeof(TJob).ToString());
+        var timetable = Timetable.Parse(cron, options ?? new(), TimeProvider.System.GetUtcNow());
+        var name = options?.Name ?? typeof(TJob).ToString();
         if (services.Any(service => service.ServiceType == typeof(ScheduleRunner) && Equals(service.ServiceKey, name)))
         {
             throw new ArgumentException($"There is already a schedule '{name}'. Give this one another ScheduleOptions.Name.", nameof(options));

@@ -25,8 +25,8 @@ internal sealed partial class ScheduleRunner(
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
 
-    /// <summary>How late a job may be before a starved leader resigns.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    /// <summary>How late a job may be before a leader with a starved thread pool resigns.</summary>
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>A wait reads the wall clock again after this time, because that clock can be set.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
@@ -35,7 +35,7 @@ internal sealed partial class ScheduleRunner(
     private readonly Histogram<double> _durations = meter.CreateHistogram<double>("gossip.schedule.duration", "s", "How long the job ran.");
     private volatile Exception? _failure;
 
-    /// <summary>Each resignation in a row adds patience, so a job still starts if all nodes are slow.</summary>
+    /// <summary>Each resignation in a row lengthens the start timeout, so a job still starts if all nodes are slow.</summary>
     private int _resignations;
 
     private string Key => Prefix + name;
@@ -71,7 +71,8 @@ internal sealed partial class ScheduleRunner(
             }
             catch (Exception e) when (e is GossipException or FormatException or InvalidOperationException)
             {
-                LogBroken(logger, name, Key, _failure = e);
+                _failure = e;
+                LogBroken(logger, name, Key, e);
                 await Task.Delay(RetryPause, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 _failure = null; // another node may lead now
             }
@@ -108,7 +109,7 @@ internal sealed partial class ScheduleRunner(
 
     private async Task LeadAsync(GossipLock leadership, CancellationToken cancellationToken)
     {
-        var term = new Term(Patience * (_resignations + 1), time);
+        var term = new Term(StartTimeout * (_resignations + 1), time);
         pool.Starved += term.OnStarved;
         try
         {
@@ -133,15 +134,18 @@ internal sealed partial class ScheduleRunner(
             DateTimeOffset? logged = null;
             while (true)
             {
-                var (now, previous) = (time.GetUtcNow(), last);
+                var now = time.GetUtcNow();
+                var previous = last;
                 var (next, skipped) = timetable.Next(last, now);
                 var undo = new Lazy<Task>(() => UndoAsync(next, previous, leadership));
-                if (!(next > now ? term.TryExpect(next) : term.TryExpect(now, () => undo.Value)))
+                var isDue = next <= now;
+                var isStillLeading = isDue ? term.TryExpect(now, () => undo.Value) : term.TryExpect(next);
+                if (!isStillLeading)
                 {
                     return;
                 }
 
-                if (next > now)
+                if (!isDue)
                 {
                     var wait = next - now + TimeSpan.FromMilliseconds(1); // timers round down
                     if (logged is null || (logged != next && wait > LongestWait))
@@ -154,7 +158,8 @@ internal sealed partial class ScheduleRunner(
                     continue;
                 }
 
-                var entry = await RecordAsync(last = next, leadership, cancellationToken).ConfigureAwait(false);
+                last = next;
+                var entry = await RecordAsync(next, leadership, cancellationToken).ConfigureAwait(false);
                 if (!term.TryStartJob())
                 {
                     await undo.Value.ConfigureAwait(false);
@@ -228,7 +233,8 @@ internal sealed partial class ScheduleRunner(
             catch (CoordinationUnavailableException e)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                LogBroken(logger, name, Key, _failure = e);
+                _failure = e;
+                LogBroken(logger, name, Key, e);
                 await Task.Delay(RetryPause, time, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -252,7 +258,8 @@ internal sealed partial class ScheduleRunner(
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            LogFailed(logger, name, occurrence.Time, _failure = e);
+            _failure = e;
+            LogFailed(logger, name, occurrence.Time, e);
         }
 
         _durations.Record(time.GetElapsedTime(start).TotalSeconds, new KeyValuePair<string, object?>("schedule", name));

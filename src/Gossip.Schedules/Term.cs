@@ -1,7 +1,7 @@
 namespace Gossip.Schedules;
 
 /// <summary>One period in which this node leads a schedule. A due job either starts, or the leader resigns, but never both. Thread-safe.</summary>
-internal sealed class Term(TimeSpan patience, TimeProvider time)
+internal sealed class Term(TimeSpan startTimeout, TimeProvider time)
 {
     private readonly Lock _gate = new();
 
@@ -21,7 +21,8 @@ internal sealed class Term(TimeSpan patience, TimeProvider time)
     {
         lock (_gate)
         {
-            (_due, _undo) = (due, undo);
+            _due = due;
+            _undo = undo;
             return !_hasResigned;
         }
     }
@@ -29,7 +30,10 @@ internal sealed class Term(TimeSpan patience, TimeProvider time)
     /// <summary>Rules out a resignation while the job runs, because the next leader's run would overlap it.</summary>
     public bool TryStartJob() => TryExpect(due: null);
 
-    /// <summary>Resigns in two calls, because taking back a record needs the lock, and its answer needs the pool.</summary>
+    /// <summary>
+    /// Resigns if the job is overdue. The first call takes back the occurrence's record, which needs the lock. A starved pool cannot deliver the answer to
+    /// that write, so the next call releases the lock without waiting for it.
+    /// </summary>
     public void OnStarved(object? sender, EventArgs e)
     {
         if (_hasResigned)
@@ -41,7 +45,7 @@ internal sealed class Term(TimeSpan patience, TimeProvider time)
         Func<Task>? undo;
         lock (_gate)
         {
-            _hasResigned = time.GetUtcNow() - _due >= patience;
+            _hasResigned = time.GetUtcNow() - _due >= startTimeout;
             undo = _hasResigned ? _undo : null;
         }
 

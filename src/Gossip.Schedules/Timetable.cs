@@ -7,8 +7,8 @@ internal sealed class Timetable(CronExpression expression, TimeZoneInfo zone, Mi
 {
     private const int FieldsWithSeconds = 6;
 
-    /// <summary>Another node takes over within 12 s of a crash.</summary>
-    private static readonly TimeSpan Lateness = TimeSpan.FromMinutes(1);
+    /// <summary>How late an occurrence may start with <see cref="MissedOccurrences.Skip"/>. It covers a failover, which takes up to 12 s.</summary>
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromMinutes(1);
 
     /// <summary>The expression in its normal form, and the time zone.</summary>
     public string Text => $"{expression} {zone.Id}";
@@ -25,9 +25,17 @@ internal sealed class Timetable(CronExpression expression, TimeZoneInfo zone, Mi
         {
             var hasSeconds = cron.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length == FieldsWithSeconds;
             var expression = CronExpression.Parse(cron, hasSeconds ? CronFormat.IncludeSeconds : CronFormat.Standard);
-            return expression.GetNextOccurrence(now, options.TimeZone) is null ? throw new ArgumentException($"'{cron}' is never due.", nameof(cron))
-                : !Enum.IsDefined(options.Missed) ? throw new ArgumentException($"{options.Missed} is no rule for missed occurrences.", nameof(options))
-                : new Timetable(expression, options.TimeZone, options.Missed);
+            if (expression.GetNextOccurrence(now, options.TimeZone) is null)
+            {
+                throw new ArgumentException($"'{cron}' is never due.", nameof(cron));
+            }
+
+            if (!Enum.IsDefined(options.Missed))
+            {
+                throw new ArgumentException($"{options.Missed} is no rule for missed occurrences.", nameof(options));
+            }
+
+            return new Timetable(expression, options.TimeZone, options.Missed);
         }
         catch (CronFormatException e)
         {
@@ -38,19 +46,28 @@ internal sealed class Timetable(CronExpression expression, TimeZoneInfo zone, Mi
     /// <summary>Finds the occurrence to start after the last one, which may lie in the past, and the number of those that the rule skips.</summary>
     public (DateTimeOffset Time, int Skipped) Next(DateTimeOffset last, DateTimeOffset now)
     {
-        var (next, skipped) = (After(last), 0);
-        while (rule != MissedOccurrences.RunAll && (After(next) <= now || (rule == MissedOccurrences.Skip && now - next >= Lateness)))
+        var next = After(last);
+        var skipped = 0;
+        while (IsSkipped(next, now))
         {
-            (next, skipped) = (After(next), skipped + 1);
+            next = After(next);
+            skipped++;
         }
 
         return (next, skipped);
     }
 
-    /// <summary>Whether a record is the occurrence of another expression. Nodes of 0.3 leave no other sign of theirs.</summary>
+    /// <summary>Whether a record is the occurrence of another expression. Version 0.3 does not store its expression, so only this reveals a change.</summary>
     public bool IsForeign(DateTimeOffset last) => IsWholeSecond(last) && After(last.AddSeconds(-1)) != last;
 
     private static bool IsWholeSecond(DateTimeOffset time) => time.Ticks % TimeSpan.TicksPerSecond == 0;
+
+    private bool IsSkipped(DateTimeOffset occurrence, DateTimeOffset now) => rule switch
+    {
+        MissedOccurrences.RunAll => false,
+        MissedOccurrences.Skip => After(occurrence) <= now || now - occurrence >= MaxDelay,
+        _ => After(occurrence) <= now,
+    };
 
     private DateTimeOffset After(DateTimeOffset time) => expression.GetNextOccurrence(time, zone) ?? throw new InvalidOperationException(
         $"The schedule '{expression}' has no occurrence after {time:O}.");

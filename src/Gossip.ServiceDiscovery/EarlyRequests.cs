@@ -11,7 +11,8 @@ internal sealed class EarlyRequests(GossipNode node, MemberUrls urls, IHostAppli
 
     public async Task WaitForMembersAsync(Uri url, ServiceEndpointQuery query, CancellationToken cancellationToken)
     {
-        if (host is null || host.ApplicationStarted.IsCancellationRequested || url.IsLoopback || url.Host.AsSpan().ContainsAny('.', ':'))
+        var isHostStarting = host is { ApplicationStarted.IsCancellationRequested: false };
+        if (!isHostStarting || !MayNameTag(url))
         {
             return;
         }
@@ -26,6 +27,8 @@ internal sealed class EarlyRequests(GossipNode node, MemberUrls urls, IHostAppli
         await Task.WhenAny(UntilOfferedAsync(query, waiting.Token), _grace.Value).ConfigureAwait(false);
         await waiting.CancelAsync().ConfigureAwait(false);
     }
+
+    private static bool MayNameTag(Uri url) => !url.IsLoopback && !url.Host.AsSpan().ContainsAny('.', ':');
 
     private async Task UntilOfferedAsync(ServiceEndpointQuery query, CancellationToken cancellationToken)
     {

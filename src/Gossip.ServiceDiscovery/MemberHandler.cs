@@ -49,6 +49,7 @@ internal sealed class MemberHandler(MemberUrls urls, EarlyRequests early, Servic
 
     private static Uri Move(Uri url, Uri server) => new UriBuilder(url) { Scheme = server.Scheme, Host = server.Host, Port = server.Port }.Uri;
 
+    /// <summary>Whether resolving would leave the host and the port as they are, so that the request can skip the resolving handler.</summary>
     private async Task<bool> IsPlainHostAsync(Uri url, CancellationToken cancellationToken)
     {
         if (url.HostNameType is UriHostNameType.IPv4 or UriHostNameType.IPv6)
@@ -57,9 +58,15 @@ internal sealed class MemberHandler(MemberUrls urls, EarlyRequests early, Servic
         }
 
         var source = await resolver.GetEndpointsAsync($"{url.Scheme}://{url.Authority}", cancellationToken).ConfigureAwait(false);
-        return source.Endpoints is [{ EndPoint: DnsEndPoint only }] && only.Host == url.Host && (only.Port == 0 || only.Port == url.Port);
+        if (source.Endpoints is not [{ EndPoint: DnsEndPoint only }])
+        {
+            return false;
+        }
+
+        return only.Host == url.Host && (only.Port == 0 || only.Port == url.Port);
     }
 
+    /// <summary>Chooses members round-robin. A retry prefers a member that this request has not tried, and then the one that it tried longest ago.</summary>
     private async Task<HttpResponseMessage> SendToMemberAsync(HttpRequestMessage request, Uri url, List<Uri> members, CancellationToken cancellationToken)
     {
         Uri[] tried = request.Options.TryGetValue(Attempts, out var earlier) ? earlier : [];

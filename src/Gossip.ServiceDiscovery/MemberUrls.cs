@@ -19,7 +19,8 @@ internal sealed class MemberUrls : BackgroundService
 
     public MemberUrls(IGossipMembers members, IGossipMessaging messages, ServiceDiscoveryOptions options, Meter meter)
     {
-        (_members, _options) = (members, options);
+        _members = members;
+        _options = options;
         messages.HandleRequest(MessageType, ConfirmWithdrawalAsync); // for as long as the node runs
         meter.CreateObservableUpDownCounter("gossip.discovery.members", () => (long)_offers.Length, "{member}", "The members that offer a URL.");
     }
@@ -34,23 +35,45 @@ internal sealed class MemberUrls : BackgroundService
     /// <summary>Finds the URLs for a query: only with allowed schemes, and with the query's port if it has one.</summary>
     public List<Uri> Find(ServiceEndpointQuery query)
     {
+        if (query.EndpointName is not null)
+        {
+            return [];
+        }
+
         var hasScheme = query.IncludedSchemes.Count > 0;
-        var urls = query.EndpointName is null ? Find(query.ServiceName, _options.ApplyAllowedSchemes(hasScheme ? query.IncludedSchemes : Schemes)) : [];
-        return urls.Count > 0 && Uri.TryCreate(hasScheme ? $"{query}" : $"any://{query}", UriKind.Absolute, out var asked) && !asked.IsDefaultPort
-            ? [.. urls.Select(url => new UriBuilder(url) { Port = asked.Port }.Uri).Distinct()]
-            : urls;
+        var urls = Find(query.ServiceName, _options.ApplyAllowedSchemes(hasScheme ? query.IncludedSchemes : Schemes));
+        if (urls.Count == 0)
+        {
+            return urls;
+        }
+
+        var queryUrl = hasScheme ? $"{query}" : $"any://{query}";
+        if (!Uri.TryCreate(queryUrl, UriKind.Absolute, out var asked) || asked.IsDefaultPort)
+        {
+            return urls;
+        }
+
+        return [.. urls.Select(url => new UriBuilder(url) { Port = asked.Port }.Uri).Distinct()];
     }
 
     /// <summary>Finds the URLs of the members with a tag, for the first scheme that any offers. Suspected members count only if none is alive.</summary>
     public List<Uri> Find(string tag, IReadOnlyList<string> schemes)
     {
         var tagged = _members.View.Members.Where(member => member.Tags.Contains(tag, StringComparer.OrdinalIgnoreCase)).ToList(); // host names have no case
-        return new[] { MemberState.Alive, MemberState.Suspect }
-            .SelectMany(
-                _ => schemes,
-                (state, scheme) => tagged.Where(member => member.State == state).Select(one => UrlOf(one, scheme)))
-            .Select(static urls => urls.OfType<Uri>().ToList())
-            .FirstOrDefault(static urls => urls.Count > 0) ?? [];
+        ReadOnlySpan<MemberState> states = [MemberState.Alive, MemberState.Suspect];
+        foreach (var state in states)
+        {
+            foreach (var scheme in schemes)
+            {
+                var urls = tagged.Where(member => member.State == state).Select(member => UrlOf(member, scheme)).OfType<Uri>().ToList();
+                if (urls.Count > 0)
+                {
+                    return urls;
+                }
+            }
+        }
+
+        return [];
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -73,7 +96,7 @@ internal sealed class MemberUrls : BackgroundService
 
     private static bool HasUrl(ClusterMember? member) => member is { IsPresent: true } && Schemes.Any(scheme => UrlOf(member, scheme) is not null);
 
-    /// <summary>Other changes of the members must not make proxies reload their configuration.</summary>
+    /// <summary>Fires the change token only if the state, URLs or tags of an offering member differ, because each signal makes proxies reload.</summary>
     private void SignalIfChanged()
     {
         CancellationTokenSource changed;
@@ -86,7 +109,9 @@ internal sealed class MemberUrls : BackgroundService
                 return;
             }
 
-            (_offers, changed, _changed) = (offers, _changed, new());
+            _offers = offers;
+            changed = _changed;
+            _changed = new();
         }
 
         changed.Cancel();

@@ -35,9 +35,10 @@ internal sealed partial class UrlPublisher(
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
-        var (listening, self) = (server?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [], members.View.Local.Address.Address);
-        List<Uri> urls = [.. (options.Value.Urls.Count > 0 ? options.Value.Urls : listening.Select(one => Reachable(one, self)).OfType<Uri>())
-            .DistinctBy(static url => url.Scheme, StringComparer.Ordinal)];
+        var listening = server?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
+        var self = members.View.Local.Address.Address;
+        var candidates = options.Value.Urls.Count > 0 ? options.Value.Urls : listening.Select(one => Reachable(one, self)).OfType<Uri>();
+        var urls = candidates.DistinctBy(static url => url.Scheme, StringComparer.Ordinal).ToList();
         if (urls.Count > 0 && !node.Value.Client)
         {
             _publishing = PublishAsync(urls);
@@ -93,7 +94,9 @@ internal sealed partial class UrlPublisher(
 
     private async Task PublishAsync(List<Uri> urls)
     {
-        var (tag, stopping, wasReady) = (options.Value.HealthCheckTag, _stopping.Token, false);
+        var tag = options.Value.HealthCheckTag;
+        var stopping = _stopping.Token;
+        var wasReady = false;
         using var timer = new PeriodicTimer(CheckPeriod, (members as GossipNode)?.Time ?? TimeProvider.System);
         do
         {
@@ -101,8 +104,11 @@ internal sealed partial class UrlPublisher(
                 || (await health.CheckHealthAsync(check => check.Tags.Contains(tag), stopping).ConfigureAwait(false)).Status != HealthStatus.Unhealthy;
             try
             {
-                await (isReady == wasReady ? Task.CompletedTask : OfferAsync(isReady ? urls : [], stopping)).ConfigureAwait(false);
-                wasReady = isReady;
+                if (isReady != wasReady)
+                {
+                    await OfferAsync(isReady ? urls : [], stopping).ConfigureAwait(false);
+                    wasReady = isReady;
+                }
             }
             catch (GossipStateException e) when (e.State is GossipNodeState.Stopping or GossipNodeState.Stopped)
             {
@@ -122,7 +128,14 @@ internal sealed partial class UrlPublisher(
             foreach (var scheme in MemberUrls.Schemes)
             {
                 var key = MemberUrls.KeyOf(scheme);
-                _ = urls.Find(url => url.Scheme == scheme) is { } offered ? change.Set(key, offered.AbsoluteUri) : change.Delete(key);
+                if (urls.Find(url => url.Scheme == scheme) is { } offered)
+                {
+                    change.Set(key, offered.AbsoluteUri);
+                }
+                else
+                {
+                    change.Delete(key);
+                }
             }
         },
         cancellationToken);

@@ -6,8 +6,11 @@ namespace Gossip.ServiceDiscovery;
 /// <summary>Resolves a host name to the members with that tag. If there are none, the next provider gets its turn, so other hosts work as before.</summary>
 internal sealed class MemberEndpointProviderFactory(MemberUrls urls) : IServiceEndpointProviderFactory
 {
-    public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider) =>
-        (provider = query.EndpointName is null ? new MemberEndpointProvider(urls, query) : null) is not null;
+    public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
+    {
+        provider = query.EndpointName is null ? new MemberEndpointProvider(urls, query) : null;
+        return provider is not null;
+    }
 
     private sealed class MemberEndpointProvider(MemberUrls urls, ServiceEndpointQuery query) : IServiceEndpointProvider
     {
