@@ -27,7 +27,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeInstance, Proxy> _proxies = [];
-    private NodeInstance _closed; // a node that rejoins has another generation
+    private NodeInstance _closedInstance; // not a flag, because a node that rejoins with a new generation accepts clients again
     private int _subscriptionCount;
     private bool _isExpiryCheckRunning;
 
@@ -76,7 +76,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
     {
         lock (_gate)
         {
-            _closed = host.Self;
+            _closedInstance = host.Self;
             return [.. _proxies.Where(pair => pair.Value.Count > 0 && IsConnected(pair.Key)).Select(static pair => pair.Key)];
         }
     }
@@ -96,7 +96,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
             throw new AnswerException(Answer.Refused("the sender is not a client that is connected to this member"));
         }
 
-        if (_closed == host.Self && _proxies.GetValueOrDefault(client) is not { Count: > 0 })
+        if (_closedInstance == host.Self && _proxies.GetValueOrDefault(client) is not { Count: > 0 })
         {
             throw new AnswerException(Answer.Refused(Refusal.Stopping));
         }
@@ -157,7 +157,10 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
         lock (_gate)
         {
-            proxy.ConfirmedVersion = isConfirmed ? version : proxy.ConfirmedVersion;
+            if (isConfirmed)
+            {
+                proxy.ConfirmedVersion = version;
+            }
         }
     }
 
@@ -165,20 +168,15 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
     {
         try
         {
-            for (var hasProxies = true; hasProxies;)
+            var hasProxies = true;
+            while (hasProxies)
             {
                 await Task.Delay(ExpiryCheckPeriod, host.TimeProvider, stopped).ConfigureAwait(false);
                 lock (_gate)
                 {
-                    foreach (var (client, proxy) in _proxies
-                        .Where(pair => !IsConnected(pair.Key) || host.TimeProvider.Since(pair.Value.RenewedAt) > Lease)
-                        .ToArray())
-                    {
-                        proxy.Clear();
-                        _proxies.Remove(client);
-                    }
-
-                    _isExpiryCheckRunning = hasProxies = _proxies.Count > 0;
+                    RemoveExpired();
+                    hasProxies = _proxies.Count > 0;
+                    _isExpiryCheckRunning = hasProxies;
                 }
 
                 await announcer.GossipVersionAsync(stopped).ConfigureAwait(false);
@@ -190,6 +188,16 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
             {
                 _isExpiryCheckRunning = false; // unless the node is stopping, the next client request restarts the check
             }
+        }
+    }
+
+    private void RemoveExpired()
+    {
+        var expired = _proxies.Where(pair => !IsConnected(pair.Key) || host.TimeProvider.Since(pair.Value.RenewedAt) > Lease).ToArray();
+        foreach (var (client, proxy) in expired)
+        {
+            proxy.Clear();
+            _proxies.Remove(client);
         }
     }
 
@@ -220,59 +228,5 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
             _subscriptions.Remove(interest, out var subscription);
             owner.Unsubscribe(subscription!);
         }
-    }
-}
-
-/// <summary>Forwards publications to a client, in the order of each publisher. It does not wait for one to be handled before it sends the next.</summary>
-internal sealed class ForwardingConsumer : TopicConsumer
-{
-    /// <summary>The rest of a publisher's timeout is for the answer that names a slow client. More would fail calls that end in time.</summary>
-    private const double ShareOfTimeout = 0.98;
-
-    public ForwardingConsumer(MessageSender sender, NodeInstance client, string? group)
-        : base($"client {client.ToKey()}", static (_, _) => default, InOrder)
-    {
-        Client = client;
-        OrdersOnlyStart = true;
-        OnlyForwards = true;
-        Run = (context, token) => ForwardAsync(sender, client, group, context, token);
-    }
-
-    public NodeInstance Client { get; }
-
-    private async ValueTask<MessagePayload> ForwardAsync(
-        MessageSender sender, NodeInstance client, string? group, MessageContext context, CancellationToken cancellationToken)
-    {
-        if (context.Sender == client && group is null)
-        {
-            return default; // the client published it, and has passed it to its own subscriptions
-        }
-
-        var payload = sender.Encoder.FormFor(client.Id, context.Payload);
-        var publication = new Publication(
-            context.Topic!, context.Type, payload, GroupsOnly: group is not null, group is null ? [] : [new GroupRecipient(group, client.Id)])
-        {
-            Origin = context.Sender,
-            Number = context.PublicationNumber,
-            ValueType = context.ValueType,
-        };
-        var options = new SendOptions { Delivery = context.Delivery, Headers = context.Headers, FailsFast = true, Topic = context.Topic };
-        if (context.Wait.IsAllowed)
-        {
-            var wait = sender.TimeToWaitAt(client, context.Wait.Deadline) * ShareOfTimeout;
-            IsLimitedByClient = wait > TimeSpan.Zero; // any other client would refuse what exceeds its queue
-            options = wait > options.Timeout ? options with { Timeout = wait } : options;
-        }
-
-        var result = await sender.SendAsync(
-            Target.Node(client.Id), TopicMessage.Publication, MessagePayload.FromBytes(publication.Encode()), options, cancellationToken).ConfigureAwait(false);
-        return result.Targets[0] switch
-        {
-            { Succeeded: true } => default,
-            { Outcome: SendOutcome.Unreachable } => throw new AnswerException(Answer.Refused($"client {client} cannot be reached")),
-            { Outcome: SendOutcome.TimedOut or SendOutcome.Left } uncertain =>
-                throw new AnswerException(new Answer(SendOutcome.Failed, $"client {client}: {uncertain.Error}")),
-            var answered => throw new AnswerException(new Answer(answered.Outcome, answered.Error)),
-        };
     }
 }

@@ -65,7 +65,8 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
     /// <summary>Subscribes through another member, because the proxy stops. Replies with that member, or with none if all have refused.</summary>
     public async ValueTask<MessagePayload> OnMoveAsync(MessageContext context, CancellationToken cancellationToken)
     {
-        var (successors, startedAt) = (MemberList.ReadOrRefuse(context), host.TimeProvider.GetTicks());
+        var successors = MemberList.ReadOrRefuse(context);
+        var startedAt = host.TimeProvider.GetTicks();
         lock (Gate)
         {
             if (!_isRunning || _isWithdrawing || !IsProxy(context.Sender))
@@ -74,16 +75,19 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
             }
 
             intake.BeginMove(context.Sender);
-            (_successors, _confirmedVersion) = ([.. successors.Where(id => !intake.IsFormer(host.View.Find(id)?.Instance ?? default))], 0);
+            _successors = [.. successors.Where(id => !intake.IsFormer(host.View.Find(id)?.Instance ?? default))];
+            _confirmedVersion = 0;
             Volatile.Write(ref _proxy, null);
         }
 
-        for (var version = Version; ;)
+        var version = Version;
+        while (true)
         {
             await AnnounceAsync(version, RetrySchedule.AfterFailure(1), cancellationToken).ConfigureAwait(false);
             lock (Gate)
             {
-                if (_confirmedVersion >= version || (_proxy?.Position.Version >= version && host.TimeProvider.Since(startedAt) >= MoveConfirmationTimeout))
+                var successorHasAll = _proxy?.Position.Version >= version;
+                if (_confirmedVersion >= version || (successorHasAll && host.TimeProvider.Since(startedAt) >= MoveConfirmationTimeout))
                 {
                     return MemberList.Encode([Proxy.Id]);
                 }
@@ -200,7 +204,11 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
         var candidates = host.View.Members.Where(member => IsCandidate(member) && !_failedProxies.Contains(member.Id)).ToArray();
         if (candidates.Length == 0)
         {
-            _failedRounds += _failedProxies.Count > 0 ? 1 : 0;
+            if (_failedProxies.Count > 0)
+            {
+                _failedRounds++;
+            }
+
             _failedProxies.Clear(); // every member has failed, so the next round tries all of them again
             return null;
         }
@@ -218,7 +226,7 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
         var (target, answer) = await sender.Requests.RequestAsync(proxy.Node.Id, type, InterestFormat.Encode(page), Options, stopped).ConfigureAwait(false);
         if (answer.Outcome == SendOutcome.Refused)
         {
-            local.ForgetList(); // it may hold the subscription that exceeds the proxy's limit
+            local.ForgetList(); // the cached list may hold the subscription that exceeds the proxy's limit
         }
 
         lock (Gate)
@@ -238,7 +246,11 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
             {
                 _failedProxies.Add(proxy.Node.Id);
                 _successors.Remove(proxy.Node.Id);
-                LastRefusal = answer is { Outcome: SendOutcome.Refused, Error: { } reason } ? $"{proxy.Node} refused: {reason}" : LastRefusal;
+                if (answer is { Outcome: SendOutcome.Refused, Error: { } reason })
+                {
+                    LastRefusal = $"{proxy.Node} refused: {reason}";
+                }
+
                 host.Logger.ProxyLost(proxy.Node, answer.Outcome, answer.Error);
                 return RetryPause;
             }
@@ -249,7 +261,13 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
             _failedRounds = 0;
             _confirmedVersion = Math.Max(_confirmedVersion, reply.Version);
             _waiters.Release(_confirmedVersion);
-            return reply.Version >= version ? RenewPeriod : hasAdvanced && proxy.Position.Version < version ? TimeSpan.Zero : RetryPause;
+            if (reply.Version >= version)
+            {
+                return RenewPeriod;
+            }
+
+            var isReadyForNextPage = hasAdvanced && proxy.Position.Version < version;
+            return isReadyForNextPage ? TimeSpan.Zero : RetryPause;
         }
     }
 

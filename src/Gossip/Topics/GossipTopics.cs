@@ -35,7 +35,11 @@ public sealed class GossipTopics : IGossipTopics, INodeService
 
     internal GossipTopics(INodeContext host, MessagingService messages, MessagingOptions options)
     {
-        (_host, _messages, _types, _options, _stopped) = (host, messages, messages.Types, options, messages.Stopped);
+        _host = host;
+        _messages = messages;
+        _types = messages.Types;
+        _options = options;
+        _stopped = messages.Stopped;
         _inboxMemory = new InboxMemory(messages.Limits.InboxBytes);
         _tracker = new InterestTracker(_host, messages.Silos, messages.Sender, _stopped);
         _announcer = new InterestAnnouncer(_host, messages.Sender, _local, _stopped);
@@ -199,7 +203,8 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        var (type, replies) = (_types.NumberOrNull<TRequest>(), new ReplyFormat<TReply>(_types));
+        var type = _types.NumberOrNull<TRequest>();
+        var replies = new ReplyFormat<TReply>(_types);
         return HandleRequestAsync(
             pattern,
             async (context, token) => replies.Encode(await handler(Read<TRequest>(context, type), context, token).ConfigureAwait(false)),

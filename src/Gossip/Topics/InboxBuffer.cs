@@ -10,7 +10,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
 {
     private readonly Lock _gate = new();
     private readonly Channel<MessageContext> _channel = Channel.CreateUnbounded<MessageContext>();
-    private readonly HashSet<MessageContext> _counted = []; // those in the channel that count in the memory of all inboxes
+    private readonly HashSet<MessageContext> _counted = []; // the queued publications that are charged to the shared memory
     private bool _letsWait = options.ChosenInboxCapacity is null;
     private TaskCompletionSource? _changed;
     private int _count;
@@ -20,7 +20,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
     public int Count => _channel.Reader.Count;
 
     /// <summary>Without the lock, the result is only a hint.</summary>
-    /// <remarks>An empty inbox does not ask for the memory of all. So unread inboxes cannot stop it, and only its own reader is awaited.</remarks>
+    /// <remarks>An empty inbox ignores the shared memory limit. Otherwise other inboxes that are never read could block it.</remarks>
     public bool HasRoom(int size, int ahead)
     {
         var fitsOwnLimits = _count + ahead < options.InboxCapacity && _bytes + size <= maxBytes;
@@ -33,7 +33,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
     /// <summary>The handler of the subscription. While it waits for room, the later publications of that publisher stay in the handler queue.</summary>
     public async ValueTask<MessagePayload> AddAsync(MessageContext context, CancellationToken cancellationToken)
     {
-        while (!TryTakeRoom(context, out var changed))
+        while (!TryReserve(context, out var changed))
         {
             var left = context.Wait.IsAllowed ? TimeLeftOf(context.Wait) : TimeSpan.Zero;
             if (changed is null || left.TotalMilliseconds < 1) // a timer cannot wait for less
@@ -104,7 +104,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
 
     /// <param name="context">The publication.</param>
     /// <param name="changed">Completes when another attempt is worthwhile. Null if the publication need not or may not wait.</param>
-    private bool TryTakeRoom(MessageContext context, out Task? changed)
+    private bool TryReserve(MessageContext context, out Task? changed)
     {
         changed = null;
         lock (_gate)
@@ -122,7 +122,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
                 return true;
             }
 
-            _fullSince ??= time.GetTicks(); // only a publication's size shows that the bytes are used up
+            _fullSince ??= time.GetTicks(); // the byte limit is noticed only here, when a publication does not fit
             if (LetsWait(context))
             {
                 _changed ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -133,7 +133,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
         }
     }
 
-    /// <summary>What an ended inbox still holds may never be read. It is freed with the inbox.</summary>
+    /// <summary>Returns the shared memory of an ended inbox, because its remaining publications may never be read.</summary>
     private void ReleaseAll()
     {
         lock (_gate)

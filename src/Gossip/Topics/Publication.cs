@@ -10,7 +10,7 @@ internal readonly partial record struct GroupRecipient(
 
 /// <summary>
 /// The body of the message that carries a publication. It lists the node chosen for each queue group (<paramref name="GroupRecipients"/>). Each recipient picks
-/// its own groups from that list. Only released nodes list several groups, or address a group and the other subscriptions in one message.
+/// its own groups from that list. Only older versions list several groups, or address a group and the other subscriptions in one message.
 /// </summary>
 internal readonly record struct Publication(string Topic, int Type, MessagePayload Payload, bool GroupsOnly, GroupRecipient[] GroupRecipients)
 {
@@ -98,16 +98,16 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
     public static bool TryRead(ReadOnlyMemory<byte> source, NodeId self, out Publication publication, Head? known = null)
     {
         publication = default;
-        var (topic, type, codec, valueType) = ("", 0, 0, 0);
-        if (known is not null && source.Span.StartsWith(known.Encoded))
-        {
-            (topic, type, codec, source) = (known.Topic, known.Type, (int)known.Kind, source[known.Encoded.Length..]);
-            valueType = known.ValueType;
-        }
-
+        var head = known is not null && source.Span.StartsWith(known.Encoded) ? known : null;
+        source = source[(head?.Encoded.Length ?? 0)..];
+        var topic = head?.Topic ?? "";
+        var type = head?.Type ?? 0;
+        var codec = (int)(head?.Kind ?? 0);
+        var valueType = head?.ValueType ?? 0;
         var groupsOnly = false;
         NodeId origin = default;
-        var (originGeneration, number) = (0UL, 0UL);
+        var originGeneration = 0UL;
+        var number = 0UL;
         ReadOnlyMemory<byte> payload = default;
         List<GroupRecipient>? recipients = null;
         var reader = new WireReader(source.Span);
@@ -198,10 +198,19 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
         public byte[] Encoded { get; } = WireEncoding.Encode(first, WriteHead);
 
         /// <summary>Gets the head of a publication, and keeps it in <paramref name="latest"/>. Threads may share that field.</summary>
-        public static Head Of(in Publication publication, ref Head? latest) =>
-            latest is { } head && (head.Type, head.ValueType, head.Kind, head.Topic)
-                == (publication.Type, publication.ValueType, publication.Payload.Kind, publication.Topic)
-                ? head
-                : latest = new Head(publication);
+        public static Head Of(in Publication publication, ref Head? latest)
+        {
+            var head = latest;
+            if (head is null || !head.Matches(publication))
+            {
+                head = new Head(publication);
+                latest = head;
+            }
+
+            return head;
+        }
+
+        private bool Matches(in Publication publication) =>
+            (Type, ValueType, Kind, Topic) == (publication.Type, publication.ValueType, publication.Payload.Kind, publication.Topic);
     }
 }

@@ -4,7 +4,7 @@ using Gossip.Runtime;
 
 namespace Gossip.Topics;
 
-/// <summary>The way of the application's publications. The first ones wait until the other members' subscriptions are known, and keep their order.</summary>
+/// <summary>Sends the application's publications. The first ones wait until the other members' subscriptions are known, and keep their order.</summary>
 internal sealed class PublicationPath(INodeContext host, MessagingService messaging, TopicPublisher publisher, InterestTracker tracker)
     : OneWayPath<PublishResult>(messaging, MessageOperation.Publish)
 {
@@ -24,8 +24,16 @@ internal sealed class PublicationPath(INodeContext host, MessagingService messag
     protected override PublishResult Unwrap(in OutboundResult result) => result.Published ?? throw new InvalidOperationException(
         "An outbound middleware returned no PublishResult for a publication. Return the result of next, or an OutboundResult with a PublishResult.");
 
-    protected override (SendOutcome Outcome, string? Error)? FindFailure(PublishResult result) =>
-        !result.Succeeded && result.Targets.First(static target => !target.Succeeded) is var failure ? (failure.Outcome, failure.Error) : null;
+    protected override (SendOutcome Outcome, string? Error)? FindFailure(PublishResult result)
+    {
+        if (result.Succeeded)
+        {
+            return null;
+        }
+
+        var failure = result.Targets.First(static target => !target.Succeeded);
+        return (failure.Outcome, failure.Error);
+    }
 
     private async ValueTask<PublishResult> ReportAsync(OutboundCall<SendOptions> call, ValueTask<PublishResult> publishing)
     {

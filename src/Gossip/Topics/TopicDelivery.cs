@@ -10,7 +10,7 @@ namespace Gossip.Topics;
 /// </summary>
 internal sealed class TopicDelivery
 {
-    /// <summary>The least number of publications between two new heads. If topics alternate, a head costs more than it saves.</summary>
+    /// <summary>How rarely the cached <see cref="Publication.Head"/> is replaced. If topics alternate, a new one costs more than it saves.</summary>
     private const int ReadsPerHead = 16;
 
     private static readonly Answer InboxFull = Answer.Refused(TopicInbox.FullReason);
@@ -27,7 +27,10 @@ internal sealed class TopicDelivery
 
     public TopicDelivery(INodeContext host, MessagingService messages, LocalSubscriptions local, Func<NodeInstance, bool> isProxy)
     {
-        (_host, _messages, _queue, _local) = (host, messages, messages.Queue, local);
+        _host = host;
+        _messages = messages;
+        _queue = messages.Queue;
+        _local = local;
         Forwarded = new ProxyIntake(host, isProxy, (in message, in publication, given) => DeliverOrAnswer(message, publication, given), messages.Stopped);
 
         // The ordering makes publications in the format of version 0.1 wait for earlier ones, before they are routed.
@@ -35,7 +38,7 @@ internal sealed class TopicDelivery
         messages.Handlers.Add(TopicMessage.Publication, MessageVerb.Message, entry);
     }
 
-    /// <summary>The way in for the publications to a client.</summary>
+    /// <summary>Receives the publications that proxies forward, if this node is a client.</summary>
     public ProxyIntake Forwarded { get; }
 
     /// <summary>Whether a handler of the library, such as that of an inbox, may wait for room. It must take no other handler's slot meanwhile.</summary>
@@ -44,7 +47,8 @@ internal sealed class TopicDelivery
     /// <summary>Delivers a publication of this node. With best-effort delivery, the task completes as soon as the publication is queued.</summary>
     public async Task<Answer> DeliverOwnAsync(Publication publication, SendOptions options, CancellationToken cancellationToken)
     {
-        var (time, answer) = (_host.TimeProvider, options.Delivery == Delivery.Reliable ? new OwnAnswer() : null);
+        var time = _host.TimeProvider;
+        var answer = options.Delivery == Delivery.Reliable ? new OwnAnswer() : null;
         var arrival = new Arrival(answer is null ? MessageMode.BestEffort : MessageMode.Reliable, options.Timeout, time.GetTicks(), answer)
         {
             MayWait = answer is not null && !options.IsImpatient,
@@ -68,7 +72,7 @@ internal sealed class TopicDelivery
     }
 
     /// <summary>
-    /// Ends the delivery to a subscription that was removed. In a queue group, what it has not begun goes to another subscription of this node, or else back to
+    /// Ends the delivery to a subscription that was removed. In a queue group, waiting publications go to another subscription of this node, or else back to
     /// the publisher. The task completes when its running calls have ended.
     /// </summary>
     public Task CloseAsync(TopicSubscription subscription)
@@ -135,10 +139,12 @@ internal sealed class TopicDelivery
             ValueType = publication.ValueType,
             Wait = message.Arrival.MayWait && LetsHandlersWait ? new RoomWait(message.Arrival.Deadline, message.Arrival.Timeout) : default,
         };
-        var (ungrouped, groups) = (publication.GroupsOnly ? [] : Match(publication.Topic).Ungrouped, publication.GroupRecipients);
-        if (batch is not null && !isForwarded && (ungrouped, groups) is ([var consumer], []) && consumer.Takes(context))
+        var ungrouped = publication.GroupsOnly ? [] : Match(publication.Topic).Ungrouped;
+        var groups = publication.GroupRecipients;
+        var soleConsumer = ungrouped.Length == 1 && groups.Length == 0 ? ungrouped[0] : null;
+        if (batch is not null && !isForwarded && soleConsumer?.Takes(context) == true)
         {
-            batch.Add(consumer, context, message.Arrival);
+            batch.Add(soleConsumer, context, message.Arrival);
             return null;
         }
 
@@ -159,7 +165,8 @@ internal sealed class TopicDelivery
     {
         while (ChooseInGroup(group, context) is { } consumer)
         {
-            if (TryEnqueue(consumer, context, arrival) is var refusal && (refusal is null || !consumer.IsClosed))
+            var refusal = TryEnqueue(consumer, context, arrival);
+            if (refusal is null || !consumer.IsClosed)
             {
                 return refusal;
             }
@@ -212,7 +219,10 @@ internal sealed class TopicDelivery
                 return candidate;
             }
 
-            fallback = fallback?.HasRoom(context.HeldBytes) == true ? fallback : candidate;
+            if (fallback is null || !fallback.HasRoom(context.HeldBytes))
+            {
+                fallback = candidate;
+            }
         }
 
         return fallback;

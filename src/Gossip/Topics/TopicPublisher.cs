@@ -69,7 +69,7 @@ internal sealed class TopicPublisher(
         var publication = Publication.Of(call);
         if (publication.SizeBound > MessageLimits.MaxPayloadSize - Publication.MaxGroupRecipientSize)
         {
-            ThrowIfTooLarge(route, publication); // a number would lower the limit of the payload
+            ThrowIfTooLarge(route, publication); // gets no sequence number, whose bytes would lower the limit of the payload
         }
         else
         {
@@ -90,7 +90,7 @@ internal sealed class TopicPublisher(
         if (route.IsLocal || !route.Groups.IsEmpty || sender.Encoder.FormsDiffer(route.Others.AsSpan(), call.Payload))
         {
             var sending = route.Others.IsEmpty ? new(SendResult.Empty) : SendAsync(route.Others, publication, call.Options, cancellationToken);
-            return PublishFurtherAsync(route, sending, publication, call.Options, cancellationToken);
+            return PublishLocallyAndToGroupsAsync(route, sending, publication, call.Options, cancellationToken);
         }
 
         if (route.Others.IsEmpty)
@@ -144,7 +144,7 @@ internal sealed class TopicPublisher(
         SendResult.JoinAsync(recipients.Select(recipient => SendAsync([recipient], publication, options, cancellationToken)));
 
     /// <summary>Publishes to this node and to the queue groups, and adds their outcomes to those of <paramref name="sending"/>.</summary>
-    private async ValueTask<PublishResult> PublishFurtherAsync(
+    private async ValueTask<PublishResult> PublishLocallyAndToGroupsAsync(
         TopicRoute route, ValueTask<SendResult> sending, Publication publication, SendOptions options, CancellationToken cancellationToken)
     {
         var own = route.IsLocal ? delivery.DeliverOwnAsync(publication, options, cancellationToken) : null;
@@ -156,10 +156,14 @@ internal sealed class TopicPublisher(
 
         var results = ImmutableArray.CreateBuilder<PublishedTarget>(route.Others.Length + (own is null ? 0 : 1) + groups.Length);
         results.AddRange(route.ResultOf(await sending.ConfigureAwait(false)).Targets);
-        if (own is not null && await own.ConfigureAwait(false) is var answer && !route.IsIgnoredFailure(new(host.Self, answer.Outcome, answer.Error)))
+        if (own is not null)
         {
-            results.Add(new PublishedTarget(host.Self, QueueGroup: null, answer.Outcome, answer.Error));
-            results.Sort(static (a, b) => a.Target.Id.CompareTo(b.Target.Id));
+            var answer = await own.ConfigureAwait(false);
+            if (!route.IsIgnoredFailure(new(host.Self, answer.Outcome, answer.Error)))
+            {
+                results.Add(new PublishedTarget(host.Self, QueueGroup: null, answer.Outcome, answer.Error));
+                results.Sort(static (a, b) => a.Target.Id.CompareTo(b.Target.Id));
+            }
         }
 
         foreach (var group in groups)
@@ -174,7 +178,8 @@ internal sealed class TopicPublisher(
     private async Task<PublishedTarget> PublishToGroupAsync(
         QueueGroupRoute group, Publication publication, SendOptions options, CancellationToken cancellationToken)
     {
-        var (turn, deadline) = (NextTurn(group), host.TimeProvider.GetTicks() + options.Timeout.Ticks);
+        var turn = NextTurn(group);
+        var deadline = host.TimeProvider.GetTicks() + options.Timeout.Ticks;
         for (var attempt = 0; ; attempt++)
         {
             var node = group.Candidate(turn, attempt);
@@ -191,13 +196,15 @@ internal sealed class TopicPublisher(
 
             // A node that has restarted meanwhile answers as its new generation.
             var (target, outcome, error) = result.Targets[0];
-            if (!QueueGroupRoute.AllowsFailover(outcome) || attempt + 1 == group.Count || deadline - host.TimeProvider.GetTicks() is not (> 0 and var left))
+            var mayFailOver = QueueGroupRoute.AllowsFailover(outcome) && attempt + 1 < group.Count;
+            var ticksForFailover = mayFailOver ? deadline - host.TimeProvider.GetTicks() : 0;
+            if (ticksForFailover <= 0)
             {
                 return new PublishedTarget(outcome is SendOutcome.Handled or SendOutcome.Failed ? target : node, group.Name, outcome, error);
             }
 
             counters.Failovers.Add();
-            options = options with { Timeout = TimeSpan.FromTicks(left) };
+            options = options with { Timeout = TimeSpan.FromTicks(ticksForFailover) };
         }
     }
 }

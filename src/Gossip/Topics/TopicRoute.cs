@@ -62,7 +62,7 @@ internal sealed class TopicRoute
     /// <summary><see cref="ResultOf"/> as a delegate.</summary>
     public Func<SendResult, PublishResult> ToResult => field ??= ResultOf;
 
-    /// <summary>Gets the result of a publication that went only to <see cref="Others"/>. Successful publications share theirs.</summary>
+    /// <summary>Gets the result of a publication that went only to <see cref="Others"/>. Successful publications share one object.</summary>
     public PublishResult ResultOf(SendResult sent) => sent switch
     {
         { IsEmpty: true } => PublishResult.Empty,
@@ -71,7 +71,7 @@ internal sealed class TopicRoute
         _ => _sent ??= Convert(sent),
     };
 
-    /// <summary>Whether a silo has begun to stop since the publication was sent. The first thing that its host ends is its subscriptions.</summary>
+    /// <summary>Whether a failure only shows that a silo has begun to stop since the send. A stopping host ends its subscriptions first.</summary>
     public bool IsIgnoredFailure(TargetResult result)
     {
         if (_silos is null || result.Outcome == SendOutcome.Handled)
@@ -87,46 +87,4 @@ internal sealed class TopicRoute
     [
         .. sent.Targets.RemoveAll(IsIgnoredFailure).Select(static each => new PublishedTarget(each.Target, QueueGroup: null, each.Outcome, each.Error)),
     ]);
-}
-
-/// <summary>The nodes of a queue group, which take turns. Cordoned silos come after the others. Last are suspects, and silos that start or stop.</summary>
-internal sealed class QueueGroupRoute
-{
-    private readonly NodeInstance[] _ready;
-    private readonly NodeInstance[] _cordoned;
-    private readonly NodeInstance[] _doubtful;
-
-    public QueueGroupRoute(string name, ClusterMember[] members, RoutingSnapshot routing)
-    {
-        Name = name;
-        var ready = Array.FindAll(members, member => IsReady(member, routing));
-        _ready = [.. ready.Where(member => !routing.StateOf(member).IsCordoned).Select(static member => member.Instance)];
-        _cordoned = [.. ready.Where(member => routing.StateOf(member).IsCordoned).Select(static member => member.Instance)];
-        _doubtful = [.. members.Where(member => !IsReady(member, routing)).Select(static member => member.Instance)];
-    }
-
-    public string Name { get; }
-
-    public int Count => _ready.Length + _cordoned.Length + _doubtful.Length;
-
-    /// <summary>Whether an outcome shows that no subscription began to handle the message, so that the group's next node may get it.</summary>
-    public static bool AllowsFailover(SendOutcome outcome) => outcome is SendOutcome.Unreachable or SendOutcome.NoHandler or SendOutcome.Refused;
-
-    /// <summary>Whether a later attempt has a node that is likely to answer. Otherwise a call had better wait at a full one.</summary>
-    public bool HasReadyAfter(int attempt) => attempt + 1 < _ready.Length;
-
-    /// <summary>Gets the node for an attempt, from 0 to <see cref="Count"/> - 1. <paramref name="turn"/> rises with each publication.</summary>
-    public NodeInstance Candidate(int turn, int attempt)
-    {
-        var position = (uint)turn + attempt;
-        if (attempt < _ready.Length)
-        {
-            return _ready[position % _ready.Length];
-        }
-
-        var others = attempt < _ready.Length + _cordoned.Length ? _cordoned : _doubtful;
-        return others[(position - _ready.Length) % others.Length];
-    }
-
-    public static bool IsReady(ClusterMember member, RoutingSnapshot routing) => member.State != MemberState.Suspect && routing.StateOf(member).IsAwaited;
 }

@@ -40,9 +40,9 @@ internal static class TopicSyntax
         var start = 0;
         for (var levels = 1; ; levels++)
         {
-            var end = text.IndexOf(Separator, start);
-            var isLast = end < 0;
-            end = isLast ? text.Length : end;
+            var separator = text.IndexOf(Separator, start);
+            var isLast = separator < 0;
+            var end = isLast ? text.Length : separator;
             position = start;
             if (levels > TopicLimits.MaxLevels)
             {
@@ -64,9 +64,16 @@ internal static class TopicSyntax
     }
 
     /// <summary>Recognises most valid topics with a few vector instructions, because each publication is checked.</summary>
-    private static bool IsPlainTopic(ReadOnlySpan<char> text) =>
-        text is [not Separator, .., not Separator] && text.Length <= TopicLimits.MaxTopicBytes
-        && !text.ContainsAnyExcept(Plain) && text.Count(Separator) < TopicLimits.MaxLevels && !text.Contains("..", StringComparison.Ordinal);
+    private static bool IsPlainTopic(ReadOnlySpan<char> text)
+    {
+        if (text.Length > TopicLimits.MaxTopicBytes || text.ContainsAnyExcept(Plain))
+        {
+            return false;
+        }
+
+        var hasNoEmptyLevel = text is [not Separator, .., not Separator] && !text.Contains("..", StringComparison.Ordinal);
+        return hasNoEmptyLevel && text.Count(Separator) < TopicLimits.MaxLevels;
+    }
 
     private static string? FindLevelError(ReadOnlySpan<char> level, bool isPattern, bool isLast, ref int position)
     {
@@ -77,9 +84,12 @@ internal static class TopicSyntax
 
         if (level is [SingleLevelChar or MultiLevelChar])
         {
-            return !isPattern ? $"the wildcard {level[0]}, which is allowed only in patterns,"
-                : level[0] == MultiLevelChar && !isLast ? "levels after >, which is allowed only as the last level,"
-                : null;
+            if (!isPattern)
+            {
+                return $"the wildcard {level[0]}, which is allowed only in patterns,";
+            }
+
+            return level[0] == MultiLevelChar && !isLast ? "levels after >, which is allowed only as the last level," : null;
         }
 
         var start = position;

@@ -98,8 +98,9 @@ internal sealed class TopicTrie<T>
 
         var end = topic.IndexOf(TopicSyntax.Separator);
         var level = end < 0 ? topic : topic[..end];
-        MatchChild(node.Find(level), end < 0 ? default : topic[(end + 1)..], found);
-        MatchChild(node.WildcardChild, end < 0 ? default : topic[(end + 1)..], found);
+        var rest = end < 0 ? default : topic[(end + 1)..];
+        MatchChild(node.Find(level), rest, found);
+        MatchChild(node.WildcardChild, rest, found);
     }
 
     private static void MatchChild(Level? next, ReadOnlySpan<char> rest, List<T> found)
@@ -133,13 +134,24 @@ internal sealed class TopicTrie<T>
 
         public Level? WildcardChild { get; private set; }
 
-        public bool IsEmpty => ExactValues is null && MultiLevelValues is null && WildcardChild is null && _firstChild is null && _children is null;
+        public bool IsEmpty => ExactValues is null && MultiLevelValues is null && !HasChildren;
 
-        public Level? Find(ReadOnlySpan<char> level) =>
-            level is TopicSyntax.SingleLevelWildcard ? WildcardChild
-            : _firstChild is { } first && level.SequenceEqual(first.Name) ? first.Level
-            : _children is not null && _children.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(level, out var next) ? next
-            : null;
+        private bool HasChildren => WildcardChild is not null || _firstChild is not null || _children is not null;
+
+        public Level? Find(ReadOnlySpan<char> level)
+        {
+            if (level is TopicSyntax.SingleLevelWildcard)
+            {
+                return WildcardChild;
+            }
+
+            if (_firstChild is { } first && level.SequenceEqual(first.Name))
+            {
+                return first.Level;
+            }
+
+            return _children is not null && _children.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(level, out var next) ? next : null;
+        }
 
         public Level GetOrAddChild(string level)
         {
@@ -160,7 +172,8 @@ internal sealed class TopicTrie<T>
             }
             else
             {
-                (_children ??= new Dictionary<string, Level>(StringComparer.Ordinal)).Add(level, next);
+                _children ??= new Dictionary<string, Level>(StringComparer.Ordinal);
+                _children.Add(level, next);
             }
 
             return next;

@@ -6,11 +6,11 @@ namespace Gossip.Topics;
 
 /// <summary>
 /// Hands the clients of a stopping member over to other members, the successors. First the clients subscribe there, then the publishers stop sending here,
-/// and then this member forwards the rest. So each publication takes at least one of the two ways, and <see cref="ProxyIntake"/> drops second copies.
+/// and then this member forwards the rest. So each publication takes at least one of the two paths, and <see cref="ProxyIntake"/> drops second copies.
 /// </summary>
 internal sealed class ProxyHandover(INodeContext host, MessagingService messages, ClientProxies proxies, InterestTracker tracker, RouteReaders readers)
 {
-    /// <summary>The shares of the timeout at which the first two steps end. A silent node must leave the others time for the later steps.</summary>
+    /// <summary>The share of the timeout at which a step ends, so that one silent node cannot use up the time of the later steps.</summary>
     private const double MoveShare = 0.6;
 
     /// <inheritdoc cref="MoveShare"/>
@@ -18,7 +18,7 @@ internal sealed class ProxyHandover(INodeContext host, MessagingService messages
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 
-    private volatile object? _redirected; // the NodeInstance of this node, which has another one if it rejoins
+    private volatile object? _redirected; // this node's NodeInstance, and not a flag, so that a rejoin with a new generation resets it
 
     private IEnumerable<NodeId> OtherMembers =>
         host.View.Members.Where(static member => member is { IsLocal: false, State: MemberState.Alive }).Select(static member => member.Id);
@@ -26,7 +26,8 @@ internal sealed class ProxyHandover(INodeContext host, MessagingService messages
     /// <summary>Runs the handover. It must precede the announcement that the member leaves, which ends publications to it. Never throws.</summary>
     public async Task RunAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var (clients, startedAt) = (proxies.Close(), host.TimeProvider.GetTicks());
+        var clients = proxies.Close();
+        var startedAt = host.TimeProvider.GetTicks();
         if (clients.Length == 0 || !OtherMembers.Any())
         {
             return;
@@ -34,11 +35,11 @@ internal sealed class ProxyHandover(INodeContext host, MessagingService messages
 
         try
         {
-            var moves = await Task.WhenAll(clients.Select(client => AskAsync(client.Id, TopicMessage.MoveSubscriptions, OtherMembers, MoveShare)))
+            var moves = await Task.WhenAll(clients.Select(client => RequestAsync(client.Id, TopicMessage.MoveSubscriptions, OtherMembers, MoveShare)))
                 .ConfigureAwait(false);
             _redirected = host.Self;
             var successors = moves.SelectMany(static move => move).ToHashSet();
-            await Task.WhenAll(OtherMembers.Concat(messages.ClientPeers).Select(node => AskAsync(node, TopicMessage.Redirect, successors, RedirectShare)))
+            await Task.WhenAll(OtherMembers.Concat(messages.ClientPeers).Select(node => RequestAsync(node, TopicMessage.Redirect, successors, RedirectShare)))
                 .ConfigureAwait(false);
             await readers.WaitAsync(host.TimeProvider, cancellationToken).ConfigureAwait(false);
             await Task.WhenAll(clients.Select(FinishAsync)).ConfigureAwait(false);
@@ -50,7 +51,7 @@ internal sealed class ProxyHandover(INodeContext host, MessagingService messages
 
         TimeSpan TimeLeft(double share) => (timeout * share) - host.TimeProvider.Since(startedAt);
 
-        async Task<NodeId[]> AskAsync(NodeId node, int type, IEnumerable<NodeId> members, double share)
+        async Task<NodeId[]> RequestAsync(NodeId node, int type, IEnumerable<NodeId> members, double share)
         {
             var options = new RequestOptions { Timeout = new(Math.Clamp(TimeLeft(share).Ticks, 1, MessageLimits.DefaultTimeout.Ticks)), FailsFast = true };
             var (_, answer) = await messages.Sender.Requests.RequestAsync(node, type, MemberList.Encode(members), options, cancellationToken)
@@ -70,7 +71,7 @@ internal sealed class ProxyHandover(INodeContext host, MessagingService messages
                 await Task.Delay(PollInterval, host.TimeProvider, cancellationToken).ConfigureAwait(false);
             }
 
-            await AskAsync(client.Id, TopicMessage.ForwardingEnded, [], share: 1).ConfigureAwait(false);
+            await RequestAsync(client.Id, TopicMessage.ForwardingEnded, [], share: 1).ConfigureAwait(false);
         }
     }
 
@@ -83,13 +84,13 @@ internal sealed class ProxyHandover(INodeContext host, MessagingService messages
         }
     }
 
-    /// <summary>The publisher's part. It replies when the stopping member has received its last publication.</summary>
+    /// <summary>Switches this publisher to the successors of a stopping member. Replies when that member has received the last publication.</summary>
     public async ValueTask<MessagePayload> OnRedirectAsync(MessageContext context, CancellationToken cancellationToken)
     {
         await tracker.ReplaceAsync(context.Sender, MemberList.ReadOrRefuse(context), cancellationToken).ConfigureAwait(false);
         await readers.WaitAsync(host.TimeProvider, cancellationToken).ConfigureAwait(false);
 
-        // A reply would overtake the publications that wait for the member's window. A message waits behind them.
+        // The reply would overtake publications that wait for the send window. This empty message queues behind them, so it serves as a barrier.
         await messages.Sender.SendAsync(Target.Node(context.Sender.Id), TopicMessage.Redirect, MessagePayload.Empty, SendOptions.Default, cancellationToken)
             .ConfigureAwait(false);
         return MessagePayload.Empty;

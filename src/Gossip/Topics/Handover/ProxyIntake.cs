@@ -24,8 +24,8 @@ internal sealed class ProxyIntake(INodeContext host, Func<NodeInstance, bool> is
     private static readonly Answer NotProxy = new(SendOutcome.NoHandler, "this client subscribes through another member");
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<NodeInstance, ulong> _latest = [];
-    private readonly List<NodeInstance> _formers = [];
+    private readonly Dictionary<NodeInstance, ulong> _latestNumbers = [];
+    private readonly List<NodeInstance> _formerProxies = [];
     private readonly List<NodeInstance> _unfinished = []; // the former proxies that still forward, oldest first
     private readonly List<(RoutedMessage Message, Publication Publication)> _held = [];
     private Dictionary<NodeInstance, ulong> _latestBeforeMove = [];
@@ -37,7 +37,7 @@ internal sealed class ProxyIntake(INodeContext host, Func<NodeInstance, bool> is
     {
         lock (_gate)
         {
-            return _formers.Contains(member);
+            return _formerProxies.Contains(member);
         }
     }
 
@@ -45,10 +45,16 @@ internal sealed class ProxyIntake(INodeContext host, Func<NodeInstance, bool> is
     {
         lock (_gate)
         {
-            _formers.RemoveAll(former => host.View.Find(former.Id) is not { IsPresent: true } member || member.Instance != former);
-            _copies = _formers.Count > 0 && _copies is { IsFull: false } ? _copies : new();
-            (_latestBeforeMove, _formerSeenAt) = (new(_latest), host.TimeProvider.GetTicks());
-            _formers.Add(from);
+            _formerProxies.RemoveAll(former => host.View.Find(former.Id) is not { IsPresent: true } member || member.Instance != former);
+            var continuesHandover = _formerProxies.Count > 0 && _copies is { IsFull: false };
+            if (!continuesHandover)
+            {
+                _copies = new();
+            }
+
+            _latestBeforeMove = new(_latestNumbers);
+            _formerSeenAt = host.TimeProvider.GetTicks();
+            _formerProxies.Add(from);
             _unfinished.Add(from);
         }
 
@@ -68,9 +74,10 @@ internal sealed class ProxyIntake(INodeContext host, Func<NodeInstance, bool> is
         lock (_gate)
         {
             _unfinished.Remove(from);
-            (held, _heldBytes) = ([.. _held.OrderBy(one => _formers.IndexOf(one.Message.Sender) is >= 0 and var age ? age : int.MaxValue)], 0);
+            held = [.. _held.OrderBy(one => RankOf(one.Message.Sender))];
+            _heldBytes = 0;
             _held.Clear();
-            Array.ForEach(held, one => Take(one.Message, one.Publication));
+            Array.ForEach(held, one => DeliverOrHold(one.Message, one.Publication));
         }
 
         Array.ForEach(held, static one => one.Message.Arrival.Answers?.Outlet?.Send(mayDefer: false));
@@ -85,7 +92,7 @@ internal sealed class ProxyIntake(INodeContext host, Func<NodeInstance, bool> is
                 _copies = null;
             }
 
-            if (_copies is { IsFull: false } && _formers.Contains(message.Sender))
+            if (_copies is { IsFull: false } && _formerProxies.Contains(message.Sender))
             {
                 _formerSeenAt = host.TimeProvider.GetTicks();
             }
@@ -95,16 +102,25 @@ internal sealed class ProxyIntake(INodeContext host, Func<NodeInstance, bool> is
                 return;
             }
 
-            Take(message, publication);
+            DeliverOrHold(message, publication);
         }
     }
 
-    private void Take(in RoutedMessage message, in Publication publication)
+    /// <summary>Orders the proxies as this client used them, with the current proxy last.</summary>
+    private int RankOf(NodeInstance proxy)
     {
-        if (_unfinished is not [var oldest, ..] || oldest == message.Sender)
+        var index = _formerProxies.IndexOf(proxy);
+        return index >= 0 ? index : int.MaxValue;
+    }
+
+    private void DeliverOrHold(in RoutedMessage message, in Publication publication)
+    {
+        var waitsForFormerProxy = _unfinished is [var oldest, ..] && oldest != message.Sender;
+        if (!waitsForFormerProxy)
         {
-            // A publisher sends to only one node of a queue group.
-            sink(message, publication, publication.GroupsOnly || IsFirstCopy(message.Sender, publication) ? null : new Answer(SendOutcome.Handled));
+            // A publisher sends to only one node of a queue group, so such a publication has no duplicate.
+            var isNew = publication.GroupsOnly || IsFirstCopy(message.Sender, publication);
+            sink(message, publication, isNew ? null : new Answer(SendOutcome.Handled));
         }
         else if (_held.Count < MaxHeld && _heldBytes < MessageLimits.DefaultHandlerBytes)
         {
@@ -119,20 +135,21 @@ internal sealed class ProxyIntake(INodeContext host, Func<NodeInstance, bool> is
 
     private bool IsFirstCopy(NodeInstance proxy, in Publication publication)
     {
-        var (origin, number) = (publication.Origin, publication.Number);
-        if (_latest.Count > MaxPublishers)
+        var origin = publication.Origin;
+        var number = publication.Number;
+        if (_latestNumbers.Count > MaxPublishers)
         {
-            _latest.Clear();
+            _latestNumbers.Clear();
         }
 
-        _latest[origin] = Math.Max(number, _latest.GetValueOrDefault(origin));
+        _latestNumbers[origin] = Math.Max(number, _latestNumbers.GetValueOrDefault(origin));
         if (_copies is null)
         {
             return true;
         }
 
-        // A new proxy that has other subscribers, and lags, forwards publications from before the move.
-        var isOld = number != 0 && number <= _latestBeforeMove.GetValueOrDefault(origin) && !_formers.Contains(proxy);
+        // The new proxy may have received a publication for other subscribers before the move, and forward it only now.
+        var isOld = number != 0 && number <= _latestBeforeMove.GetValueOrDefault(origin) && !_formerProxies.Contains(proxy);
         return !isOld && _copies.TryAdd(proxy.Id, publication);
     }
 }

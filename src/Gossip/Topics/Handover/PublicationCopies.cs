@@ -19,13 +19,14 @@ internal sealed class PublicationCopies
     private readonly Dictionary<(Content, NodeId Proxy), int> _forwarded = [];
     private int _count;
 
-    /// <summary>Whether further publications are not remembered, so that only one proxy may go on.</summary>
+    /// <summary>Whether no further publication can be remembered. Duplicates would then go undetected, so the client accepts only its current proxy.</summary>
     public bool IsFull => _count >= Capacity;
 
     /// <summary>Records a copy. Returns false if another proxy has forwarded the publication before.</summary>
     public bool TryAdd(NodeId proxy, in Publication publication)
     {
-        var (origin, digest) = (publication.Origin, BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(publication.Payload.Encoded.Span)));
+        var origin = publication.Origin;
+        var digest = BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(publication.Payload.Encoded.Span));
         var content = new Content(origin, publication.Topic, publication.Type, digest);
         if (!_delivered.TryGetValue(content, out var delivered) && IsFull)
         {
@@ -37,15 +38,21 @@ internal sealed class PublicationCopies
             _unnumbered.Add(origin);
         }
 
-        var forwarded = _forwarded[(content, proxy)] = _forwarded.GetValueOrDefault((content, proxy)) + 1;
+        var forwarded = _forwarded.GetValueOrDefault((content, proxy)) + 1;
+        _forwarded[(content, proxy)] = forwarded;
         var isNew = _unnumbered.Contains(origin) ? forwarded > delivered : !_numbers.Contains((origin, publication.Number));
-        if (isNew && !IsFull)
+        var isRemembered = isNew && !IsFull;
+        if (isRemembered)
         {
             _numbers.Add((origin, publication.Number));
             _delivered[content] = delivered + 1;
         }
 
-        _count += delivered == 0 || (isNew && !IsFull) ? 1 : 0;
+        if (delivered == 0 || isRemembered)
+        {
+            _count++;
+        }
+
         return isNew;
     }
 

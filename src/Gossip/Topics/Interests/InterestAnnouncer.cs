@@ -67,8 +67,12 @@ internal sealed class InterestAnnouncer(INodeContext host, MessageSender sender,
     }
 
     /// <summary>Answers a request for this node's subscriptions with the page that the requester needs next.</summary>
-    public MessagePayload OnRequest(MessageContext context) => InterestFormat.Encode(
-        local.NextPage(InterestRecipient.Asking(context.Sender, InterestFormat.ReadOrRefuse(context, host.Logger).Position), host.Logger));
+    public MessagePayload OnRequest(MessageContext context)
+    {
+        var request = InterestFormat.ReadOrRefuse(context, host.Logger);
+        var requester = InterestRecipient.Asking(context.Sender, request.Position);
+        return InterestFormat.Encode(local.NextPage(requester, host.Logger));
+    }
 
     /// <summary>Completes the announcements that all alive members have confirmed, and starts sending to the members that are behind.</summary>
     public void Refresh()
@@ -76,7 +80,8 @@ internal sealed class InterestAnnouncer(INodeContext host, MessageSender sender,
         List<InterestRecipient> behind = [];
         lock (Gate)
         {
-            var (awaited, confirmed) = (_waiters.Awaited, ulong.MaxValue);
+            var awaited = _waiters.Awaited;
+            var confirmed = ulong.MaxValue;
             if (awaited == 0)
             {
                 return;
@@ -149,7 +154,10 @@ internal sealed class InterestAnnouncer(INodeContext host, MessageSender sender,
                 {
                     lock (Gate)
                     {
-                        attempt = recipient.OnReply(page, reply.Position, reply.Version) ? 0 : attempt; // 0 sends the next page at once
+                        if (recipient.OnReply(page, reply.Position, reply.Version))
+                        {
+                            attempt = 0; // resets the backoff, so that the next page is sent at once
+                        }
                     }
 
                     Refresh();

@@ -2,7 +2,7 @@ namespace Gossip.Topics;
 
 /// <summary>This node's copy of the subscriptions of a member or client, built from pages that may be late, repeated or missing. Not thread-safe.</summary>
 /// <remarks>
-/// The entries of a list take effect at once. Subscriptions that the list lacks end only with its last page, so none that lasts is missing in between.
+/// The entries of a list take effect at once. Subscriptions that the list lacks end only with its last page, so an unchanged subscription has no gap.
 /// </remarks>
 internal abstract class InterestCopy
 {
@@ -85,7 +85,7 @@ internal abstract class InterestCopy
         {
             if (Count == 2 * TopicLimits.MaxSubscriptions)
             {
-                RemoveUnlisted(page.Version); // only lists that never ended leave more than one old and one new set
+                RemoveUnlisted(page.Version); // bounds the memory if a sender begins list after list, and finishes none
             }
 
             Add(entry.Interest, page.Version);

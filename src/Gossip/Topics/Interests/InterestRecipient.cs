@@ -32,7 +32,8 @@ internal sealed class InterestRecipient(NodeInstance node, bool readsChanges)
     public bool OnReply(InterestPage sent, InterestPosition? position, ulong version)
     {
         var before = (Position, ReadsPages);
-        (Position, ReadsPages) = (position ?? new InterestPosition(version), position is not null);
+        Position = position ?? new InterestPosition(version);
+        ReadsPages = position is not null;
 
         // A node without pages can ignore valid changes, because its check of the limits counts the additions without subtracting the removals.
         _needsList = sent.IsChanges && Position.Version < sent.Version;

@@ -22,7 +22,7 @@ internal sealed class InterestSet
     /// <summary>The list as it was at one version, so that its pages fit together while the set changes.</summary>
     private InterestPage? _list;
 
-    /// <summary>Exists from its first use until the set fits one page again.</summary>
+    /// <summary>The wider patterns for nodes that read only one page. Null until such a node needs them, and while the set fits one page.</summary>
     private InterestCover? _cover;
 
     /// <summary>The version since which the set has fitted one page.</summary>
@@ -84,7 +84,9 @@ internal sealed class InterestSet
     public InterestPage NextPage(InterestRecipient recipient)
     {
         var position = recipient.Position;
-        var takesChanges = recipient.TakesChanges && position.ListVersion == 0 && position.Version >= Oldest && position.Version <= Version;
+        var retainsMissingChanges = position.Version >= Oldest && position.Version <= Version;
+        var isInsideList = position.ListVersion != 0;
+        var takesChanges = recipient.TakesChanges && !isInsideList && retainsMissingChanges;
         return recipient.ReadsPages switch
         {
             true => takesChanges ? ChangesAfter(position.Version) : ListAfter(position),
@@ -99,10 +101,16 @@ internal sealed class InterestSet
 
     private static InterestChange[] FirstPageOf(ReadOnlySpan<InterestChange> entries)
     {
-        var (count, size) = (0, 0);
-        while (count < Math.Min(entries.Length, TopicLimits.MaxPageEntries)
-            && (size += InterestFormat.SizeOf(entries[count].Interest)) <= TopicLimits.MaxPageBytes)
+        var count = 0;
+        var size = 0;
+        while (count < Math.Min(entries.Length, TopicLimits.MaxPageEntries))
         {
+            size += InterestFormat.SizeOf(entries[count].Interest);
+            if (size > TopicLimits.MaxPageBytes)
+            {
+                break;
+            }
+
             count++;
         }
 
@@ -117,7 +125,7 @@ internal sealed class InterestSet
 
     private InterestPage ListAfter(in InterestPosition position)
     {
-        if (_list is null || (_list.Version < Version && (_list.Version <= position.Version || _list.Version < position.ListVersion)))
+        if (_list is null || IsTooOld(_list, position))
         {
             _list = InterestPage.List(Version, _counts.Keys);
         }
@@ -127,15 +135,25 @@ internal sealed class InterestSet
         return new InterestPage(_list.Version, entries) { Offset = offset, HasMore = offset + entries.Length < _list.Entries.Length };
     }
 
+    /// <summary>Whether a node would ignore a cached list, and a newer list can be made.</summary>
+    private bool IsTooOld(InterestPage list, in InterestPosition position)
+    {
+        var isIgnored = list.Version <= position.Version || list.Version < position.ListVersion;
+        return isIgnored && list.Version < Version;
+    }
+
     private void Record(in InterestChange change)
     {
         _changes.Add(change);
         Version++;
         var retained = Math.Max(Count, MinRetainedChanges);
-        if (_changes.Count > 2 * retained) // many at once, so that each change is copied about once
+        if (_changes.Count > 2 * retained) // trims in bulk, so that each change is copied about once
         {
             _changes = _changes[^retained..];
-            _list = _list?.Version >= Oldest ? _list : null; // the changes must continue where the list ends
+            if (_list?.Version < Oldest)
+            {
+                _list = null; // the changes must continue where the list ends
+            }
         }
 
         if (FitsOnePage)

@@ -31,6 +31,14 @@ internal sealed class InterestTracker(INodeContext host, SiloRoster silos, Messa
     private long _fetchedPages;
     private volatile bool _hasCaughtUp;
 
+    /// <summary>The effect of a request for one page on this node's <see cref="InterestPosition"/>.</summary>
+    private enum FetchResult
+    {
+        Advanced,
+        Unchanged,
+        Failed,
+    }
+
     /// <inheritdoc cref="KnownInterests.Changes"/>
     public long Changes => _known.Changes;
 
@@ -119,12 +127,21 @@ internal sealed class InterestTracker(INodeContext host, SiloRoster silos, Messa
 
         async Task FetchLatestAsync(NodeId id)
         {
-            // The view may still lack a successor that has just joined.
-            while (host.View.Find(id) is not { IsPresent: true, State: not MemberState.Joining } member
-                || !(await TryFetchAllAsync(member.Instance, () => !cancellationToken.IsCancellationRequested).ConfigureAwait(false) || IsGone(member)))
+            while (!await TryFetchLatestAsync(id).ConfigureAwait(false))
             {
                 await Task.Delay(RetrySchedule.AfterFailure(1), host.TimeProvider, cancellationToken).ConfigureAwait(false);
             }
+        }
+
+        async Task<bool> TryFetchLatestAsync(NodeId id)
+        {
+            if (host.View.Find(id) is not { IsPresent: true, State: not MemberState.Joining } member)
+            {
+                return false; // the view may still lack a successor that has just joined
+            }
+
+            var hasFetched = await TryFetchAllAsync(member.Instance, () => !cancellationToken.IsCancellationRequested).ConfigureAwait(false);
+            return hasFetched || IsGone(member);
         }
 
         bool IsGone(ClusterMember member)
@@ -176,13 +193,21 @@ internal sealed class InterestTracker(INodeContext host, SiloRoster silos, Messa
 
         // Gossip about a new subscription may not have reached this node yet, so members with no known subscriptions are asked, too.
         var all = Task.WhenAll(running.Concat(others.Select(FetchUnannouncedAsync)));
-        var (left, pages) = (maxWait, -1L);
-        while (!all.IsCompleted && left > TimeSpan.Zero && Interlocked.Read(ref _fetchedPages) is var fetched && fetched > pages)
+        var left = maxWait;
+        var pages = -1L;
+        while (!all.IsCompleted && left > TimeSpan.Zero)
         {
+            var fetched = Interlocked.Read(ref _fetchedPages);
+            if (fetched <= pages)
+            {
+                break; // no page has arrived during the last wait
+            }
+
             await all.WaitAsync(left < Options.Timeout ? left : Options.Timeout, host.TimeProvider, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
-            (left, pages) = (maxWait - host.TimeProvider.Since(started), fetched);
+            left = maxWait - host.TimeProvider.Since(started);
+            pages = fetched;
         }
 
         lock (_gate)
@@ -208,7 +233,7 @@ internal sealed class InterestTracker(INodeContext host, SiloRoster silos, Messa
                     await Task.Delay(RetrySchedule.AfterFailure(attempt - 1), host.TimeProvider, stopped).ConfigureAwait(false);
                 }
 
-                if (await TryFetchPageAsync(instance).ConfigureAwait(false) == true)
+                if (await FetchPageAsync(instance).ConfigureAwait(false) == FetchResult.Advanced)
                 {
                     attempt = 0; // resets the backoff, so that the next page is fetched at once
                 }
@@ -233,17 +258,16 @@ internal sealed class InterestTracker(INodeContext host, SiloRoster silos, Messa
     /// <summary>Fetches the changes that gossip has not announced yet. Returns false if a request fails, or if they are not needed any more.</summary>
     private async Task<bool> TryFetchAllAsync(NodeInstance instance, Func<bool> isNeeded)
     {
-        bool? hasAdvanced = true;
-        while (hasAdvanced == true && isNeeded())
+        var result = FetchResult.Advanced;
+        while (result == FetchResult.Advanced && isNeeded())
         {
-            hasAdvanced = await TryFetchPageAsync(instance).ConfigureAwait(false);
+            result = await FetchPageAsync(instance).ConfigureAwait(false);
         }
 
-        return hasAdvanced == false;
+        return result == FetchResult.Unchanged;
     }
 
-    /// <summary>Fetches the next page from a member. Returns whether this node's position has changed, or null if the request failed.</summary>
-    private async Task<bool?> TryFetchPageAsync(NodeInstance instance)
+    private async Task<FetchResult> FetchPageAsync(NodeInstance instance)
     {
         await _slots.WaitAsync(stopped).ConfigureAwait(false);
         try
@@ -255,13 +279,13 @@ internal sealed class InterestTracker(INodeContext host, SiloRoster silos, Messa
                 _answered.Remove(instance);
             }
 
-            var question = InterestFormat.Encode(0, position);
-            var (target, answer) = await sender.Requests.RequestAsync(instance.Id, TopicMessage.GetInterests, question, Options, stopped)
+            var request = InterestFormat.Encode(0, position);
+            var (target, answer) = await sender.Requests.RequestAsync(instance.Id, TopicMessage.GetInterests, request, Options, stopped)
                 .ConfigureAwait(false);
             if (target != instance || InterestFormat.Read(answer) is not { } page)
             {
                 host.Logger.FetchFailed(instance, target == instance ? answer.Outcome : SendOutcome.Left, answer.Error);
-                return null;
+                return FetchResult.Failed;
             }
 
             lock (_gate)
@@ -274,12 +298,12 @@ internal sealed class InterestTracker(INodeContext host, SiloRoster silos, Messa
 
                 if (_known.PositionOf(instance) == position)
                 {
-                    return false;
+                    return FetchResult.Unchanged;
                 }
             }
 
             Interlocked.Increment(ref _fetchedPages);
-            return true;
+            return FetchResult.Advanced;
         }
         finally
         {

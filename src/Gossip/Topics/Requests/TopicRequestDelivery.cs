@@ -14,14 +14,16 @@ internal sealed class TopicRequestDelivery
     private readonly MessagingService _messages;
     private readonly LocalSubscriptions _local;
     private readonly ResolutionCache<string, TopicConsumer[]> _matches = new(StringComparer.Ordinal);
-    private readonly TopicTurns _turns = new();
+    private readonly TopicRoundRobin _roundRobin = new();
     private readonly ConditionalWeakTable<MessageContext, Forwarding> _forwardings = []; // a handler gets nothing but the context
     private readonly ConditionalWeakTable<TopicConsumer, HandlerEntry> _forwarders = []; // so that a slow client holds up no other
     private long _lastOwnId;
 
     public TopicRequestDelivery(INodeContext host, MessagingService messages, LocalSubscriptions local)
     {
-        (_host, _messages, _local) = (host, messages, local);
+        _host = host;
+        _messages = messages;
+        _local = local;
         var entry = new HandlerEntry(static (_, _) => default, TopicConsumer.InOrder) { Router = OnRequest };
         messages.Handlers.Add(TopicMessage.Publication, MessageVerb.Request, entry);
     }
@@ -29,7 +31,9 @@ internal sealed class TopicRequestDelivery
     /// <summary>Gives a request of this node to one of its handlers.</summary>
     public async Task<Answer> RequestOwnAsync(Publication request, RequestOptions options, CancellationToken cancellationToken)
     {
-        var (time, answer, cancellation) = (_host.TimeProvider, new OwnAnswer(), new CancellationTokenSource()); // the handler may outlive this call
+        var time = _host.TimeProvider;
+        var answer = new OwnAnswer();
+        var cancellation = new CancellationTokenSource(); // not disposed, because the handler may outlive this call
         var arrival = new Arrival(MessageMode.Request, options.Timeout, time.GetTicks(), answer, cancellation)
         {
             MayWait = !options.MovesOn,
@@ -41,7 +45,7 @@ internal sealed class TopicRequestDelivery
             ?? await _messages.Own.WaitAsync(answer, cancellation, options.Timeout, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Ends the delivery to a handler that was removed. What it has not begun goes to another handler, or else back to the requester.</summary>
+    /// <summary>Ends the delivery to a handler that was removed. Its waiting requests go to another handler, or else back to the requester.</summary>
     public Task CloseAsync(TopicSubscription subscription)
     {
         var ended = _messages.Queue.Close(subscription.Consumer, message => TryEnqueue(message.Context, message.Arrival) is null);
@@ -51,14 +55,21 @@ internal sealed class TopicRequestDelivery
     private void OnRequest(in RoutedMessage message, in MessagePayload payload, MessageBatch? batch)
     {
         batch?.HandOver();
-        var refusal = payload.Kind != PayloadKind.Bytes || !Publication.TryRead(payload.Encoded, _host.Self.Id, out var request)
-            ? Answer.Refused("malformed request to a topic")
-            : _messages.Types.IsKnownCodec((int)request.Payload.Kind) ? TryEnqueue(message, request)
-            : Answer.Refused(Refusal.UnknownCodec((int)request.Payload.Kind));
-        if (refusal is { } answer)
+        if (TryReadAndEnqueue(message, payload) is { } answer)
         {
             _messages.Queue.Reject(message.Sender, message.Id, message.Arrival, answer);
         }
+    }
+
+    private Answer? TryReadAndEnqueue(in RoutedMessage message, in MessagePayload payload)
+    {
+        if (payload.Kind != PayloadKind.Bytes || !Publication.TryRead(payload.Encoded, _host.Self.Id, out var request))
+        {
+            return Answer.Refused("malformed request to a topic");
+        }
+
+        var codec = (int)request.Payload.Kind;
+        return _messages.Types.IsKnownCodec(codec) ? TryEnqueue(message, request) : Answer.Refused(Refusal.UnknownCodec(codec));
     }
 
     private Answer? TryEnqueue(in RoutedMessage message, in Publication request) => TryEnqueue(
@@ -80,7 +91,8 @@ internal sealed class TopicRequestDelivery
     /// <summary>Queues a request for the next handler that has room. If none takes it, returns the reason, and leaves the answer to the caller.</summary>
     private Answer? TryEnqueue(MessageContext request, in Arrival arrival)
     {
-        var (consumers, refusal) = (NextOrder(request.Topic!), NoHandler);
+        var consumers = NextOrder(request.Topic!);
+        var refusal = NoHandler;
         foreach (var consumer in consumers)
         {
             var attempt = arrival with { MayWait = arrival.MayWait && consumer == consumers[^1] };
@@ -90,7 +102,10 @@ internal sealed class TopicRequestDelivery
                 return null;
             }
 
-            refusal = message.Handler.IsClosed ? refusal : reason;
+            if (!message.Handler.IsClosed)
+            {
+                refusal = reason;
+            }
         }
 
         return refusal;
@@ -116,7 +131,7 @@ internal sealed class TopicRequestDelivery
             return all;
         }
 
-        var first = (int)((uint)_turns.Next(topic) % all.Length);
+        var first = (int)((uint)_roundRobin.Next(topic) % all.Length);
         return [.. all[first..].Concat(all[..first]).OrderBy(one => one is ForwardingConsumer { Client: var to } && _host.Clients.Find(to.Id) != to)];
     }
 
@@ -145,7 +160,7 @@ internal sealed class TopicRequestDelivery
         return new InboundMessage(forwarder, context, arrival);
     }
 
-    /// <summary>Asks the clients in turn, until one may have begun.</summary>
+    /// <summary>Asks the clients in turn, until a client's handler may have begun the request.</summary>
     private async ValueTask<MessagePayload> ForwardAsync(MessageContext context, CancellationToken cancellationToken)
     {
         _forwardings.TryGetValue(context, out var forwarding);

@@ -4,7 +4,7 @@ using Gossip.Runtime;
 
 namespace Gossip.Topics;
 
-/// <summary>The way of the application's requests to topics. It asks the nodes that have a handler in turn, until one may have begun.</summary>
+/// <summary>Sends the application's requests to topics. It tries the nodes that have a handler in turn, until a handler may have begun the request.</summary>
 internal sealed class TopicRequestPath(
     INodeContext host,
     MessagingService messaging,
@@ -16,7 +16,7 @@ internal sealed class TopicRequestPath(
 {
     private readonly MessageSender _sender = messaging.Sender;
     private readonly SizeLimit _maxMessage = limits.MessageSizeLimit;
-    private readonly TopicTurns _turns = new();
+    private readonly TopicRoundRobin _roundRobin = new();
 
     protected override ValueTask<MessagePayload> Start(
         in OutboundCall<RequestOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken)
@@ -39,9 +39,11 @@ internal sealed class TopicRequestPath(
                 return answer.Reply;
             }
 
-            // After the first round, a missing handler may be one that is restarting.
-            var (isMissing, delay) = (answer.Outcome == SendOutcome.NoHandler, RetrySchedule.AfterFailure(round));
-            if (!options.IsIdempotent || !MayRepeat(answer) || (isMissing && round == 1) || TimeLeft(deadline) <= delay)
+            var isMissing = answer.Outcome == SendOutcome.NoHandler;
+            var neverHadHandler = isMissing && round == 1; // in a later round, the missing handler may be restarting
+            var mayRetry = options.IsIdempotent && MayRepeat(answer) && !neverHadHandler;
+            var delay = RetrySchedule.AfterFailure(round);
+            if (!mayRetry || TimeLeft(deadline) <= delay)
             {
                 throw isMissing ? new NoSubscriberException(request.Topic) : answer.ToException(node, request.Type, options.Timeout);
             }
@@ -50,7 +52,7 @@ internal sealed class TopicRequestPath(
         }
     }
 
-    /// <summary>Asks each node at most once. The outcome is <see cref="SendOutcome.NoHandler"/> only if it is that at all nodes.</summary>
+    /// <summary>Asks each node at most once. The outcome is <see cref="SendOutcome.NoHandler"/> only if no node has a handler.</summary>
     private async ValueTask<(NodeInstance Node, Answer Answer)> AskInTurnAsync(
         string announced, Publication request, RequestOptions options, long deadline, CancellationToken cancellationToken)
     {
@@ -60,7 +62,7 @@ internal sealed class TopicRequestPath(
             return result;
         }
 
-        var turn = unchecked((int)host.Self.Id.LowBits + _turns.Next(announced)); // requesters do not all start with the same node
+        var turn = unchecked((int)host.Self.Id.LowBits + _roundRobin.Next(announced)); // requesters do not all start with the same node
         for (var attempt = 0; attempt < nodes.Count; attempt++)
         {
             var node = nodes.Candidate(turn, attempt);
@@ -91,8 +93,13 @@ internal sealed class TopicRequestPath(
                 { Outcome: SendOutcome.Refused, Reason: FailureReason.ClientLeft } => answer with { Outcome = SendOutcome.Left },
                 _ => answer,
             };
-            result = answer.Outcome == SendOutcome.NoHandler ? result : (target, answer);
-            if (!(options.IsIdempotent ? MayRepeat(answer) : TopicRequests.IsNotBegun(answer)))
+            if (answer.Outcome != SendOutcome.NoHandler)
+            {
+                result = (target, answer);
+            }
+
+            var mayFailOver = options.IsIdempotent ? MayRepeat(answer) : TopicRequests.IsNotBegun(answer);
+            if (!mayFailOver)
             {
                 break;
             }

@@ -25,10 +25,19 @@ internal static class TopicRequests
     public static string Checked(string text, bool isPattern)
     {
         ArgumentNullException.ThrowIfNull(text);
-        return TopicSyntax.FindError(text, isPattern, out var position) is { } error ? throw new TopicException(text, position, error, isPattern)
-            : Announced(text) is var announced && TopicSyntax.FindError(announced, isPattern, out _) is null ? announced
-            : throw new TopicException(
+        if (TopicSyntax.FindError(text, isPattern, out var position) is { } error)
+        {
+            throw new TopicException(text, position, error, isPattern);
+        }
+
+        var announced = Announced(text);
+        if (TopicSyntax.FindError(announced, isPattern, out _) is not null)
+        {
+            throw new TopicException(
                 $"'{text}' is too long for requests. Use at most {TopicLimits.MaxTopicBytes - Prefix.Length} bytes and {TopicLimits.MaxLevels - 1} levels.");
+        }
+
+        return announced;
     }
 
     /// <summary>Whether an answer shows that no handler began the request.</summary>
