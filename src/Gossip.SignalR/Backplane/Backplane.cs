@@ -4,21 +4,20 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.SignalR;
 
 /// <summary>
-/// Keeps a session with every other member that has hubs. A session begins with this node's connections, and goes on with their changes and with
-/// messages. So every node knows all connections, and sends a message only where it has a recipient. Thread-safe.
+/// Keeps a session with every other member that has hubs. A session begins with a snapshot of this node's connections, followed by their
+/// changes and by messages. So every node knows all connections, and sends a message only where it has a recipient. An <see cref="Outbox"/> sends one
+/// session, and <see cref="BatchReceiver"/> applies those of the other members. Thread-safe.
 /// </summary>
 internal sealed class Backplane : IDisposable
 {
-    /// <summary>A change waits for batches, so changes must leave most of a node's handlers free.</summary>
-    private const int GroupChangesAtOnce = 32;
+    /// <summary>The handler of a group change waits for batches to be acknowledged, so it must leave most handler slots free for batches.</summary>
+    private const int MaxConcurrentGroupChanges = 32;
 
     /// <summary>Longer than the cluster needs to declare a lost host dead.</summary>
     private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(10);
 
-    /// <summary>Longer than a call waits, because a node cannot catch up with one that has stopped.</summary>
+    /// <summary>Longer than <see cref="Outbox.MaxWait"/>, because frames that are unsent at shutdown are lost, and not just late.</summary>
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(2);
-
-    private static readonly byte[] Synced = new Frame(FrameKind.Synced, "", "", []).Encode();
 
     private readonly Dictionary<string, HubState> _hubs = new(StringComparer.Ordinal);
     private readonly Dictionary<NodeInstance, Peer> _peers = [];
@@ -31,23 +30,31 @@ internal sealed class Backplane : IDisposable
     private readonly TimeProvider _time;
     private readonly IDisposable[] _handlers;
     private readonly StartGate _start = new();
-    private readonly SemaphoreSlim _asking = new(GroupChangesAtOnce);
+    private readonly SemaphoreSlim _groupChangeSlots = new(MaxConcurrentGroupChanges);
     private long _lastSession;
 
     public Backplane(IGossipMembers members, IGossipMessaging messages, Meter meter, ILogger logger, TimeProvider time)
     {
-        (_members, _messages, _logger, _time, _metrics) = (members, messages, logger, time, new SignalRMetrics(meter, CountConnections));
+        _members = members;
+        _messages = messages;
+        _logger = logger;
+        _time = time;
+        _metrics = new SignalRMetrics(meter, CountConnections);
         Overflow = new Overflow(time);
+        var receiver = new BatchReceiver(this);
         _handlers =
         [
-            messages.HandleRequest(Batch.MessageType, ReceiveAsync),
-            messages.HandleRequest(Batch.GroupChangeType, ChangeGroupsAsync, new() { MaxConcurrency = GroupChangesAtOnce }),
+            messages.HandleRequest(Batch.MessageType, receiver.ReceiveAsync),
+            messages.HandleRequest(Batch.GroupChangeType, receiver.ChangeGroupsAsync, new() { MaxConcurrency = MaxConcurrentGroupChanges }),
         ];
         _ = OpenAsync();
         Running = WatchAsync();
     }
 
-    /// <summary>Guards the peers and all hubs, so that a session gets each change once: in its beginning, or after it.</summary>
+    /// <summary>The encoded frame that ends a snapshot.</summary>
+    public static byte[] Synced { get; } = new Frame(FrameKind.Synced, "", "", []).Encode();
+
+    /// <summary>Guards the peers and all hubs, so that a session gets each change once: in its snapshot, or after it.</summary>
     public Lock Gate { get; } = new();
 
     /// <summary>Completes when the gossip node stops.</summary>
@@ -72,37 +79,59 @@ internal sealed class Backplane : IDisposable
 
     public HubState Hub(Type type) => Hub(Application is null ? type.FullName! : $"{Application}/{type.FullName}");
 
-    public HubState Hub(string name) => Locked(() => _hubs.TryGetValue(name, out var hub) ? hub : _hubs[name] = new HubState(name, this));
+    public HubState Hub(string name)
+    {
+        lock (Gate)
+        {
+            if (!_hubs.TryGetValue(name, out var hub))
+            {
+                hub = new HubState(name, this);
+                _hubs[name] = hub;
+            }
+
+            return hub;
+        }
+    }
 
     /// <summary>Starts a call when this node knows the connections of the members that it joined, except those that are slow.</summary>
-    public Task WhenReadyAsync(Func<Task> call) =>
-        _start.IsOpen ? call() : _joined.Task.IsCompleted ? _start.RunAsync(call) : JoinAsync(_start.RunAsync(call));
+    public Task WhenReadyAsync(Func<Task> call)
+    {
+        if (_start.IsOpen)
+        {
+            return call();
+        }
+
+        var hasJoined = _joined.Task.IsCompleted;
+        var queued = _start.RunAsync(call);
+        return hasJoined ? queued : JoinAsync(queued);
+    }
 
     /// <summary>Waits for the connections of slow members, too.</summary>
-    public Task WhenAllKnownAsync() => AtMostAsync(LongWait, static peer => peer.Known.Task);
+    public Task WhenAllKnownAsync() => WaitForPeersAsync(LongWait, static peer => peer.ConnectionsKnown.Task);
 
-    /// <summary>Gets the nodes that may have unknown recipients. Call it before looking for the known ones.</summary>
-    public List<Doubt> GetDoubts()
+    /// <summary>Gets a check for each node that may have unknown recipients. Call it before looking for the known ones.</summary>
+    public List<StalenessCheck> GetStalenessChecks()
     {
-        List<Doubt> doubts = [];
+        List<StalenessCheck> checks = [];
         lock (Gate)
         {
             foreach (var peer in _peers.Values)
             {
-                if (peer.Outbox.GetDoubt(peer.Known.Task.IsCompleted) is { } doubt)
+                if (peer.Outbox.GetStalenessCheck(peer.ConnectionsKnown.Task.IsCompleted) is { } check)
                 {
-                    doubts.Add(doubt);
+                    checks.Add(check);
                 }
             }
         }
 
-        return doubts;
+        return checks;
     }
 
-    /// <summary>Changes one of this node's connections. Completes when each node knows of it, or has a <see cref="Doubt"/>.</summary>
+    /// <summary>Changes one of this node's connections. Completes when each node has the change, or will need a <see cref="StalenessCheck"/>.</summary>
     public Task AnnounceAsync(Frame change, LocalClient? client = null)
     {
-        var (hub, encoded) = (Hub(change.Hub), change.Encode());
+        var hub = Hub(change.Hub);
+        var encoded = change.Encode();
         lock (Gate)
         {
             if (hub.Directory.Apply(Connection.Here, change, client))
@@ -118,7 +147,7 @@ internal sealed class Backplane : IDisposable
     }
 
     /// <summary>Sends the last frames before the node stops.</summary>
-    public Task DrainAsync() => AtMostAsync(DrainTime, static peer => peer.Outbox.FlushAsync());
+    public Task DrainAsync() => WaitForPeersAsync(DrainTime, static peer => peer.Outbox.FlushAsync());
 
     /// <inheritdoc cref="Outbox.AddMessageAsync"/>
     public Task SendAsync(NodeInstance to, byte[] frame)
@@ -132,15 +161,15 @@ internal sealed class Backplane : IDisposable
         return Task.CompletedTask;
     }
 
-    /// <summary>Has another node change the groups of its connection, in order with this node's messages.</summary>
-    public async Task AskAsync(NodeInstance node, Frame change, CancellationToken cancellationToken)
+    /// <summary>Asks another node to change the groups of its connection, in order with this node's messages.</summary>
+    public async Task RequestGroupChangeAsync(NodeInstance node, Frame change, CancellationToken cancellationToken)
     {
         if (OutboxOf(node) is not { } outbox)
         {
             return;
         }
 
-        using var patience = new CancellationTokenSource(Outbox.Patience, _time);
+        using var timeout = new CancellationTokenSource(Outbox.MaxWait, _time);
         outbox.AddRequest(change.Encode());
         await outbox.WaitAsync().ConfigureAwait(false);
         if (outbox.IsLegacy)
@@ -152,8 +181,38 @@ internal sealed class Backplane : IDisposable
         else if (!outbox.IsBehind)
         {
             // The change is made. This only waits until the other nodes have it.
-            await RequestAsync(node, [], patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await RequestAsync(node, [], timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    public Outbox? OutboxOf(NodeInstance node) => Locked(() => FindPeer(node)?.Outbox);
+
+    /// <summary>Waits until all members have this node's frames, for at most <see cref="Outbox.MaxWait"/>.</summary>
+    public Task FlushAsync() => Task.WhenAll(Locked(() => _peers.Values.Select(static peer => peer.Outbox.WaitAsync()).ToList()));
+
+    /// <summary>Finds a member. The caller holds <see cref="Gate"/>.</summary>
+    public Peer? FindPeer(NodeInstance node) => _peers.GetValueOrDefault(node);
+
+    /// <summary>Removes a member's connections from all hubs. The caller holds <see cref="Gate"/>.</summary>
+    public void RemoveConnections(Peer peer)
+    {
+        foreach (var hub in _hubs.Values)
+        {
+            hub.Directory.RemoveAll(peer.Instance);
+        }
+    }
+
+    /// <summary>Gives a member a new outbox, which begins with a snapshot. The caller holds <see cref="Gate"/>.</summary>
+    public void BeginSession(Peer peer)
+    {
+        peer.HasSentBatch = false;
+        var requests = peer.Outbox?.GetOpenRequests();
+        var outbox = new Outbox(peer.Instance, ++_lastSession, _messages, _metrics, _logger, _time);
+        peer.Outbox = outbox;
+        var snapshot = _hubs.Values.SelectMany(static hub => hub.Directory.DescribeLocal(hub.Name));
+        outbox.AddSnapshot(snapshot.Select(static frame => frame.Encode()).Append(Synced));
+        requests?.ForEach(outbox.AddRequest);
+        _ = RestartWhenEndedAsync(peer, outbox);
     }
 
     public void Dispose()
@@ -176,17 +235,16 @@ internal sealed class Backplane : IDisposable
     private (int Local, int All) CountConnections() =>
         Locked(() => (_hubs.Values.Sum(static hub => hub.Directory.LocalCount), _hubs.Values.Sum(static hub => hub.Directory.Count)));
 
-    private Outbox? OutboxOf(NodeInstance node) => Locked(() => _peers.GetValueOrDefault(node)?.Outbox);
-
-    private Task FlushAsync() => Task.WhenAll(Locked(() => _peers.Values.Select(static peer => peer.Outbox.WaitAsync()).ToList()));
-
-    private async Task AtMostAsync(TimeSpan limit, Func<Peer, Task> wait) =>
-        await Task.WhenAll(Locked(() => _peers.Values.Select(wait).ToList())).WaitAsync(limit, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private async Task WaitForPeersAsync(TimeSpan limit, Func<Peer, Task> wait)
+    {
+        var waits = Locked(() => _peers.Values.Select(wait).ToList());
+        await Task.WhenAll(waits).WaitAsync(limit, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     private async Task RequestAsync(NodeInstance node, byte[][] changes, CancellationToken cancellationToken)
     {
         var request = Batch.Encode(Batch.NoSession, 0, changes);
-        await _asking.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _groupChangeSlots.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             await _messages.RequestAsync(node.Id, Batch.GroupChangeType, request, new() { Timeout = 2 * LongWait }, cancellationToken).ConfigureAwait(false);
@@ -197,7 +255,7 @@ internal sealed class Backplane : IDisposable
         }
         finally
         {
-            _asking.Release();
+            _groupChangeSlots.Release();
         }
     }
 
@@ -217,7 +275,7 @@ internal sealed class Backplane : IDisposable
     private async Task OpenAsync()
     {
         await _joined.Task.ConfigureAwait(false);
-        await Task.WhenAll(FlushAsync(), AtMostAsync(Outbox.Patience, static peer => peer.Known.Task)).ConfigureAwait(false);
+        await Task.WhenAll(FlushAsync(), WaitForPeersAsync(Outbox.MaxWait, static peer => peer.ConnectionsKnown.Task)).ConfigureAwait(false);
         _start.Open();
     }
 
@@ -247,44 +305,30 @@ internal sealed class Backplane : IDisposable
             {
                 _peers.Remove(peer.Instance);
                 peer.Outbox.End();
-                peer.Known.TrySetResult();
-                Forget(peer);
+                peer.ConnectionsKnown.TrySetResult();
+                RemoveConnections(peer);
             }
 
             foreach (var instance in present.Where(instance => !_peers.ContainsKey(instance)))
             {
-                BeginSession(_peers[instance] = new Peer(instance));
+                var peer = new Peer(instance);
+                _peers[instance] = peer;
+                BeginSession(peer);
             }
         }
 
         _joined.TrySetResult();
     }
 
-    private void Forget(Peer peer)
-    {
-        foreach (var hub in _hubs.Values)
-        {
-            hub.Directory.RemoveAll(peer.Instance);
-        }
-    }
-
-    private void BeginSession(Peer peer)
-    {
-        peer.HasSpoken = false;
-        var requests = peer.Outbox?.GetOpenRequests();
-        var outbox = peer.Outbox = new Outbox(peer.Instance, ++_lastSession, _messages, _metrics, _logger, _time);
-        outbox.Begin(_hubs.Values.SelectMany(static hub => hub.Directory.DescribeLocal(hub.Name)).Select(static frame => frame.Encode()).Append(Synced));
-        requests?.ForEach(outbox.AddRequest);
-        _ = FollowAsync(peer, outbox);
-    }
-
-    private async Task FollowAsync(Peer peer, Outbox outbox)
+    private async Task RestartWhenEndedAsync(Peer peer, Outbox outbox)
     {
         var beginsAnew = await outbox.Ended.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         lock (Gate)
         {
-            // A member that answered that it has no hubs may have got them since.
-            if ((beginsAnew || peer.HasSpoken) && _peers.GetValueOrDefault(peer.Instance) == peer && peer.Outbox == outbox)
+            // A member that answered that it has no hubs may have added them since. A batch from it shows that.
+            var needsNewSession = beginsAnew || peer.HasSentBatch;
+            var isCurrentSession = FindPeer(peer.Instance) == peer && peer.Outbox == outbox;
+            if (needsNewSession && isCurrentSession)
             {
                 BeginSession(peer);
                 foreach (var hub in _hubs.Values)
@@ -294,112 +338,7 @@ internal sealed class Backplane : IDisposable
             }
             else if (!peer.HasHubs)
             {
-                peer.Known.TrySetResult();
-            }
-        }
-    }
-
-    private async ValueTask<MessagePayload> ReceiveAsync(MessageContext request, CancellationToken cancellationToken)
-    {
-        var (receipt, applying) = Admit(request.Sender, Batch.Read(request.Payload.Encoded));
-        await applying.WaitAsync(cancellationToken).ConfigureAwait(false);
-        receipt = receipt == Receipt.Applied ? OutboxOf(request.Sender)?.Standing ?? Receipt.Outdated : receipt;
-        return MessagePayload.FromBytes(new[] { (byte)receipt });
-    }
-
-    private async ValueTask<MessagePayload> ChangeGroupsAsync(MessageContext request, CancellationToken cancellationToken)
-    {
-        var changes = Batch.Read(request.Payload.Encoded).Frames.Where(static frame => frame.Kind is FrameKind.Join or FrameKind.Leave);
-        await Task.WhenAll(changes.Select(change => AnnounceAsync(change)).Append(FlushAsync())).WaitAsync(cancellationToken).ConfigureAwait(false);
-        return MessagePayload.Empty;
-    }
-
-    private (Receipt Receipt, Task Applying) Admit(NodeInstance from, Batch batch)
-    {
-        var applied = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Peer? peer;
-        Task earlier;
-        lock (Gate)
-        {
-            if (!_peers.TryGetValue(from, out peer))
-            {
-                return (Receipt.NotYet, Task.CompletedTask);
-            }
-
-            if (peer.Outbox.Ended is { IsCompleted: true, Result: false })
-            {
-                BeginSession(peer); // it had no hubs when it was first asked
-            }
-
-            if (peer.Admit(batch) is (var receipt, false))
-            {
-                return (receipt, peer.Delivering);
-            }
-
-            if (batch.Number == 0)
-            {
-                peer.Outbox.Add(Synced); // if the sender has forgotten this node's connections, only its answer shows that
-            }
-
-            (earlier, peer.Delivering) = (peer.Delivering, applied.Task);
-        }
-
-        return (Receipt.Applied, ApplyAsync(peer, batch, earlier, applied));
-    }
-
-    private async Task ApplyAsync(Peer peer, Batch batch, Task earlier, TaskCompletionSource applied)
-    {
-        try
-        {
-            await earlier.ConfigureAwait(false);
-            peer.Beginning = batch.Number == 0 ? [] : peer.Beginning;
-            foreach (var frame in batch.Frames)
-            {
-                if (frame.Kind < FrameKind.ToAll)
-                {
-                    ApplyChange(peer, frame);
-                }
-                else
-                {
-                    await Hub(frame.Hub).DeliverAsync(peer.Instance, frame).ConfigureAwait(false);
-                }
-            }
-        }
-        finally
-        {
-            applied.SetResult();
-        }
-    }
-
-    /// <summary>The beginning of a session replaces the member's connections in one step, so that no message misses them meanwhile.</summary>
-    private void ApplyChange(Peer peer, Frame change)
-    {
-        lock (Gate)
-        {
-            if (_peers.GetValueOrDefault(peer.Instance) != peer)
-            {
-                return; // a late change must not bring back a connection of a member that has died
-            }
-
-            peer.Outbox.CountChange();
-            if (change.Kind == FrameKind.Synced && peer.Beginning is { } beginning)
-            {
-                Forget(peer);
-                peer.Beginning = null;
-                beginning.ForEach(earlier => ApplyChange(peer, earlier));
-                peer.Known.TrySetResult();
-            }
-            else if (peer.Beginning is not null)
-            {
-                peer.Beginning.Add(change);
-            }
-            else if (change.Kind is FrameKind.Join or FrameKind.Leave && Hub(change.Hub).Directory.Find(change.Id) is { Client: not null })
-            {
-                _ = AnnounceAsync(change); // not awaited, or two nodes that ask each other would hold up each other's batches
-            }
-            else if (change.Kind != FrameKind.Synced)
-            {
-                Hub(change.Hub).Directory.Apply(peer.Instance, change, client: null);
+                peer.ConnectionsKnown.TrySetResult();
             }
         }
     }

@@ -20,8 +20,22 @@ internal sealed class BackplaneService(Backplane backplane) : IHostedLifecycleSe
     /// <summary>Services that stop after this one may have sent more.</summary>
     public Task StoppedAsync(CancellationToken cancellationToken) => StopAsync(cancellationToken);
 
-    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
-        backplane.Running.IsCompleted ? HealthCheckResult.Unhealthy("SignalR reaches no other node, because gossip has stopped.", backplane.Running.Exception)
-        : backplane.Failures is [_, ..] failures ? HealthCheckResult.Degraded($"Messages of SignalR are waiting for {string.Join("; ", failures)}")
-        : HealthCheckResult.Healthy());
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult(CheckHealth());
+
+    private HealthCheckResult CheckHealth()
+    {
+        if (backplane.Running.IsCompleted)
+        {
+            return HealthCheckResult.Unhealthy("SignalR reaches no other node, because gossip has stopped.", backplane.Running.Exception);
+        }
+
+        var failures = backplane.Failures;
+        if (failures.Count > 0)
+        {
+            return HealthCheckResult.Degraded($"Messages of SignalR are waiting for {string.Join("; ", failures)}");
+        }
+
+        return HealthCheckResult.Healthy();
+    }
 }

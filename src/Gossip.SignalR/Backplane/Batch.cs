@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Gossip.SignalR;
 
 /// <summary>The frames of one request.</summary>
-/// <param name="Session">Rises when the sender begins anew.</param>
+/// <param name="Session">Rises with each new session of the sender.</param>
 /// <param name="Number">Counts the batches of the session from 0. The first is empty, because a receiver may take it twice.</param>
 /// <param name="Frames">The frames.</param>
 internal sealed record Batch(long Session, long Number, List<Frame> Frames)
@@ -19,7 +19,8 @@ internal sealed record Batch(long Session, long Number, List<Frame> Frames)
 
     public static MessagePayload Encode(long session, long number, IReadOnlyCollection<byte[]> frames)
     {
-        var (bytes, position) = (new byte[HeaderSize + frames.Sum(static frame => frame.Length)], HeaderSize);
+        var bytes = new byte[HeaderSize + frames.Sum(static frame => frame.Length)];
+        var position = HeaderSize;
         BinaryPrimitives.WriteInt64LittleEndian(bytes, session);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(sizeof(long)), number);
         foreach (var frame in frames)
@@ -64,7 +65,7 @@ internal enum Receipt : byte
     /// <summary>The receiver has dropped the sender's connections, and needs a new session.</summary>
     BeginAnew,
 
-    /// <summary>Applied. The sender has every change of the receiver that was waited for, and the receiver will wait for the next one.</summary>
+    /// <summary>Applied. The sender has all completed changes of the receiver's connections, and the next change will wait for the sender.</summary>
     Current,
 
     /// <summary>Applied. The sender may lack changes of the receiver's connections.</summary>

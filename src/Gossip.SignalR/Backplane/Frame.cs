@@ -4,7 +4,7 @@ namespace Gossip.SignalR;
 
 internal enum FrameKind : byte
 {
-    /// <summary>The sender has now told of all connections that it had when the session began.</summary>
+    /// <summary>Ends the snapshot of the connections that the sender had when the session began.</summary>
     Synced = 1,
 
     /// <summary>The id is a new connection. The names are its protocol and, if it has one, its user.</summary>
@@ -15,7 +15,7 @@ internal enum FrameKind : byte
     Join,
     Leave,
 
-    /// <summary>A message for the connections, users or groups that the names list. All connections have the empty name.</summary>
+    /// <summary>A message for the connections, users or groups that the names list. For all connections, the one name is empty.</summary>
     ToAll,
     ToConnections,
     ToUsers,
@@ -24,11 +24,11 @@ internal enum FrameKind : byte
     /// <summary>A message for the connection with the id, which answers it. The name is the id of the invocation.</summary>
     Invoke,
 
-    /// <summary>That answer, with the same id and name.</summary>
+    /// <summary>The client's answer to <see cref="Invoke"/>, with the same id and name.</summary>
     Result,
 }
 
-/// <summary>One thing that a node tells another about a hub.</summary>
+/// <summary>A change of a hub's connections, or a message for its clients.</summary>
 internal sealed record Frame(FrameKind Kind, string Hub, string Id, IReadOnlyList<string> Names)
 {
     /// <summary>The connections that must not get the message.</summary>
@@ -72,13 +72,20 @@ internal sealed record Frame(FrameKind Kind, string Hub, string Id, IReadOnlyLis
             Excluded = ReadList(reader.ReadString),
             Message = ReadList(() => new SerializedMessage(reader.ReadString(), reader.ReadBytes(ReadCount()))),
         };
-        return Enum.IsDefined(frame.Kind) && (frame.Names.Count > 0 || frame.Kind is FrameKind.Synced or FrameKind.Disconnect)
-            ? frame
-            : throw new FormatException("The frame has an unknown kind, or lacks its names.");
+        var needsNames = frame.Kind is not (FrameKind.Synced or FrameKind.Disconnect);
+        if (!Enum.IsDefined(frame.Kind) || (needsNames && frame.Names.Count == 0))
+        {
+            throw new FormatException("The frame has an unknown kind, or lacks its names.");
+        }
 
-        int ReadCount() => reader.Read7BitEncodedInt() is >= 0 and var count && count <= reader.BaseStream.Length - reader.BaseStream.Position
-            ? count
-            : throw new EndOfStreamException();
+        return frame;
+
+        int ReadCount()
+        {
+            var count = reader.Read7BitEncodedInt();
+            var bytesLeft = reader.BaseStream.Length - reader.BaseStream.Position;
+            return count >= 0 && count <= bytesLeft ? count : throw new EndOfStreamException();
+        }
 
         T[] ReadList<T>(Func<T> read) => [.. Enumerable.Range(0, ReadCount()).Select(_ => read())];
     }

@@ -9,35 +9,38 @@ namespace Gossip.SignalR;
 internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging messages, SignalRMetrics metrics, ILogger logger, TimeProvider time)
 {
     /// <summary>The longest time that a call waits for another node.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(250);
 
     private const int BatchBytes = 256 << 10;
-    private const int WaitBytes = 4 << 20;
+    private const int BackpressureBytes = 4 << 20;
     private const int MaxBytes = 64 << 20;
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>How long <see cref="Receipt.Current"/> holds: less than the node waits for its next change.</summary>
+    /// <summary>How long <see cref="Receipt.Current"/> holds. It is below <see cref="MaxWait"/>, after which the node's next change completes unseen.</summary>
     private static readonly TimeSpan Lease = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Longer than the cluster needs to declare a lost host dead.</summary>
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
-    private readonly Queue<(byte[] Bytes, Doubt? Doubt)> _frames = [];
+    private readonly Queue<(byte[] Bytes, StalenessCheck? Check)> _frames = [];
     private readonly Queue<(long Position, TaskCompletionSource Done)> _flushes = [];
     private readonly Queue<(long Position, byte[] Frame)> _requests = [];
     private readonly TaskCompletionSource<bool> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // Positions in the session, counted in bytes of frames.
     private long _added;
-    private long _acknowledged;
-    private long _number;
     private long _taken;
-    private long _beginningEnd;
+    private long _acknowledged;
+    private long _snapshotEnd;
     private long _requestsEnd;
-    private long _changes;
+
+    private long _nextBatch;
+    private long _receivedChanges;
     private long _sentAt;
-    private long? _currentAt;
+    private long? _leaseStart; // null before the first receipt, and after an outdated one
     private Receipt _receipt;
-    private bool _tookAll;
+    private bool _tookAll; // whether the latest batch was not full
     private bool _isSending;
 
     /// <summary>Completes when the outbox takes no more frames. True if a new session must follow.</summary>
@@ -46,30 +49,33 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
     /// <summary>Why the last attempt failed, or null.</summary>
     public string? Failure { get; private set; }
 
-    /// <summary>Whether the node has exceeded <see cref="Patience"/>, and has not caught up since.</summary>
+    /// <summary>Whether the node has exceeded <see cref="MaxWait"/>, and has not caught up since.</summary>
     public bool IsBehind { get; private set; }
 
     /// <summary>Whether the node runs version 0.3.</summary>
     public bool IsLegacy => _receipt == Receipt.Applied;
 
     /// <summary>The receipt for a batch from the node.</summary>
-    public Receipt Standing
+    public Receipt ReceiptToSend
     {
         get
         {
             lock (_gate)
             {
-                return IsBehind || _flushes.Count > 0 || _acknowledged < _beginningEnd || Ended.IsCompleted ? Receipt.Outdated : Receipt.Current;
+                var awaitsAcknowledgement = _flushes.Count > 0 || _acknowledged < _snapshotEnd;
+                return IsBehind || awaitsAcknowledgement || Ended.IsCompleted ? Receipt.Outdated : Receipt.Current;
             }
         }
     }
 
-    /// <summary>The beginning does not count, because a new session could not shorten it.</summary>
-    private long Backlog => _added - Math.Max(_acknowledged, _beginningEnd);
+    /// <summary>The unacknowledged bytes. The snapshot does not count, because a new session could not shorten it.</summary>
+    private long Backlog => _added - Math.Max(_acknowledged, _snapshotEnd);
 
-    private bool IsPrompt => time.GetElapsedTime(_sentAt) < Patience;
+    private bool IsResponsive => time.GetElapsedTime(_sentAt) < MaxWait;
 
-    public void Begin(IEnumerable<byte[]> frames)
+    private bool HasLease => _leaseStart is { } start && time.GetElapsedTime(start) < Lease;
+
+    public void AddSnapshot(IEnumerable<byte[]> frames)
     {
         lock (_gate)
         {
@@ -78,22 +84,30 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
                 Add(frame);
             }
 
-            _beginningEnd = _added;
+            _snapshotEnd = _added;
         }
     }
 
     /// <summary>Notes that a change of the node's connections has arrived.</summary>
-    public void CountChange() => Interlocked.Increment(ref _changes);
+    public void CountChange() => Interlocked.Increment(ref _receivedChanges);
 
     /// <summary>Returns null if this node has every change that the node has completed.</summary>
-    public Doubt? GetDoubt(bool knowsConnections)
+    public StalenessCheck? GetStalenessCheck(bool knowsConnections)
     {
         lock (_gate)
         {
+            if (Ended.IsCompleted)
+            {
+                return null;
+            }
+
             var lacksChanges = !knowsConnections || _acknowledged < _requestsEnd;
-            return Ended.IsCompleted || (!lacksChanges && _currentAt is { } at && time.GetElapsedTime(at) < Lease)
-                ? null
-                : new Doubt(to, this, _number, lacksChanges ? null : Volatile.Read(ref _changes));
+            if (lacksChanges)
+            {
+                return new StalenessCheck(to, this, _nextBatch, Changes: null);
+            }
+
+            return HasLease ? null : new StalenessCheck(to, this, _nextBatch, Volatile.Read(ref _receivedChanges));
         }
     }
 
@@ -117,7 +131,7 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
         }
     }
 
-    /// <summary>Queues a message. Completes at once, unless much is waiting.</summary>
+    /// <summary>Queues a message. Completes at once, unless the backlog calls for backpressure.</summary>
     public Task AddMessageAsync(byte[] frame)
     {
         lock (_gate)
@@ -132,12 +146,17 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
             metrics.CountMessage(!Ended.IsCompleted);
 
             // A node that answers promptly again must not lose messages to a sender that is merely faster.
-            var waits = IsBehind ? Backlog >= MaxBytes / 2 && IsPrompt : Backlog >= WaitBytes;
-            return waits ? WithPatienceAsync(FlushAsync(), sparesPrompt: true) : Backlog >= WaitBytes ? YieldAsync() : Task.CompletedTask;
+            var waits = IsBehind ? Backlog >= MaxBytes / 2 && IsResponsive : Backlog >= BackpressureBytes;
+            if (waits)
+            {
+                return WaitOrMarkBehindAsync(FlushAsync(), unlessResponsive: true);
+            }
+
+            return Backlog >= BackpressureBytes ? YieldAsync() : Task.CompletedTask;
         }
     }
 
-    public void Add(byte[] frame, Doubt? doubt = null)
+    public void Add(byte[] frame, StalenessCheck? check = null)
     {
         lock (_gate)
         {
@@ -147,12 +166,14 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
                 End(beginsAnew: true);
             }
 
-            if (Ended.IsCompleted || (doubt is not null && Backlog >= (_requests.Count > 0 ? MaxBytes : WaitBytes)))
+            // A message with a check seldom has a recipient, unless a requested group change is still unacknowledged.
+            var limitWithCheck = _requests.Count > 0 ? MaxBytes : BackpressureBytes;
+            if (Ended.IsCompleted || (check is not null && Backlog >= limitWithCheck))
             {
                 return;
             }
 
-            _frames.Enqueue((frame, doubt));
+            _frames.Enqueue((frame, check));
             _added += frame.Length;
             if (!_isSending)
             {
@@ -178,8 +199,8 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
         }
     }
 
-    /// <summary>Flushes for at most <see cref="Patience"/>, and not at all while the node is behind.</summary>
-    public Task WaitAsync() => IsBehind ? Task.CompletedTask : WithPatienceAsync(FlushAsync());
+    /// <summary>Flushes for at most <see cref="MaxWait"/>, and not at all while the node is behind.</summary>
+    public Task WaitAsync() => IsBehind ? Task.CompletedTask : WaitOrMarkBehindAsync(FlushAsync());
 
     public void End(bool beginsAnew = false)
     {
@@ -187,19 +208,25 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
         {
             _ended.TrySetResult(beginsAnew);
             _frames.Clear();
-            Acknowledge(_taken = _added);
+            _taken = _added;
+            Acknowledge(_taken);
         }
     }
 
     /// <summary>Senders that never wait could keep the thread pool from reading the node's answers.</summary>
     private static async Task YieldAsync() => await Task.Yield();
 
-    private async Task WithPatienceAsync(Task flush, bool sparesPrompt = false)
+    private async Task WaitOrMarkBehindAsync(Task flush, bool unlessResponsive = false)
     {
-        await flush.WaitAsync(Patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await flush.WaitAsync(MaxWait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
         {
-            IsBehind |= !flush.IsCompleted && !(sparesPrompt && IsPrompt);
+            if (flush.IsCompleted || (unlessResponsive && IsResponsive))
+            {
+                return;
+            }
+
+            IsBehind = true;
         }
     }
 
@@ -207,7 +234,7 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
     {
         for (var batch = TakeNext(); batch is not null; batch = CompleteBatch())
         {
-            var payload = Batch.Encode(session, _number - 1, batch);
+            var payload = Batch.Encode(session, _nextBatch - 1, batch);
             var hasWarned = false;
             while (!Ended.IsCompleted && !await TrySendAsync(payload).ConfigureAwait(false))
             {
@@ -254,26 +281,31 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
     {
         lock (_gate)
         {
-            _currentAt = _receipt == Receipt.Outdated ? null : _sentAt;
-            IsBehind &= !(_tookAll && IsPrompt); // under steady traffic the outbox is never empty
+            _leaseStart = _receipt == Receipt.Outdated ? null : _sentAt;
+            if (_tookAll && IsResponsive)
+            {
+                IsBehind = false; // the node has caught up, although under steady traffic the outbox is never empty
+            }
+
             Acknowledge(_taken);
             return TakeNext();
         }
     }
 
-    /// <summary>Returns null if there is no next batch. An empty one begins the session, or fetches the receipt for a doubt.</summary>
+    /// <summary>Returns null if there is no next batch. An empty one begins the session, or fetches the receipt for a check.</summary>
     private List<byte[]>? TakeNext()
     {
         lock (_gate)
         {
             List<byte[]> batch = [];
             var size = 0;
-            while (size < BatchBytes && _frames.TryPeek(out var next) && (next.Doubt?.Batch ?? 0) < _number)
+            while (size < BatchBytes && _frames.TryPeek(out var next) && (next.Check?.Batch ?? 0) < _nextBatch)
             {
                 _taken += _frames.Dequeue().Bytes.Length;
-                if (next.Doubt is { } doubt)
+                if (next.Check is { } check)
                 {
-                    if (_currentAt is not null && doubt.Changes == Volatile.Read(ref _changes))
+                    var knewAllRecipients = _leaseStart is not null && check.Changes == Volatile.Read(ref _receivedChanges);
+                    if (knewAllRecipients)
                     {
                         continue;
                     }
@@ -288,12 +320,14 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
             if (batch.Count == 0 && _frames.Count == 0)
             {
                 Acknowledge(_taken);
-                (_isSending, IsBehind) = (false, false);
+                _isSending = false;
+                IsBehind = false;
                 return null;
             }
 
-            (_tookAll, _sentAt) = (_number > 0 && size < BatchBytes, time.GetTimestamp());
-            _number++;
+            _tookAll = _nextBatch > 0 && size < BatchBytes;
+            _sentAt = time.GetTimestamp();
+            _nextBatch++;
             return batch;
         }
     }

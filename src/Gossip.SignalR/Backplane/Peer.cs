@@ -8,20 +8,20 @@ internal sealed class Peer(NodeInstance instance)
 
     public NodeInstance Instance => instance;
 
-    /// <summary>It has ended if the member has no hubs.</summary>
+    /// <summary>This node's session to the member. It has ended if the member has no hubs.</summary>
     public Outbox Outbox { get; set; } = null!;
 
     /// <summary>Completes when this node knows the member's connections, or that it has none.</summary>
-    public TaskCompletionSource Known { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    public TaskCompletionSource ConnectionsKnown { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>The delivery of the member's last batch. The next one, and a repetition, wait for it.</summary>
     public Task Delivering { get; set; } = Task.CompletedTask;
 
-    /// <summary>The connections with which the member's session begins, until all have arrived.</summary>
-    public List<Frame>? Beginning { get; set; }
+    /// <summary>The connections with which the member's session begins, while they arrive. Null after <see cref="FrameKind.Synced"/>.</summary>
+    public List<Frame>? PartialSnapshot { get; set; }
 
     /// <summary>Whether the member has sent a batch since <see cref="Outbox"/> began.</summary>
-    public bool HasSpoken { get; set; }
+    public bool HasSentBatch { get; set; }
 
     /// <summary>Whether the member has sent anything, which shows that it has hubs.</summary>
     public bool HasHubs => _session != Batch.NoSession;
@@ -29,14 +29,24 @@ internal sealed class Peer(NodeInstance instance)
     /// <summary>Checks the place of a batch in its session. A repetition is acknowledged, but is not new.</summary>
     public (Receipt Receipt, bool IsNew) Admit(Batch batch)
     {
-        HasSpoken = true;
+        HasSentBatch = true;
         if (batch.Session > _session && batch.Number == 0)
         {
-            (_session, _nextNumber) = (batch.Session, 0);
+            _session = batch.Session;
+            _nextNumber = 0;
         }
 
-        var isNew = batch.Session == _session && batch.Number == _nextNumber;
-        _nextNumber += isNew ? 1 : 0;
-        return (batch.Session == _session && batch.Number < _nextNumber ? Receipt.Applied : Receipt.BeginAnew, isNew);
+        if (batch.Session != _session || batch.Number > _nextNumber)
+        {
+            return (Receipt.BeginAnew, IsNew: false);
+        }
+
+        var isNew = batch.Number == _nextNumber;
+        if (isNew)
+        {
+            _nextNumber++;
+        }
+
+        return (Receipt.Applied, isNew);
     }
 }

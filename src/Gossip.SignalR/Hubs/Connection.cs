@@ -21,8 +21,16 @@ internal sealed class Connection(string id, NodeInstance node, string protocol, 
 
     public bool IsClosed { get; set; }
 
-    public bool Matches(string? wantedUser, string? group) =>
-        !IsClosed && (wantedUser is null || wantedUser == user) && (group is null || Groups.Contains(group));
+    public bool Matches(string? wantedUser, string? group)
+    {
+        var matchesUser = wantedUser is null || wantedUser == user;
+        if (IsClosed || !matchesUser)
+        {
+            return false;
+        }
+
+        return group is null || Groups.Contains(group);
+    }
 
     public PresentConnection Describe(NodeId self) => new(id, user, client is null ? node.Id : self);
 }

@@ -1,11 +1,11 @@
 namespace Gossip.SignalR;
 
 /// <summary>The connections of one hub on all nodes, by id, user and group. Guarded by the lock of <see cref="Backplane"/>.</summary>
-/// <param name="changed">Hears of each connection that came, went, or changed its groups.</param>
+/// <param name="changed">Called for each connection that opens, closes, or changes its groups.</param>
 internal sealed class ConnectionDirectory(Action<Connection> changed)
 {
     private readonly Dictionary<string, Connection> _byId = new(StringComparer.Ordinal);
-    private readonly Dictionary<(FrameKind Kind, string Name), Audience> _audiences = [];
+    private readonly Dictionary<(FrameKind Kind, string Name), RecipientSet> _recipients = [];
 
     public int Count => _byId.Count;
 
@@ -14,9 +14,15 @@ internal sealed class ConnectionDirectory(Action<Connection> changed)
     public Connection? Find(string id) => _byId.GetValueOrDefault(id);
 
     /// <summary>Finds the recipients of a message, in one array for each node. The arrays never change.</summary>
-    public Connection[][] Find(FrameKind kind, string name) => kind == FrameKind.ToConnections
-        ? Find(name) is { } connection ? [[connection]] : []
-        : _audiences.GetValueOrDefault((kind, name))?.ByNode ?? [];
+    public Connection[][] Find(FrameKind kind, string name)
+    {
+        if (kind == FrameKind.ToConnections)
+        {
+            return Find(name) is { } connection ? [[connection]] : [];
+        }
+
+        return _recipients.GetValueOrDefault((kind, name))?.ByNode ?? [];
+    }
 
     /// <summary>Applies a node's change of one of its own connections. Returns whether it has that connection.</summary>
     public bool Apply(NodeInstance node, Frame change, LocalClient? client)
@@ -24,8 +30,9 @@ internal sealed class ConnectionDirectory(Action<Connection> changed)
         var connection = Find(change.Id);
         if (change.Kind == FrameKind.Connect && connection is null)
         {
-            connection = _byId[change.Id] = new Connection(change.Id, node, change.Names[0], change.Names.ElementAtOrDefault(1), client);
-            Enlist(connection, Add);
+            connection = new Connection(change.Id, node, change.Names[0], change.Names.ElementAtOrDefault(1), client);
+            _byId[change.Id] = connection;
+            ForEachRecipientSet(connection, Add);
         }
 
         if (connection is null || connection.Node != node)
@@ -48,7 +55,7 @@ internal sealed class ConnectionDirectory(Action<Connection> changed)
         if (change.Kind == FrameKind.Disconnect)
         {
             _byId.Remove(connection.Id);
-            Enlist(connection, Remove);
+            ForEachRecipientSet(connection, Remove);
             connection.IsClosed = true;
         }
 
@@ -64,7 +71,7 @@ internal sealed class ConnectionDirectory(Action<Connection> changed)
         }
     }
 
-    /// <summary>Gets the changes that tell another node of this node's connections.</summary>
+    /// <summary>Gets the snapshot of this node's connections, as the changes that create them.</summary>
     public IEnumerable<Frame> DescribeLocal(string hub)
     {
         const int GroupsPerFrame = 256;
@@ -81,7 +88,7 @@ internal sealed class ConnectionDirectory(Action<Connection> changed)
     public static Frame Connect(string hub, string id, string protocol, string? user) =>
         new(FrameKind.Connect, hub, id, user is null ? [protocol] : [protocol, user]);
 
-    private static void Enlist(Connection connection, Action<(FrameKind, string), Connection> change)
+    private static void ForEachRecipientSet(Connection connection, Action<(FrameKind, string), Connection> change)
     {
         change((FrameKind.ToAll, ""), connection);
         if (connection.User is { } user)
@@ -95,28 +102,45 @@ internal sealed class ConnectionDirectory(Action<Connection> changed)
         }
     }
 
-    private void Add((FrameKind, string) name, Connection connection) =>
-        (_audiences.TryGetValue(name, out var audience) ? audience : _audiences[name] = new Audience()).Change().Add(connection);
+    private void Add((FrameKind, string) name, Connection connection)
+    {
+        if (!_recipients.TryGetValue(name, out var recipients))
+        {
+            recipients = new RecipientSet();
+            _recipients[name] = recipients;
+        }
+
+        recipients.Add(connection);
+    }
 
     private void Remove((FrameKind, string) name, Connection connection)
     {
-        if (_audiences[name].Change() is var members && members.Remove(connection) && members.Count == 0)
+        var recipients = _recipients[name];
+        if (recipients.Remove(connection) && recipients.IsEmpty)
         {
-            _audiences.Remove(name);
+            _recipients.Remove(name);
         }
     }
 
-    private sealed class Audience
+    private sealed class RecipientSet
     {
         private readonly HashSet<Connection> _members = [];
         private Connection[][]? _byNode;
 
         public Connection[][] ByNode => _byNode ??= [.. _members.GroupBy(static member => member.Node).Select(static node => node.ToArray())];
 
-        public HashSet<Connection> Change()
+        public bool IsEmpty => _members.Count == 0;
+
+        public void Add(Connection connection)
         {
             _byNode = null;
-            return _members;
+            _members.Add(connection);
+        }
+
+        public bool Remove(Connection connection)
+        {
+            _byNode = null;
+            return _members.Remove(connection);
         }
     }
 }

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.SignalR.Protocol;
 
 namespace Gossip.SignalR;
 
-/// <summary>SignalR's way to its clients: directly to those of this node, and through the backplane to the others.</summary>
+/// <summary>Sends a hub's messages to its clients: directly to those of this node, and through the backplane to the others.</summary>
 internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubProtocolResolver protocols) : HubLifetimeManager<THub>
     where THub : Hub
 {
@@ -78,17 +78,26 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
         }
 
         var message = new InvocationMessage(RandomNumberGenerator.GetHexString(InvocationIdLength), methodName, args);
-        var (id, connection) = (message.InvocationId!, _hub.Find(connectionId));
-        if (connection is null || new Invocation(connection, typeof(T)) is var invocation && !_hub.TryOpen(id, invocation))
+        var id = message.InvocationId!;
+        var connection = _hub.Find(connectionId) ?? throw NoSuchConnection(connectionId);
+        var invocation = new Invocation(connection, typeof(T));
+        if (!_hub.TryOpen(id, invocation))
         {
-            throw new IOException($"Connection '{connectionId}' does not exist.");
+            throw NoSuchConnection(connectionId);
         }
 
         try
         {
-            await (connection.Client?.Context.WriteAsync(message, cancellationToken).AsTask()
-                ?? SendAsync(connection.Node, new(FrameKind.Invoke, _hub.Name, connectionId, [id]) { Message = Serialize(new(message), connection.Protocol) }))
-                .ConfigureAwait(false);
+            if (connection.Client is { } client)
+            {
+                await client.Context.WriteAsync(message, cancellationToken).ConfigureAwait(false);
+            }
+            else
+            {
+                var frame = new Frame(FrameKind.Invoke, _hub.Name, connectionId, [id]) { Message = Serialize(new(message), connection.Protocol) };
+                await SendAsync(connection.Node, frame).ConfigureAwait(false);
+            }
+
             var answer = await invocation.Answer.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
             var completion = answer as CompletionMessage ?? Parse((SerializedMessage)answer, typeof(T));
             return completion.HasResult ? (T)completion.Result! : throw new HubException(completion.Error);
@@ -118,54 +127,66 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
             : Task.CompletedTask;
     }
 
-    public override bool TryGetReturnType(string invocationId, [NotNullWhen(true)] out Type? type) =>
-        (type = _hub.Invocations.Find(invocationId)?.Type) is not null;
+    public override bool TryGetReturnType(string invocationId, [NotNullWhen(true)] out Type? type)
+    {
+        type = _hub.Invocations.Find(invocationId)?.Type;
+        return type is not null;
+    }
+
+    private static IOException NoSuchConnection(string connectionId) => new($"Connection '{connectionId}' does not exist.");
 
     private async Task ChangeGroupAsync(FrameKind kind, string connectionId, string groupName, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(connectionId);
         ArgumentNullException.ThrowIfNull(groupName);
         await backplane.WhenReadyAsync(static () => Task.CompletedTask).ConfigureAwait(false);
-        var (change, doubts) = (new Frame(kind, _hub.Name, connectionId, [groupName]), backplane.GetDoubts());
+        var change = new Frame(kind, _hub.Name, connectionId, [groupName]);
+        var checks = backplane.GetStalenessChecks();
         var changing = _hub.Find(connectionId) switch
         {
-            null => Task.WhenAll(doubts.Where(static one => !one.Outbox.IsLegacy).Select(one => backplane.AskAsync(one.Node, change, cancellationToken))),
-            { Client: null } remote => backplane.AskAsync(remote.Node, change, cancellationToken),
+            null => Task.WhenAll(checks.Where(static check => !check.Outbox.IsLegacy).Select(check => RequestAsync(check.Node))),
+            { Client: null } remote => RequestAsync(remote.Node),
             _ => backplane.AnnounceAsync(change),
         };
         await changing.WaitAsync(cancellationToken).ConfigureAwait(false);
+
+        Task RequestAsync(NodeInstance node) => backplane.RequestGroupChangeAsync(node, change, cancellationToken);
     }
 
     private Task SendAsync(FrameKind kind, IReadOnlyList<string> names, IReadOnlyList<string> excluded, InvocationMessage message, CancellationToken token) =>
         names is null ? throw new ArgumentNullException(nameof(names)) : backplane.WhenReadyAsync(() => SendNowAsync(kind, names, excluded, message, token));
 
-    /// <summary>All is queued before the first wait, so calls keep their order.</summary>
+    /// <summary>Queues the message for all recipients before the first await, so calls keep their order.</summary>
     private async Task SendNowAsync(
         FrameKind kind, IReadOnlyList<string> names, IReadOnlyList<string> excluded, InvocationMessage invocation, CancellationToken cancellationToken)
     {
-        var (message, skipped) = (new SerializedHubMessage(invocation), excluded.ToHashSet(StringComparer.Ordinal));
+        var message = new SerializedHubMessage(invocation);
+        var skipped = excluded.ToHashSet(StringComparer.Ordinal);
         var given = names.Where(static name => name is not null);
         string[] wanted = [.. kind == FrameKind.ToGroups ? given : given.Distinct(StringComparer.Ordinal)]; // as SignalR does on one server
-        var doubts = backplane.GetDoubts();
+        var checks = backplane.GetStalenessChecks();
         var found = wanted.SelectMany(name => _hub.Find(kind, name), static (name, connections) => (Name: name, Connections: connections))
             .Where(one => !Array.TrueForAll(one.Connections, connection => skipped.Contains(connection.Id)))
             .ToLookup(static one => one.Connections[0].Node);
+
+        // A node whose connections may have changed gets all names, and looks up the recipients itself.
         var areAllFound = wanted.Length == 0 || (kind == FrameKind.ToConnections && found.Sum(static node => node.Count()) == wanted.Length);
-        var forAny = areAllFound || doubts.Count == 0 ? null : TryEncodeForAny(new Frame(kind, _hub.Name, "", wanted) { Excluded = excluded }, message);
-        foreach (var doubt in doubts)
+        var mayMissRecipients = !areAllFound && checks.Count > 0;
+        var fullFrame = mayMissRecipients ? TryEncodeInAllProtocols(new Frame(kind, _hub.Name, "", wanted) { Excluded = excluded }, message) : null;
+        foreach (var check in checks)
         {
-            if (forAny is not null && !found.Contains(doubt.Node))
+            if (fullFrame is not null && !found.Contains(check.Node))
             {
-                doubt.Outbox.Add(forAny, doubt);
+                check.Outbox.Add(fullFrame, check);
             }
         }
 
         List<Task> waits = [];
         foreach (var node in found)
         {
-            if (forAny is not null && doubts.Exists(doubt => doubt.Node == node.Key))
+            if (fullFrame is not null && checks.Exists(check => check.Node == node.Key))
             {
-                waits.Add(backplane.SendAsync(node.Key, forAny));
+                waits.Add(backplane.SendAsync(node.Key, fullFrame));
                 continue;
             }
 
@@ -179,8 +200,13 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
 
             foreach (var connection in node.SelectMany(static one => one.Connections))
             {
-                if (!skipped.Contains(connection.Id)
-                    && connection.Client!.Context.WriteAsync(message, cancellationToken).AsTask() is { IsCompletedSuccessfully: false } write)
+                if (skipped.Contains(connection.Id))
+                {
+                    continue;
+                }
+
+                var write = connection.Client!.Context.WriteAsync(message, cancellationToken).AsTask();
+                if (!write.IsCompletedSuccessfully)
                 {
                     waits.Add(write);
                 }
@@ -191,7 +217,7 @@ internal sealed class GossipHubLifetimeManager<THub>(Backplane backplane, IHubPr
     }
 
     /// <summary>Encodes a message for recipients whose protocol is unknown.</summary>
-    private byte[]? TryEncodeForAny(Frame frame, SerializedHubMessage message)
+    private byte[]? TryEncodeInAllProtocols(Frame frame, SerializedHubMessage message)
     {
         try
         {

@@ -8,9 +8,14 @@ internal sealed class HubState
 {
     private readonly Backplane _backplane;
 
-    public HubState(string name, Backplane backplane) => (Name, _backplane, Directory) = (name, backplane, new ConnectionDirectory(OnChanged));
+    public HubState(string name, Backplane backplane)
+    {
+        Name = name;
+        _backplane = backplane;
+        Directory = new ConnectionDirectory(OnChanged);
+    }
 
-    /// <summary>They hear of each change of a connection. Guarded by the backplane's lock, and called under it.</summary>
+    /// <summary>The callbacks for each change of a connection. Guarded by the backplane's lock, and called under it.</summary>
     public List<Action<Connection>> Watchers { get; } = [];
 
     public string Name { get; }
@@ -58,7 +63,7 @@ internal sealed class HubState
                 && TryOpen(frame.Names[0], new Invocation(connection, typeof(RawResult)) { Caller = from }):
                 return ForwardAsync(frame with { Kind = FrameKind.ToConnections, Names = [frame.Id] });
             case FrameKind.Result or FrameKind.Invoke:
-                return Task.CompletedTask; // the caller has given up, or hears that the connection has closed
+                return Task.CompletedTask; // the caller has stopped waiting, or will learn that the connection has closed
             default:
                 return ForwardAsync(frame);
         }
@@ -66,7 +71,8 @@ internal sealed class HubState
 
     private Task ForwardAsync(Frame frame)
     {
-        var (message, excluded) = (new SerializedHubMessage(frame.Message), frame.Excluded.ToHashSet(StringComparer.Ordinal));
+        var message = new SerializedHubMessage(frame.Message);
+        var excluded = frame.Excluded.ToHashSet(StringComparer.Ordinal);
         var sizes = frame.Message.DistinctBy(static one => one.ProtocolName, StringComparer.Ordinal)
             .ToDictionary(static one => one.ProtocolName, static one => one.Serialized.Length, StringComparer.Ordinal);
         List<LateWrite> late = [];
@@ -75,8 +81,13 @@ internal sealed class HubState
             foreach (var connection in Array.Find(Find(frame.Kind, name), static node => node[0].Client is not null) ?? [])
             {
                 // The sender lacks the protocol of a client only if it sent before that client had connected.
-                if (!excluded.Contains(connection.Id) && sizes.TryGetValue(connection.Protocol, out var size)
-                    && connection.Client!.ForwardAsync(message, size) is { IsCompleted: false } write)
+                if (excluded.Contains(connection.Id) || !sizes.TryGetValue(connection.Protocol, out var size))
+                {
+                    continue;
+                }
+
+                var write = connection.Client!.ForwardAsync(message, size);
+                if (!write.IsCompleted)
                 {
                     late.Add(new LateWrite(connection.Client, write));
                 }

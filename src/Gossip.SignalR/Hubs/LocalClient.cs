@@ -6,7 +6,7 @@ namespace Gossip.SignalR;
 internal sealed class LocalClient(HubConnectionContext context, TimeProvider time)
 {
     /// <summary>A client that is far behind is disconnected if its next message takes longer.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>How much of the other nodes' messages may wait for each client. Further messages use the node's <see cref="Overflow"/>.</summary>
     private const int MaxWaitingBytes = 1 << 20;
@@ -35,15 +35,15 @@ internal sealed class LocalClient(HubConnectionContext context, TimeProvider tim
 
         lock (_gate)
         {
-            _lastLateWrite = DemandProgressAsync(_lastLateWrite, finishing);
+            _lastLateWrite = AbortIfStalledAsync(_lastLateWrite, finishing);
             return _lastLateWrite;
         }
     }
 
-    private async Task DemandProgressAsync(Task earlier, Task finishing)
+    private async Task AbortIfStalledAsync(Task earlier, Task finishing)
     {
         await earlier.ConfigureAwait(false);
-        await finishing.WaitAsync(Patience, time, context.ConnectionAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await finishing.WaitAsync(WriteTimeout, time, context.ConnectionAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!finishing.IsCompleted)
         {
             context.Abort();

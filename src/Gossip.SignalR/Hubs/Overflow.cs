@@ -13,14 +13,14 @@ internal sealed class Overflow(TimeProvider time)
     private readonly LinkedList<Entry> _entries = new();
     private long _bytes;
 
-    /// <summary>Counts a message until its writes end. Without room, it disconnects the clients that are furthest behind.</summary>
-    /// <returns>A task that waits only if all messages are younger than <see cref="LocalClient.Patience"/>. Then the senders are too fast.</returns>
+    /// <summary>Counts a message until its writes end. Above the limit, it disconnects the clients that are furthest behind.</summary>
+    /// <returns>A task that waits only if all messages are younger than <see cref="LocalClient.WriteTimeout"/>. Then the senders are too fast.</returns>
     public async Task AddAsync(int size, List<LateWrite> writes)
     {
         _ = CountAsync(new Entry(size + ((long)writes.Count * BytesPerWrite), time.GetTimestamp(), writes));
         while (FindOldestIfFull() is { } oldest)
         {
-            var timeLeft = LocalClient.Patience - time.GetElapsedTime(oldest.Value.AddedAt);
+            var timeLeft = LocalClient.WriteTimeout - time.GetElapsedTime(oldest.Value.AddedAt);
             if (timeLeft > TimeSpan.Zero)
             {
                 await oldest.Value.Written.WaitAsync(timeLeft, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -23,8 +23,8 @@ internal sealed class HubPresence<THub>(Backplane backplane) : IHubPresence<THub
     {
         await backplane.StartNode().WaitAsync(cancellationToken).ConfigureAwait(false);
 
-        // Only what the reader has heard of, and what differs from that, is kept. So a slow reader takes no more memory than there are connections.
-        HashSet<Connection> told = [], differing = [];
+        // Changes are not queued, but kept as the difference from the reported connections. That bounds the memory of a slow reader.
+        HashSet<Connection> reported = [], differing = [];
         var signal = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
         lock (backplane.Gate)
         {
@@ -53,7 +53,7 @@ internal sealed class HubPresence<THub>(Backplane backplane) : IHubPresence<THub
 
         void OnChanged(Connection connection)
         {
-            if (connection.Matches(user, group) == told.Contains(connection))
+            if (connection.Matches(user, group) == reported.Contains(connection))
             {
                 differing.Remove(connection);
             }
@@ -68,17 +68,24 @@ internal sealed class HubPresence<THub>(Backplane backplane) : IHubPresence<THub
         {
             lock (backplane.Gate)
             {
-                List<PresenceChange> changes =
-                    [.. differing.Select(one => new PresenceChange(one.Describe(backplane.Self), !told.Contains(one))).OrderBy(static one => one.IsPresent)];
-                told.SymmetricExceptWith(differing);
+                var changes = differing.Select(one => new PresenceChange(one.Describe(backplane.Self), !reported.Contains(one)))
+                    .OrderBy(static one => one.IsPresent)
+                    .ToList();
+                reported.SymmetricExceptWith(differing);
                 differing.Clear();
                 return changes;
             }
         }
     }
 
-    private IEnumerable<Connection> Find(string? user, string? group) =>
-        _hub.Directory.Find(user is not null ? FrameKind.ToUsers : group is not null ? FrameKind.ToGroups : FrameKind.ToAll, user ?? group ?? "")
-            .SelectMany(static node => node)
-            .Where(connection => connection.Matches(user, group));
+    private IEnumerable<Connection> Find(string? user, string? group)
+    {
+        var byNode = (user, group) switch
+        {
+            (not null, _) => _hub.Directory.Find(FrameKind.ToUsers, user),
+            (_, not null) => _hub.Directory.Find(FrameKind.ToGroups, group),
+            _ => _hub.Directory.Find(FrameKind.ToAll, ""),
+        };
+        return byNode.SelectMany(static node => node).Where(connection => connection.Matches(user, group));
+    }
 }

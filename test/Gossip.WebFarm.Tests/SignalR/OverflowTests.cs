@@ -20,7 +20,7 @@ public sealed class OverflowTests
         var old = BeginWrite();
         var recent = BeginWrite();
         await overflow.AddAsync(Half, [old]).InTime();
-        _clock.Advance(LocalClient.Patience);
+        _clock.Advance(LocalClient.WriteTimeout);
 
         await overflow.AddAsync(Half, [recent]).InTime();
 

@@ -1,0 +1,18 @@
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.SignalR;
+
+internal static partial class SignalRLog
+{
+    [LoggerMessage(920, LogLevel.Warning, "SignalR goes on without {Node}, whose messages are waiting. 'gossip doctor' looks for the cause. {Failure}")]
+    public static partial void NoAnswer(this ILogger logger, string node, string? failure);
+
+    [LoggerMessage(921, LogLevel.Warning, "{Node} had declared this node dead, so its clients may have missed messages of SignalR. It gets them again now.")]
+    public static partial void BeginsAnew(this ILogger logger, string node);
+
+    [LoggerMessage(922, LogLevel.Warning, "SignalR dropped 64 MiB of messages and group changes for the clients of {Node}, which is too slow. Restart it.")]
+    public static partial void Overflowed(this ILogger logger, string node);
+
+    [LoggerMessage(923, LogLevel.Warning, "A call of SignalR stays queued, because this node has not joined yet. 'gossip doctor' looks for the cause.")]
+    public static partial void NotJoined(this ILogger logger);
+}
