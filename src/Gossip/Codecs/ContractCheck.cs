@@ -17,6 +17,9 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<T
 {
     private const BindingFlags AnyField = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
+    private static readonly Type[] StackTypes =
+        [typeof(Stack), typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>), typeof(IImmutableStack<>)];
+
     private readonly HashSet<Type> _seen = [];
     private bool _omitsOrleansMember;
 
@@ -68,7 +71,8 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<T
 
         if (info.Kind != JsonTypeInfoKind.None && !type.IsAbstract && !OrleansMembers.AreCarried(info))
         {
-            (_omitsOrleansMember, Loss) = (true, Loss ?? OrleansMembers.FindLoss(info));
+            _omitsOrleansMember = true;
+            Loss ??= OrleansMembers.FindLoss(info);
         }
 
         switch (info.Kind)
@@ -93,14 +97,14 @@ internal sealed class ContractCheck(Func<Type, JsonTypeInfo> getContract, Func<T
         }
     }
 
-    private static bool IsProcessLocal(Type type) =>
-        typeof(MemberInfo).IsAssignableFrom(type) || typeof(Delegate).IsAssignableFrom(type) || type == typeof(nint) || type == typeof(nuint);
+    private static bool IsProcessLocal(Type type)
+    {
+        var refersToCode = typeof(MemberInfo).IsAssignableFrom(type) || typeof(Delegate).IsAssignableFrom(type);
+        var isPointer = type == typeof(nint) || type == typeof(nuint);
+        return refersToCode || isPointer;
+    }
 
-    private static bool IsStack(Type type) =>
-        type == typeof(Stack)
-        || (type.IsGenericType && type.GetGenericTypeDefinition() is var generic
-            && (generic == typeof(Stack<>) || generic == typeof(ConcurrentStack<>) || generic == typeof(ImmutableStack<>)
-                || generic == typeof(IImmutableStack<>)));
+    private static bool IsStack(Type type) => StackTypes.Contains(type.IsGenericType ? type.GetGenericTypeDefinition() : type);
 
     private static bool CanDeserialize(JsonPropertyInfo property) => property.Set is not null || property.AssociatedParameter is not null;
 

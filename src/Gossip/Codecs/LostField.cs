@@ -30,17 +30,25 @@ internal static class LostField
     /// <summary>Gets the field that a property without a setter returns, if the receiver cannot set that field. Otherwise null.</summary>
     public static FieldInfo? Find(JsonTypeInfo info, JsonPropertyInfo property)
     {
-        // Framework types are accepted, because users cannot change them. So are types with an OnDeserialized callback, which can restore the field, and
-        // properties that the deserializer populates in place.
-        if (property.AttributeProvider is not PropertyInfo { GetMethod: { DeclaringType: { } type } getter } || type.Namespace?.Split('.')[0] == nameof(System)
-            || info.OnDeserialized is not null || property.ObjectCreationHandling == JsonObjectCreationHandling.Populate)
+        if (property.AttributeProvider is not PropertyInfo { GetMethod: { DeclaringType: { } type } getter })
+        {
+            return null;
+        }
+
+        var isFrameworkType = type.Namespace?.Split('.')[0] == nameof(System); // accepted, because users cannot change it
+        var mayBeRestored = info.OnDeserialized is not null || property.ObjectCreationHandling == JsonObjectCreationHandling.Populate;
+        if (isFrameworkType || mayBeRestored)
         {
             return null;
         }
 
         var token = GetReturnedFieldToken(getter);
-        return token.Length > 0 && ResolveFieldToken(getter, token) is { } field && field.DeclaringType == type && !IsSetByMember(info, field, token)
-            && !IsSetByConstructor(info, token) ? field : null;
+        if (token.IsEmpty || ResolveFieldToken(getter, token) is not { } field || field.DeclaringType != type)
+        {
+            return null;
+        }
+
+        return IsSetByMember(info, field, token) || IsSetByConstructor(info, token) ? null : field;
     }
 
     /// <summary>Whether a getter returns a field rather than a computed value.</summary>
@@ -98,12 +106,13 @@ internal static class LostField
     {
         foreach (var member in info.Properties)
         {
-            if (member.Set is not null && member.AttributeProvider switch
+            var setsField = member.Set is not null && member.AttributeProvider switch
             {
                 FieldInfo other => other.HasSameMetadataDefinitionAs(field),
                 PropertyInfo { SetMethod: { } setter } => GetIL(setter).IndexOf(token) >= 0,
                 _ => false,
-            })
+            };
+            if (setsField)
             {
                 return true;
             }

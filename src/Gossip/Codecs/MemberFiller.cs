@@ -4,10 +4,13 @@ using System.Runtime.CompilerServices;
 
 namespace Gossip.Codecs;
 
-/// <summary>Gives a value that Orleans has read the fields that only its copy from MessagePack has. That copy is a tree, so the walk ends.</summary>
+/// <summary>
+/// Completes a value that Orleans has deserialized with the fields that Orleans does not write. They come from a copy of the value that was read from
+/// MessagePack. That copy has no cycles, so the recursion ends.
+/// </summary>
 internal sealed class MemberFiller
 {
-    private static readonly Type?[] InOrderOfAdding = [typeof(HashSet<>), typeof(Queue<>), typeof(LinkedList<>)];
+    private static readonly Type?[] InsertionOrdered = [typeof(HashSet<>), typeof(Queue<>), typeof(LinkedList<>)];
 
     /// <summary>False if the value has objects that cannot be changed in place, such as the keys of a map.</summary>
     public bool IsComplete { get; private set; } = true;
@@ -42,7 +45,7 @@ internal sealed class MemberFiller
 
     private static Type? DefinitionOf(object value) => value.GetType().IsGenericType ? value.GetType().GetGenericTypeDefinition() : null;
 
-    private static bool HasOrderOfCopy(object collection) => collection is IList or ITuple || InOrderOfAdding.Contains(DefinitionOf(collection));
+    private static bool HasOrderOfCopy(object collection) => collection is IList or ITuple || InsertionOrdered.Contains(DefinitionOf(collection));
 
     private static bool MayLackFields(Type type) => OrleansFields.Of(type).Length > 0 || Array.Exists(type.GenericTypeArguments, MayLackFields);
 
@@ -57,7 +60,7 @@ internal sealed class MemberFiller
         }
     }
 
-    private static bool IsOwnStruct(object? value) => value is ValueType && OrleansFields.Of(value.GetType()).Length > 0;
+    private static bool IsOrleansStruct(object? value) => value is ValueType && OrleansFields.Of(value.GetType()).Length > 0;
 
     [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "A structure needs no constructor.")]
     private static bool IsDefault(object? value) =>
@@ -89,12 +92,19 @@ internal sealed class MemberFiller
             IsComplete &= OrleansFields.AreAllCarried(key!.GetType());
             var own = map[key];
             Fill(own, copies.Contains(key) ? copies[key] : null);
-            if (IsOwnStruct(own) && !map.IsReadOnly)
+            if (!IsOrleansStruct(own))
             {
-                map[key] = own;
+                continue;
             }
 
-            IsComplete &= !(IsOwnStruct(own) && map.IsReadOnly);
+            if (map.IsReadOnly)
+            {
+                IsComplete = false;
+            }
+            else
+            {
+                map[key] = own; // only the boxed copy of the struct was filled
+            }
         }
     }
 
@@ -109,13 +119,18 @@ internal sealed class MemberFiller
         for (var i = 0; i < elements.Length; i++)
         {
             Fill(elements[i], copies[i]);
-            if (IsOwnStruct(elements[i]) && collection is IList { IsReadOnly: false } list)
+            if (!IsOrleansStruct(elements[i]))
+            {
+                continue;
+            }
+
+            if (collection is IList { IsReadOnly: false } list)
             {
                 list[i] = elements[i];
             }
             else
             {
-                IsComplete &= !IsOwnStruct(elements[i]);
+                IsComplete = false;
             }
         }
 

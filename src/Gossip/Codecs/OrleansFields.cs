@@ -22,7 +22,7 @@ internal enum FieldRole
 /// <summary>A field, with the name by which its user knows it.</summary>
 internal sealed record OrleansField(FieldInfo Info, string Name, FieldRole Role);
 
-/// <summary>Sorts the fields of a type with <c>[GenerateSerializer]</c>, and of its bases. Other types have none here. Thread-safe.</summary>
+/// <summary>Classifies the fields of a type with <c>[GenerateSerializer]</c>, and of its bases. Other types have none here. Thread-safe.</summary>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Members that were removed by trimming cannot be lost.")]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Members that were removed by trimming cannot be lost.")]
 internal static class OrleansFields

@@ -12,13 +12,23 @@ internal static class OrleansMembers
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    /// <summary>How many objects of Orleans' types this thread has written by their contracts. It reveals those that are declared as objects.</summary>
+    /// <summary>
+    /// The number of objects of Orleans' types that this thread has written by their contracts. A rise during a write reveals such an object even in a
+    /// member that is declared as <see cref="object"/>.
+    /// </summary>
     [field: ThreadStatic]
     public static int Written { get; set; }
 
     /// <summary>Whether a type is a grain reference, or it or a base has <c>[GenerateSerializer]</c>. False with native AOT, which lacks the IL.</summary>
-    public static bool IsOrleansType(Type? type) => type is not null && RuntimeFeature.IsDynamicCodeSupported
-        && (Has(type, "Orleans.GenerateSerializerAttribute") || type.FullName is "Orleans.Runtime.GrainReference" || IsOrleansType(type.BaseType));
+    public static bool IsOrleansType(Type? type)
+    {
+        if (type is null || !RuntimeFeature.IsDynamicCodeSupported)
+        {
+            return false;
+        }
+
+        return Has(type, "Orleans.GenerateSerializerAttribute") || type.FullName is "Orleans.Runtime.GrainReference" || IsOrleansType(type.BaseType);
+    }
 
     /// <summary>Whether a contract is known to write and read each member with <c>[Id]</c>.</summary>
     public static bool AreCarried(JsonTypeInfo info) => Of(info.Type).All(member => info.Properties.Any(property => Carries(property, member)));
@@ -27,12 +37,18 @@ internal static class OrleansMembers
     /// Describes a member with <c>[Id]</c> that the contract is known to lose, or returns null. A member that the user has marked with <c>[JsonIgnore]</c>, or
     /// from which a property with a setter is computed, is neither known to be lost nor to be carried.
     /// </summary>
-    public static string? FindLoss(JsonTypeInfo info) =>
-        Of(info.Type).FirstOrDefault(member => !info.Properties.Any(property => (property.Get is null || IsRead(property)) && Uses(property, member)))
-            is { } lost
-            ? $"{info.Type.Name}.{lost.Name} has [Id] and would be lost, because only Orleans' serializer writes it. Expose it as a public property, or "
-                + "pass the object to a silo's or an Orleans client's node, with the default codec, inside types that all have [GenerateSerializer]."
-            : null;
+    public static string? FindLoss(JsonTypeInfo info)
+    {
+        var ignoredOrRead = info.Properties.Where(static property => property.Get is null || IsRead(property));
+        var lost = Of(info.Type).FirstOrDefault(member => !ignoredOrRead.Any(property => Uses(property, member)));
+        if (lost is null)
+        {
+            return null;
+        }
+
+        return $"{info.Type.Name}.{lost.Name} has [Id] and would be lost, because only Orleans' serializer writes it. Expose it as a public property, or "
+            + "pass the object to a silo's or an Orleans client's node, with the default codec, inside types that all have [GenerateSerializer].";
+    }
 
     /// <summary>Whether a property only exposes state that the user has kept from Orleans with <c>[NonSerialized]</c>.</summary>
     public static bool IsNonSerialized(JsonPropertyInfo property) =>
@@ -50,13 +66,25 @@ internal static class OrleansMembers
         }
     }
 
-    private static bool Carries(JsonPropertyInfo property, MemberInfo member) => property.Get is not null && IsRead(property) && Uses(property, member)
-        && (member is not FieldInfo field || property.PropertyType.IsAssignableFrom(field.FieldType));
+    private static bool Carries(JsonPropertyInfo property, MemberInfo member)
+    {
+        var isWrittenAndRead = property.Get is not null && IsRead(property);
+        if (!isWrittenAndRead || !Uses(property, member))
+        {
+            return false;
+        }
+
+        return member is not FieldInfo field || property.PropertyType.IsAssignableFrom(field.FieldType);
+    }
 
     private static bool IsRead(JsonPropertyInfo property) => property.Set is not null || property.AssociatedParameter is not null;
 
-    private static bool Uses(JsonPropertyInfo property, MemberInfo member) => property.AttributeProvider is MemberInfo written
-        && (written.Name == member.Name || (written is PropertyInfo { GetMethod: { } getter } && member is FieldInfo field && LostField.Reads(getter, field)));
+    private static bool Uses(JsonPropertyInfo property, MemberInfo member) => property.AttributeProvider switch
+    {
+        MemberInfo written when written.Name == member.Name => true,
+        PropertyInfo { GetMethod: { } getter } => member is FieldInfo field && LostField.Reads(getter, field),
+        _ => false,
+    };
 
     public static bool Has(MemberInfo member, string attribute) => member.CustomAttributes.Any(found => found.AttributeType.FullName == attribute);
 }

@@ -3,7 +3,9 @@ using System.Buffers.Binary;
 namespace Gossip.Codecs;
 
 /// <summary>A value in the forms that its readers need. A <see cref="MessagePayload"/> shows only the common form, and carries the rest unseen.</summary>
-/// <param name="Common">The form for readers without Orleans, of another type, or of the bytes. It is Orleans' form if no other can hold the value.</param>
+/// <param name="Common">
+/// The form for readers that lack Orleans, ask for another type, or take the raw bytes. It is Orleans' form if no other can hold the value.
+/// </param>
 /// <param name="Orleans">The form for a silo or an Orleans client that reads the value's type. Empty if there is no second form.</param>
 /// <param name="Names">
 /// The numbers of the names of the value's own type and then of its bases, as four bytes each, little-endian. Empty if there is only the declared type.

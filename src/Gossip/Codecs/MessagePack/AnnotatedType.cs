@@ -17,9 +17,13 @@ internal static class AnnotatedType
     /// Whether MessagePack-CSharp generated the formatter of a type. At run time, it generates an AnonymousSerializableFormatter to access private members,
     /// and otherwise a type in a dynamic assembly.
     /// </summary>
-    public static bool IsGenerated(object formatter, Type type) => formatter.GetType() is var formatterType
-        && (formatterType.Assembly.IsDynamic || formatterType.Name.StartsWith("AnonymousSerializableFormatter", StringComparison.Ordinal)
-            || IsSourceGenerated(formatterType, type));
+    public static bool IsGenerated(object formatter, Type type)
+    {
+        var formatterType = formatter.GetType();
+        var isGeneratedAtRunTime =
+            formatterType.Assembly.IsDynamic || formatterType.Name.StartsWith("AnonymousSerializableFormatter", StringComparison.Ordinal);
+        return isGeneratedAtRunTime || IsSourceGenerated(formatterType, type);
+    }
 
     /// <summary>Whether the type has a member that can be set only through non-public access, which MessagePack-CSharp does not use by default.</summary>
     /// <exception cref="PayloadException">A member can be written but not read back.</exception>
@@ -36,7 +40,7 @@ internal static class AnnotatedType
                     FieldInfo { IsInitOnly: true } => throw CreateNoSetterException(member),
                     FieldInfo field => !field.IsPublic,
                     PropertyInfo { SetMethod: { } setter } => !setter.IsPublic,
-                    PropertyInfo { GetMethod: { } getter } => LostField.ReturnsField(getter) ? throw CreateNoSetterException(member) : false,
+                    PropertyInfo { GetMethod: { } getter } when LostField.ReturnsField(getter) => throw CreateNoSetterException(member),
                     _ => false,
                 };
             }
@@ -49,10 +53,16 @@ internal static class AnnotatedType
     /// Gets the runtime types that the generated formatter of a declared type writes without losing members. Returns null for a sealed type, which has no
     /// derived types to check.
     /// </summary>
-    public static Type[]? GetLosslessTypes(Type type) =>
-        type.IsSealed ? null
-        : type.GetCustomAttributes<UnionAttribute>().Select(static union => union.SubType).ToArray() is { Length: > 0 } union ? union
-        : [type];
+    public static Type[]? GetLosslessTypes(Type type)
+    {
+        if (type.IsSealed)
+        {
+            return null;
+        }
+
+        var subTypes = type.GetCustomAttributes<UnionAttribute>().Select(static union => union.SubType).ToArray();
+        return subTypes.Length > 0 ? subTypes : [type];
+    }
 
     /// <summary>Creates the exception for an object whose type is not among those that <see cref="GetLosslessTypes"/> returns.</summary>
     public static PayloadException CreateDerivedTypeException(Type declared, Type actual)
@@ -87,9 +97,16 @@ internal static class AnnotatedType
             && !type.IsDefined(typeof(MessagePackFormatterAttribute), inherit: false);
     }
 
-    private static bool HasKey(MemberInfo member, bool usesNamesAsKeys) => member.IsDefined(typeof(KeyAttribute))
-        || (usesNamesAsKeys && member is PropertyInfo { GetMethod.IsPublic: true } or FieldInfo { IsPublic: true }
-            && !member.IsDefined(typeof(IgnoreMemberAttribute)));
+    private static bool HasKey(MemberInfo member, bool usesNamesAsKeys)
+    {
+        if (member.IsDefined(typeof(KeyAttribute)))
+        {
+            return true;
+        }
+
+        var isPublic = member is PropertyInfo { GetMethod.IsPublic: true } or FieldInfo { IsPublic: true };
+        return usesNamesAsKeys && isPublic && !member.IsDefined(typeof(IgnoreMemberAttribute));
+    }
 
     /// <summary>
     /// Whether a constructor may set a member. MessagePack-CSharp matches a parameter to a member by name, or by comparing its position with the member's

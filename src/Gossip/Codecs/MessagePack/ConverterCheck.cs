@@ -42,7 +42,7 @@ internal sealed class ConverterCheck
             return true;
         }
 
-        // The JSON has more than the fields. That can be a label, or a cipher that has their digits by chance.
+        // The JSON has more than the fields. That can be a label, or ciphertext that contains their digits by chance.
         return _sample.Value switch
         {
             null => isEachAWord,

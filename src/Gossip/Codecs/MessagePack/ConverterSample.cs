@@ -8,7 +8,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Gossip.Codecs;
 
-/// <summary>What a JSON converter writes for a made-up value. Its fields hold markers, which are too long to appear in a cipher by chance.</summary>
+/// <summary>What a JSON converter writes for a made-up value. Its fields hold markers, which are too long to appear in ciphertext by chance.</summary>
 /// <param name="written">The parts of the JSON.</param>
 /// <param name="markers">The spellings of each field's marker.</param>
 internal sealed class ConverterSample(string[] written, string[][] markers)
@@ -59,7 +59,7 @@ internal sealed class ConverterSample(string[] written, string[][] markers)
         _ => [json.ToString()],
     };
 
-    /// <summary>Whether each content stands somewhere in the parts, in one of its spellings.</summary>
+    /// <summary>Whether each field's content appears in the parts, in one of its spellings.</summary>
     public static bool HasAll(string[] parts, string[][] contents)
     {
         return Array.TrueForAll(contents, spellings => Array.Exists(spellings, IsInAPart));
@@ -67,7 +67,7 @@ internal sealed class ConverterSample(string[] written, string[][] markers)
         bool IsInAPart(string text) => Array.Exists(parts, part => part.Contains(text, StringComparison.Ordinal));
     }
 
-    /// <summary>Whether a value's JSON is the sample's, with the value's contents in place of the markers. Then it has no room for a cipher.</summary>
+    /// <summary>Whether a value's JSON is the sample's, with the value's contents in place of the markers. Then it cannot contain ciphertext.</summary>
     public bool Predicts(string[] parts, string[][] contents)
     {
         var predicted = string.Join('\n', written);

@@ -2,7 +2,7 @@ namespace Gossip.Codecs;
 
 /// <summary>
 /// Until its disposal, this thread reads sets and maps with their default comparers, as Orleans' form of the same value has them. Orleans cannot write the
-/// comparers that withstand chosen keys, so a value with one could pass no grain call.
+/// collision-resistant comparers, so a value that has one could not be passed to a grain.
 /// </summary>
 internal readonly ref struct DefaultComparers
 {
@@ -17,13 +17,13 @@ internal readonly ref struct DefaultComparers
     [field: ThreadStatic]
     public static bool AreInUse { get; private set; }
 
-    /// <summary>How many collections this thread has given another comparer than they would otherwise have.</summary>
+    /// <summary>The number of collections that this thread has given a default comparer in place of a collision-resistant one.</summary>
     [field: ThreadStatic]
     public static int Replaced { get; private set; }
 
     public static IEqualityComparer<T> Replace<T>()
     {
-        if (typeof(T) != typeof(string)) // texts always have their default comparer
+        if (typeof(T) != typeof(string)) // strings always have their default comparer
         {
             Replaced++;
         }

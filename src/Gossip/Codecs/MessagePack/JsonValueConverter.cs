@@ -23,9 +23,9 @@ internal sealed class JsonValueConverter(JsonTypeInfo info) : MessagePackConvert
     {
         var json = JsonSerializer.SerializeToElement(value, info);
 
-        // The check may call the converter again, so only a writer that needs the answer asks.
-        var isHarmless = writer.WithHarmlessConverters?.Contains(info.Type) == true;
-        var isShown = _check is null || isHarmless || (writer.BesideOrleans is not null && _check.ShowsAll(json, value));
+        // The check may call the converter again, so it runs only if the value also gets Orleans' form.
+        var isHarmless = writer.WithHarmlessConverters?.Contains(info.Type) == true || _check is null;
+        var isShown = isHarmless || (writer.BesideOrleans is not null && _check!.ShowsAll(json, value));
         if (!isShown)
         {
             Hidden++;

@@ -55,11 +55,14 @@ internal sealed class MapConverterFactory<TKey, TValue> : MapConverterFactory
     private static Func<Dictionary<TKey, TValue>, object> Builder(JsonTypeInfo info)
     {
         var type = info.Type;
-        return type.IsAssignableFrom(typeof(Dictionary<TKey, TValue>)) ? static pairs => pairs
-            : type.IsAssignableFrom(typeof(ImmutableDictionary<TKey, TValue>)) ? static pairs => pairs.ToImmutableDictionary(pairs.Comparer)
-            : type == typeof(FrozenDictionary<TKey, TValue>) ? static pairs => pairs.ToFrozenDictionary(pairs.Comparer)
-            : info.CreateObject is { } create ? pairs => Fill(type, create(), pairs)
-            : _ => throw MessagePackContracts.Unsupported(type, "it is not a known dictionary type, and has no public constructor without parameters");
+        return info switch
+        {
+            _ when type.IsAssignableFrom(typeof(Dictionary<TKey, TValue>)) => static pairs => pairs,
+            _ when type.IsAssignableFrom(typeof(ImmutableDictionary<TKey, TValue>)) => static pairs => pairs.ToImmutableDictionary(pairs.Comparer),
+            _ when type == typeof(FrozenDictionary<TKey, TValue>) => static pairs => pairs.ToFrozenDictionary(pairs.Comparer),
+            { CreateObject: { } create } => pairs => Fill(type, create(), pairs),
+            _ => _ => throw MessagePackContracts.Unsupported(type, "it is not a known dictionary type, and has no public constructor without parameters"),
+        };
     }
 
     private static IDictionary<TKey, TValue> Fill(Type type, object instance, Dictionary<TKey, TValue> pairs)

@@ -129,8 +129,12 @@ public sealed class MessagePackCodec : IMessageCodec, IContractCodec
                     $"The payload does not fit {typeof(T)}: {UntrustedText.Clean(e.GetBaseException().Message)}", UntrustedText.SafeOrNull(e));
         }
 
-        return !reader.End ? throw new PayloadException($"The payload has more bytes after its value, which ends at byte {reader.Position}.")
-            : value ?? throw new PayloadException($"The payload is nil instead of {typeof(T)}.");
+        if (!reader.End)
+        {
+            throw new PayloadException($"The payload has more bytes after its value, which ends at byte {reader.Position}.");
+        }
+
+        return value ?? throw new PayloadException($"The payload is nil instead of {typeof(T)}.");
     }
 
     /// <summary>Writes an object. The contract of its type is created by reflection.</summary>

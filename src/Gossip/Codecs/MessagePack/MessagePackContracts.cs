@@ -85,8 +85,8 @@ internal sealed class MessagePackContracts : IFormatterResolver
 
     private MessagePackConverter Build(Type type)
     {
-        if (_customConverters.TryGetValue(type, out var converter) || (converter = FindFormatterConverter(type)) is not null
-            || (converter = Scalars.Find(type)) is not null)
+        var converter = _customConverters.GetValueOrDefault(type) ?? FindFormatterConverter(type) ?? Scalars.Find(type);
+        if (converter is not null)
         {
             return converter;
         }
@@ -152,7 +152,12 @@ internal sealed class MessagePackContracts : IFormatterResolver
 
         try
         {
-            return (_resolver is null ? null : FindByReflection(_resolver, type)) ?? (isAnnotated ? FindByReflection(StandardResolver.Instance, type) : null);
+            if (_resolver is not null && FindByReflection(_resolver, type) is { } converter)
+            {
+                return converter;
+            }
+
+            return isAnnotated ? FindByReflection(StandardResolver.Instance, type) : null;
         }
         catch (Exception e) when (e is not PayloadException)
         {
@@ -171,9 +176,11 @@ internal sealed class MessagePackContracts : IFormatterResolver
         Type[]? losslessTypes = null;
         if (AnnotatedType.IsGenerated(formatter, type))
         {
-            formatter = IsAnnotated(type) && AnnotatedType.NeedsPrivateAccess(type)
-                ? StandardResolverAllowPrivate.Instance.GetFormatterDynamic(type)!
-                : formatter;
+            if (IsAnnotated(type) && AnnotatedType.NeedsPrivateAccess(type))
+            {
+                formatter = StandardResolverAllowPrivate.Instance.GetFormatterDynamic(type)!;
+            }
+
             losslessTypes = AnnotatedType.GetLosslessTypes(type);
         }
 

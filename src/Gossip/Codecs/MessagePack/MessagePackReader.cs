@@ -279,8 +279,13 @@ public ref struct MessagePackReader
     private PayloadException TranslateException(int start, MessagePackType expected, Exception inner)
     {
         var valueReader = new MessagePackReader(new MessagePack.MessagePackReader(Inner.Sequence.Slice(start)), _maxDepth);
-        return valueReader.End ? Error(start, "the input ends where a value is expected", inner)
-            : inner is MessagePackSerializationException ? Error(start, $"{valueReader.NextType} found where {expected} is expected", inner)
+        if (valueReader.End)
+        {
+            return Error(start, "the input ends where a value is expected", inner);
+        }
+
+        return inner is MessagePackSerializationException
+            ? Error(start, $"{valueReader.NextType} found where {expected} is expected", inner)
             : Error(start, "the value is longer than the rest of the input", inner);
     }
 }

@@ -44,10 +44,15 @@ internal sealed class MessagePackSlot(MessagePackContracts contracts, Type type)
     }
 
     /// <summary>Reads a value as <see cref="ReadObject"/> does, but without boxing if the converter is for exactly <typeparamref name="T"/>.</summary>
-    public T? Read<T>(ref MessagePackReader reader) =>
-        TryReadNull(ref reader) ? default
-        : Converter is MessagePackConverter<T> converter ? converter.Read(ref reader)
-        : (T)Converter.ReadObject(ref reader);
+    public T? Read<T>(ref MessagePackReader reader)
+    {
+        if (TryReadNull(ref reader))
+        {
+            return default;
+        }
+
+        return Converter is MessagePackConverter<T> converter ? converter.Read(ref reader) : (T)Converter.ReadObject(ref reader);
+    }
 
     private bool TryReadNull(ref MessagePackReader reader)
     {

@@ -48,7 +48,7 @@ public ref struct MessagePackWriter
     /// <summary>The output, if it becomes the common form of a <see cref="Codecs.PayloadBundle"/>. Otherwise null.</summary>
     internal ArrayBufferWriter<byte>? BesideOrleans { get; init; }
 
-    /// <summary>The types whose JSON converters hide nothing, by the application's word.</summary>
+    /// <summary>The types whose JSON converters the application has declared to encrypt nothing.</summary>
     internal IReadOnlySet<Type>? WithHarmlessConverters { get; init; }
 
     /// <inheritdoc cref="Codecs.PayloadBundle.FirstObject"/>

@@ -30,7 +30,8 @@ internal sealed class ObjectConverter : MessagePackConverter
     /// </param>
     public ObjectConverter(JsonTypeInfo info, MessagePackContracts contracts, (string Key, object Name)? discriminator = null)
     {
-        (Type, _info) = (info.Type, info);
+        Type = info.Type;
+        _info = info;
         if (discriminator is { } pair)
         {
             _encodedDiscriminator = EncodeDiscriminator(pair.Key, pair.Name);
@@ -83,9 +84,17 @@ internal sealed class ObjectConverter : MessagePackConverter
     internal override object ReadObject(ref MessagePackReader reader)
     {
         reader.Enter();
-        var instance = _create is not null ? ReadInto(_create(), ref reader)
-            : _constructor is not null ? ReadWithConstructor(_constructor, ref reader)
-            : throw MessagePackContracts.Unsupported(Type, "its contract has no constructor");
+        object instance;
+        if (_create is not null)
+        {
+            instance = ReadInto(_create(), ref reader);
+        }
+        else
+        {
+            var constructor = _constructor ?? throw MessagePackContracts.Unsupported(Type, "its contract has no constructor");
+            instance = ReadWithConstructor(constructor, ref reader);
+        }
+
         reader.Leave();
         _info.OnDeserialized?.Invoke(instance);
         return instance;
@@ -97,10 +106,15 @@ internal sealed class ObjectConverter : MessagePackConverter
     /// <summary>
     /// Gets the default value of a parameter. For a nullable enumeration, reflection returns a number, which the constructor would not accept.
     /// </summary>
-    private static object? DefaultOf(ParameterInfo parameter) =>
-        !parameter.HasDefaultValue ? null
-        : parameter.DefaultValue is { } value && Nullable.GetUnderlyingType(parameter.ParameterType) is { IsEnum: true } type ? Enum.ToObject(type, value)
-        : parameter.DefaultValue;
+    private static object? DefaultOf(ParameterInfo parameter)
+    {
+        if (!parameter.HasDefaultValue || parameter.DefaultValue is not { } value)
+        {
+            return null;
+        }
+
+        return Nullable.GetUnderlyingType(parameter.ParameterType) is { IsEnum: true } type ? Enum.ToObject(type, value) : value;
+    }
 
     private static byte[] EncodeDiscriminator(string key, object value)
     {
@@ -132,7 +146,13 @@ internal sealed class ObjectConverter : MessagePackConverter
         foreach (var property in _serializedProperties)
         {
             var isWithheld = property.IsNonSerialized && writer.BesideOrleans is not null;
-            if (!isWithheld && property.Get(value) is var propertyValue && property.ShouldSerialize(value, propertyValue))
+            if (isWithheld)
+            {
+                continue;
+            }
+
+            var propertyValue = property.Get(value);
+            if (property.ShouldSerialize(value, propertyValue))
             {
                 included.Add((property, propertyValue));
             }
@@ -181,7 +201,8 @@ internal sealed class ObjectConverter : MessagePackConverter
             }
             else
             {
-                (deferredValues ??= []).Add((property, property.Read(ref reader)));
+                deferredValues ??= [];
+                deferredValues.Add((property, property.Read(ref reader)));
             }
         }
 

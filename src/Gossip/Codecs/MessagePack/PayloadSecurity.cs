@@ -17,10 +17,20 @@ internal sealed class PayloadSecurity : MessagePackSecurity
 
     protected override MessagePackSecurity Clone() => new PayloadSecurity(this);
 
-    protected override IEqualityComparer<T> GetHashCollisionResistantEqualityComparer<T>() =>
-        typeof(T) == typeof(string) ? EqualityComparer<T>.Default // .NET randomizes the hash codes of strings
-        : typeof(T) == typeof(object) ? (IEqualityComparer<T>)(object)ObjectKeyComparer.Default
-        : BuiltInComparer<T>.Comparer ?? new CollisionGuard<T>();
+    protected override IEqualityComparer<T> GetHashCollisionResistantEqualityComparer<T>()
+    {
+        if (typeof(T) == typeof(string))
+        {
+            return EqualityComparer<T>.Default; // .NET randomizes the hash codes of strings
+        }
+
+        if (typeof(T) == typeof(object))
+        {
+            return (IEqualityComparer<T>)(object)ObjectKeyComparer.Default;
+        }
+
+        return BuiltInComparer<T>.Comparer ?? new CollisionGuard<T>();
+    }
 
     private static class BuiltInComparer<T>
     {

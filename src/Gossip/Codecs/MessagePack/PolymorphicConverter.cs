@@ -48,9 +48,9 @@ internal sealed class PolymorphicConverter : MessagePackConverter
             else if (peekReader.ReadString() == _discriminatorKey)
             {
                 object discriminator = peekReader.NextType == MessagePackType.Integer ? peekReader.ReadInteger<int>() : peekReader.ReadString();
-                return (_byDiscriminator.GetValueOrDefault(discriminator)
-                    ?? throw peekReader.Error(
-                        $"'{UntrustedText.Clean($"{discriminator}")}' is not a derived type that {Type} declares")).ReadObject(ref reader);
+                var converter = _byDiscriminator.GetValueOrDefault(discriminator)
+                    ?? throw peekReader.Error($"'{UntrustedText.Clean($"{discriminator}")}' is not a derived type that {Type} declares");
+                return converter.ReadObject(ref reader);
             }
 
             peekReader.Skip();

@@ -26,43 +26,30 @@ internal static class Scalars
 
     private static IEnumerable<MessagePackConverter> CreateConverters() =>
     [
-        Of(static (ref MessagePackWriter writer, bool value) => writer.WriteBoolean(value), static (ref MessagePackReader reader) => reader.ReadBoolean()),
-        Of(static (ref MessagePackWriter writer, byte value) => writer.WriteInteger((ulong)value), static (ref MessagePackReader reader) =>
-            reader.ReadInteger<byte>()),
-        Of(static (ref MessagePackWriter writer, sbyte value) => writer.WriteInteger(value), static (ref MessagePackReader reader) =>
-            reader.ReadInteger<sbyte>()),
-        Of(static (ref MessagePackWriter writer, short value) => writer.WriteInteger(value), static (ref MessagePackReader reader) =>
-            reader.ReadInteger<short>()),
-        Of(static (ref MessagePackWriter writer, ushort value) => writer.WriteInteger((ulong)value), static (ref MessagePackReader reader) =>
-            reader.ReadInteger<ushort>()),
-        Of(static (ref MessagePackWriter writer, int value) => writer.WriteInteger(value), static (ref MessagePackReader reader) => reader.ReadInteger<int>()),
-        Of(static (ref MessagePackWriter writer, uint value) => writer.WriteInteger((ulong)value), static (ref MessagePackReader reader) =>
-            reader.ReadInteger<uint>()),
-        Of(static (ref MessagePackWriter writer, long value) => writer.WriteInteger(value), static (ref MessagePackReader reader) =>
-            reader.ReadInteger<long>()),
-        Of(static (ref MessagePackWriter writer, ulong value) => writer.WriteInteger(value), static (ref MessagePackReader reader) =>
-            reader.ReadInteger<ulong>()),
-        Of(static (ref MessagePackWriter writer, char value) => writer.WriteInteger((ulong)value), static (ref MessagePackReader reader) =>
-            (char)reader.ReadInteger<ushort>()),
-        Of(static (ref MessagePackWriter writer, float value) => writer.WriteSingle(value), static (ref MessagePackReader reader) => reader.ReadSingle()),
-        Of(static (ref MessagePackWriter writer, double value) => writer.WriteDouble(value), static (ref MessagePackReader reader) => reader.ReadDouble()),
-        Of(static (ref MessagePackWriter writer, string value) => writer.WriteString(value), static (ref MessagePackReader reader) => reader.ReadString()),
-        Of(static (ref MessagePackWriter writer, byte[] value) => writer.WriteBinary(value), static (ref MessagePackReader reader) =>
-            reader.ReadBinary().ToArray()),
-        Of(static (ref MessagePackWriter writer, ReadOnlyMemory<byte> value) => writer.WriteBinary(value.Span), static (ref MessagePackReader reader) =>
-            (ReadOnlyMemory<byte>)reader.ReadBinary().ToArray()),
-        Of(static (ref MessagePackWriter writer, Memory<byte> value) => writer.WriteBinary(value.Span), static (ref MessagePackReader reader) =>
-            reader.ReadBinary().ToArray().AsMemory()),
-        Of(static (ref MessagePackWriter writer, DateTime value) => writer.WriteTimestamp(value), static (ref MessagePackReader reader) =>
-            reader.ReadDateTime()),
+        Of<bool>(static (ref writer, value) => writer.WriteBoolean(value), static (ref reader) => reader.ReadBoolean()),
+        Of<byte>(static (ref writer, value) => writer.WriteInteger((ulong)value), static (ref reader) => reader.ReadInteger<byte>()),
+        Of<sbyte>(static (ref writer, value) => writer.WriteInteger(value), static (ref reader) => reader.ReadInteger<sbyte>()),
+        Of<short>(static (ref writer, value) => writer.WriteInteger(value), static (ref reader) => reader.ReadInteger<short>()),
+        Of<ushort>(static (ref writer, value) => writer.WriteInteger((ulong)value), static (ref reader) => reader.ReadInteger<ushort>()),
+        Of<int>(static (ref writer, value) => writer.WriteInteger(value), static (ref reader) => reader.ReadInteger<int>()),
+        Of<uint>(static (ref writer, value) => writer.WriteInteger((ulong)value), static (ref reader) => reader.ReadInteger<uint>()),
+        Of<long>(static (ref writer, value) => writer.WriteInteger(value), static (ref reader) => reader.ReadInteger<long>()),
+        Of<ulong>(static (ref writer, value) => writer.WriteInteger(value), static (ref reader) => reader.ReadInteger<ulong>()),
+        Of<char>(static (ref writer, value) => writer.WriteInteger((ulong)value), static (ref reader) => (char)reader.ReadInteger<ushort>()),
+        Of<float>(static (ref writer, value) => writer.WriteSingle(value), static (ref reader) => reader.ReadSingle()),
+        Of<double>(static (ref writer, value) => writer.WriteDouble(value), static (ref reader) => reader.ReadDouble()),
+        Of<string>(static (ref writer, value) => writer.WriteString(value), static (ref reader) => reader.ReadString()),
+        Of<byte[]>(static (ref writer, value) => writer.WriteBinary(value), static (ref reader) => reader.ReadBinary().ToArray()),
+        Of<ReadOnlyMemory<byte>>(static (ref writer, value) => writer.WriteBinary(value.Span), static (ref reader) => reader.ReadBinary().ToArray()),
+        Of<Memory<byte>>(static (ref writer, value) => writer.WriteBinary(value.Span), static (ref reader) => reader.ReadBinary().ToArray().AsMemory()),
+        Of<DateTime>(static (ref writer, value) => writer.WriteTimestamp(value), static (ref reader) => reader.ReadDateTime()),
         Of<DateTimeOffset>(WriteDateTimeOffset, ReadDateTimeOffset),
-        Of(static (ref MessagePackWriter writer, TimeSpan value) => writer.WriteInteger(value.Ticks), static (ref MessagePackReader reader) =>
-            new TimeSpan(reader.ReadInteger<long>())),
-        Of(static (ref MessagePackWriter writer, DateOnly value) => writer.WriteInteger(value.DayNumber), ReadDate),
-        Of(static (ref MessagePackWriter writer, TimeOnly value) => writer.WriteInteger(value.Ticks), ReadTime),
+        Of<TimeSpan>(static (ref writer, value) => writer.WriteInteger(value.Ticks), static (ref reader) => new TimeSpan(reader.ReadInteger<long>())),
+        Of<DateOnly>(static (ref writer, value) => writer.WriteInteger(value.DayNumber), ReadDate),
+        Of<TimeOnly>(static (ref writer, value) => writer.WriteInteger(value.Ticks), ReadTime),
         Of<Guid>(WriteGuid, ReadGuid),
-        Of(static (ref MessagePackWriter writer, decimal value) => writer.WriteString(value.ToString(CultureInfo.InvariantCulture)), ReadDecimal),
-        Of(static (ref MessagePackWriter writer, Uri value) => writer.WriteString(value.OriginalString), ReadUri),
+        Of<decimal>(static (ref writer, value) => writer.WriteString(value.ToString(CultureInfo.InvariantCulture)), ReadDecimal),
+        Of<Uri>(static (ref writer, value) => writer.WriteString(value.OriginalString), ReadUri),
         CreateTextConverter(Version.Parse),
         CreateTextConverter(IPAddress.Parse),
         CreateTextConverter(IPEndPoint.Parse),
@@ -130,15 +117,19 @@ internal static class Scalars
         }
     }
 
-    private static DateOnly ReadDate(ref MessagePackReader reader) =>
-        reader.ReadInteger<int>() is var day && day >= DateOnly.MinValue.DayNumber && day <= DateOnly.MaxValue.DayNumber
-            ? DateOnly.FromDayNumber(day)
-            : throw reader.Error($"{day} is not a valid day number");
+    private static DateOnly ReadDate(ref MessagePackReader reader)
+    {
+        var day = reader.ReadInteger<int>();
+        var isValid = day >= DateOnly.MinValue.DayNumber && day <= DateOnly.MaxValue.DayNumber;
+        return isValid ? DateOnly.FromDayNumber(day) : throw reader.Error($"{day} is not a valid day number");
+    }
 
-    private static TimeOnly ReadTime(ref MessagePackReader reader) =>
-        reader.ReadInteger<long>() is var ticks && ticks >= TimeOnly.MinValue.Ticks && ticks <= TimeOnly.MaxValue.Ticks
-            ? new TimeOnly(ticks)
-            : throw reader.Error($"{ticks} is not a valid time of day");
+    private static TimeOnly ReadTime(ref MessagePackReader reader)
+    {
+        var ticks = reader.ReadInteger<long>();
+        var isValid = ticks >= TimeOnly.MinValue.Ticks && ticks <= TimeOnly.MaxValue.Ticks;
+        return isValid ? new TimeOnly(ticks) : throw reader.Error($"{ticks} is not a valid time of day");
+    }
 
     private static void WriteGuid(ref MessagePackWriter writer, Guid value)
     {

@@ -58,15 +58,18 @@ internal sealed class SequenceConverterFactory<T> : SequenceConverterFactory
     private static Func<List<T>, object> Builder(JsonTypeInfo info, MessagePackSlot element)
     {
         var type = info.Type;
-        return type == typeof(T[]) ? static values => values.ToArray()
-            : type.IsAssignableFrom(typeof(List<T>)) ? static values => values
-            : type.IsAssignableFrom(typeof(HashSet<T>)) ? values => new HashSet<T>(values, element.Comparer<T>())
-            : type == typeof(ImmutableArray<T>) ? static values => ImmutableArray.CreateRange(values)
-            : type.IsAssignableFrom(typeof(ImmutableList<T>)) ? static values => ImmutableList.CreateRange(values)
-            : type.IsAssignableFrom(typeof(ImmutableHashSet<T>)) ? values => ImmutableHashSet.CreateRange(element.Comparer<T>(), values)
-            : type == typeof(Queue<T>) ? static values => new Queue<T>(values)
-            : info.CreateObject is { } create ? values => Fill(type, create(), values)
-            : _ => throw MessagePackContracts.Unsupported(type, "it is not a known collection type, and has no public constructor without parameters");
+        return info switch
+        {
+            _ when type == typeof(T[]) => static values => values.ToArray(),
+            _ when type.IsAssignableFrom(typeof(List<T>)) => static values => values,
+            _ when type.IsAssignableFrom(typeof(HashSet<T>)) => values => new HashSet<T>(values, element.Comparer<T>()),
+            _ when type == typeof(ImmutableArray<T>) => static values => ImmutableArray.CreateRange(values),
+            _ when type.IsAssignableFrom(typeof(ImmutableList<T>)) => static values => ImmutableList.CreateRange(values),
+            _ when type.IsAssignableFrom(typeof(ImmutableHashSet<T>)) => values => ImmutableHashSet.CreateRange(element.Comparer<T>(), values),
+            _ when type == typeof(Queue<T>) => static values => new Queue<T>(values),
+            { CreateObject: { } create } => values => Fill(type, create(), values),
+            _ => _ => throw MessagePackContracts.Unsupported(type, "it is not a known collection type, and has no public constructor without parameters"),
+        };
     }
 
     private static ICollection<T> Fill(Type type, object instance, List<T> values)
