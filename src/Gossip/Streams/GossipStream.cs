@@ -35,7 +35,8 @@ public sealed class GossipStream : IGossipStream
         Headers = parameters.Headers;
         _inputPipe = new Pipe(parameters.InputPipe);
         _outputPipe = new Pipe(parameters.OutputPipe);
-        var (input, output) = (new StreamInput(_inputPipe.Reader, this), new StreamOutput(_outputPipe.Writer, this));
+        var input = new StreamInput(_inputPipe.Reader, this);
+        var output = new StreamOutput(_outputPipe.Writer, this);
         var isUncompressed = parameters.Compression == StreamCompression.None;
         Input = isUncompressed ? input : new CompressedInput(input, parameters.Compression, this);
         Output = isUncompressed ? output : new CompressedOutput(output, parameters.Compression);

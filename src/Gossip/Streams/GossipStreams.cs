@@ -61,13 +61,16 @@ public sealed class GossipStreams : IGossipStreams
         return result.Stream
             ?? throw new InvalidOperationException("An outbound middleware returned no stream for a request to open one. Return the result of next.");
 
-        async ValueTask<OutboundResult> OpenAsync(OutboundMessage message, CancellationToken token) => new(await Service.OpenAsync(
-            message.Target.SingleNodeId is { IsNone: false } node
-                ? node
-                : throw new InvalidOperationException(
-                    "An outbound middleware changed the target of a stream to something other than a single node. Use Target.Node(id)."),
-            MessageTypeNumber.Checked(message.Type),
-            options with { Headers = message.Headers, Timeout = message.Timeout },
-            token).ConfigureAwait(false));
+        async ValueTask<OutboundResult> OpenAsync(OutboundMessage message, CancellationToken token)
+        {
+            if (message.Target.SingleNodeId is not { IsNone: false } node)
+            {
+                throw new InvalidOperationException(
+                    "An outbound middleware changed the target of a stream to something other than a single node. Use Target.Node(id).");
+            }
+
+            var changed = options with { Headers = message.Headers, Timeout = message.Timeout };
+            return new(await Service.OpenAsync(node, MessageTypeNumber.Checked(message.Type), changed, token).ConfigureAwait(false));
+        }
     }
 }

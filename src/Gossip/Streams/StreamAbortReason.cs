@@ -32,7 +32,11 @@ public sealed class StreamAbortedException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public StreamAbortedException(NodeInstance peer, StreamAbortReason reason, string text)
-        : base($"The stream with {peer} was aborted ({reason}): {text}") => (Peer, Reason) = (peer, reason);
+        : base($"The stream with {peer} was aborted ({reason}): {text}")
+    {
+        Peer = peer;
+        Reason = reason;
+    }
 
     internal StreamAbortedException(NodeInstance peer, in StreamEnd ending)
         : this(peer, ending.Reason, ending.Text)

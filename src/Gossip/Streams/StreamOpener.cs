@@ -101,7 +101,10 @@ internal sealed class StreamOpener(INodeContext host, CancellationToken stopped)
         }
     }
 
-    /// <summary>A request that vanishes in a forgotten connection cannot be repeated, because it might only be late.</summary>
+    /// <summary>
+    /// Sends a request after the transport has checked that the connection still works. A request that is lost on a half-open connection cannot be
+    /// retried, because it might only be late.
+    /// </summary>
     private void TransmitWhenChecked(PendingOpen pending)
     {
         var check = host.View.Find(pending.Target.Id) is { IsPresent: true } member ? host.Transport.CheckConnectionAsync(member.Endpoint) : Task.CompletedTask;

@@ -367,6 +367,8 @@ internal sealed class StreamService : INodeService
             link.FailAll(StreamEnd.MemberGone, notifyPeer: false);
         }
 
-        return _links[connection.Id] = new StreamLink(connection, _host.Self, sender, _options.Window, _host, Counters);
+        link = new StreamLink(connection, _host.Self, sender, _options.Window, _host, Counters);
+        _links[connection.Id] = link;
+        return link;
     }
 }

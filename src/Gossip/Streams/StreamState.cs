@@ -64,11 +64,16 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
     public bool IsDiscardingInput => _isReaderStopped;
 
     /// <summary>Whether the stream has ended: no frames are expected or due, and the reader has consumed everything.</summary>
-    public bool IsFinished =>
-        _isClosed || (_hasSentEnd && _hasReceivedEnd && _consumed == _received && !_isAnswerPending && _resetReason is null);
+    public bool IsFinished => _isClosed || (HaveBothDirectionsEnded && !IsAnswerOrResetDue);
 
     /// <summary>Whether the next frame is an answer, a reset, a stop or credit. Such frames are small, and the other side waits for them.</summary>
-    public bool IsUrgent => !_isClosed && (_isAnswerPending || _resetReason is not null || _isStopPending || IsCreditDue);
+    public bool IsUrgent => !_isClosed && IsControlFrameDue;
+
+    private bool HaveBothDirectionsEnded => _hasSentEnd && _hasReceivedEnd && _consumed == _received;
+
+    private bool IsAnswerOrResetDue => _isAnswerPending || _resetReason is not null;
+
+    private bool IsControlFrameDue => IsAnswerOrResetDue || _isStopPending || IsCreditDue;
 
     private bool IsCreditDue => !_hasReceivedEnd && !_isReaderStopped && _consumed + window - _receiveLimit >= CreditThreshold;
 
@@ -113,7 +118,8 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
             return default;
         }
 
-        if (_endReason is not null || _hasReceivedStop || (completed && available == 0))
+        var hasSentAll = completed && available == 0;
+        if (_endReason is not null || _hasReceivedStop || hasSentAll)
         {
             return new OutgoingStreamFrame(StreamFrameKind.End, _sent, Ending: _endReason);
         }
@@ -204,7 +210,11 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
     /// <summary>Records that the reader has consumed bytes.</summary>
     /// <param name="count">The number of bytes.</param>
     /// <param name="needsMore">Whether the reader has examined the remaining bytes, and cannot consume them until more arrive.</param>
-    public void Consume(long count, bool needsMore = false) => (_consumed, _readerNeedsMore) = (Math.Min(_consumed + count, _received), needsMore);
+    public void Consume(long count, bool needsMore = false)
+    {
+        _consumed = Math.Min(_consumed + count, _received);
+        _readerNeedsMore = needsMore;
+    }
 
     /// <summary>Records that the reader has stopped.</summary>
     public void StopReading(in StreamEnd? reason)

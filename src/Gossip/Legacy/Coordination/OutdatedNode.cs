@@ -16,7 +16,8 @@ internal sealed record OutdatedNode(string Name, bool HasSmallStore, bool IsMiss
     public static List<OutdatedNode> Find(ClusterView view, Configuration? voters, IEnumerable<string> clients) =>
     [
         .. view.Members
-            .Where(member => !member.IsLocal && (member.IsPresent || voters?.HasVoterOn(member.Id) == true) && !member.Abilities.UsesLargeStore)
+            .Where(member => member.IsPresent || voters?.HasVoterOn(member.Id) == true)
+            .Where(static member => !member.IsLocal && !member.Abilities.UsesLargeStore)
             .Select(static member =>
                 new OutdatedNode(AgreementPeer.Describe(member.Id, member.Endpoint), member.IsPresent && member.Abilities.UsesStore)),
         .. FindUnknownVoters(view, voters).Select(static voter => new OutdatedNode(voter.DisplayName, HasSmallStore: false, IsMissing: true)),

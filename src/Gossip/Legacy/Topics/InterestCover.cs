@@ -52,7 +52,9 @@ internal sealed class InterestCover
             while (!Fits && _levels > 0)
             {
                 var narrower = _counts;
-                (_counts, _size, _levels) = ([], 0, _levels - 1);
+                _counts = [];
+                _size = 0;
+                _levels--;
                 foreach (var (interest, count) in narrower)
                 {
                     Count(interest, count);

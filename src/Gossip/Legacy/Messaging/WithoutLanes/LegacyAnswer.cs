@@ -35,8 +35,13 @@ internal sealed class LegacyAnswer(INodeContext host, NodeInstance to, ITranspor
     {
         try
         {
-            if (Interlocked.Exchange(ref _packet, null) is { } packet && !connection.TrySend(packet.AsSpan(0, _size))
-                && host.View.Find(to.Id) is { } member && member.Instance == to)
+            var packet = Interlocked.Exchange(ref _packet, null);
+            if (packet is null || connection.TrySend(packet.AsSpan(0, _size)))
+            {
+                return;
+            }
+
+            if (host.View.Find(to.Id) is { } member && member.Instance == to)
             {
                 _ = host.Transport.TrySendFrame(member.Endpoint, packet.AsSpan(0, _size));
             }

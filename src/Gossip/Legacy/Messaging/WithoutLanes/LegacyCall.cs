@@ -10,7 +10,7 @@ internal sealed class LegacyCall(NodeInstance target, MessageMode mode, ReadOnly
     private ITimer? _timer;
     private TimeSpan _retryAt = TimeSpan.MaxValue;
 
-    // A returned packet names no attempt, so it does not prove that no copy of it arrived. The outcome must then leave that open.
+    // A packet that a relay returns does not say which attempt it was, so another copy may have arrived. The outcome is then a timeout, not "unreachable".
     private bool _wasReturned;
 
     public NodeInstance Target => target;
@@ -49,15 +49,29 @@ internal sealed class LegacyCall(NodeInstance target, MessageMode mode, ReadOnly
 
     public bool IsRetryDue => Elapsed >= _retryAt;
 
-    public Answer TimeoutAnswer => Peer is null ? Answer.NoSlotWithin(timeout)
-        : Attempts > 0 && Failures >= Attempts && !_wasReturned ? Answer.NoConnectionWithin(timeout)
-        : Answer.NoneWithin(timeout);
+    public Answer TimeoutAnswer
+    {
+        get
+        {
+            if (Peer is null)
+            {
+                return Answer.NoSlotWithin(timeout);
+            }
+
+            var wasNeverSent = Attempts > 0 && Failures >= Attempts && !_wasReturned;
+            return wasNeverSent ? Answer.NoConnectionWithin(timeout) : Answer.NoneWithin(timeout);
+        }
+    }
 
     private TimeSpan Elapsed => time.Since(_started);
 
     public void StartTimer(Action onDue) => _timer = time.CreateTimer(_ => onDue(), null, timeout, Timeout.InfiniteTimeSpan);
 
-    public void OnAttempt() => RetryAfter(RetrySchedule.AfterNoAnswer(++Attempts, body.Length, timeout));
+    public void OnAttempt()
+    {
+        Attempts++;
+        RetryAfter(RetrySchedule.AfterNoAnswer(Attempts, body.Length, timeout));
+    }
 
     /// <summary>Records that an attempt did not reach the network. The next attempt follows soon, because no answer can arrive.</summary>
     public void OnFailure(bool wasReturned)

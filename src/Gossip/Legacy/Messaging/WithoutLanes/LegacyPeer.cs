@@ -29,8 +29,11 @@ internal sealed class LegacyPeer(NodeInstance instance, ulong lastSequence)
     public LegacyCall? Find(MessageMode mode, ulong sequence) => _unanswered.GetValueOrDefault((mode, sequence));
 
     /// <summary>Adds a call, which then gets its number from <see cref="TryNumberNext"/>.</summary>
-    public void Add(LegacyCall call) =>
-        (call.Peer, call.QueueNode) = (this, call.Mode == MessageMode.Request ? _waiting.AddFirst(call) : _waiting.AddLast(call));
+    public void Add(LegacyCall call)
+    {
+        call.Peer = this;
+        call.QueueNode = call.Mode == MessageMode.Request ? _waiting.AddFirst(call) : _waiting.AddLast(call);
+    }
 
     /// <summary>Numbers the next waiting call, if the window has room for it.</summary>
     public bool TryNumberNext([NotNullWhen(true)] out LegacyCall? call)

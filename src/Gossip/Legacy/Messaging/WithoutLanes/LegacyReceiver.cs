@@ -33,7 +33,8 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
 
                 return true;
             default:
-                return kind is not (MessageKind.Envelope or MessageKind.Receipt or MessageKind.Reply or MessageKind.Cancel); // else of a later version
+                // A known kind gets here only if it is malformed. Other kinds belong to later versions, and are ignored.
+                return kind is not (MessageKind.Envelope or MessageKind.Receipt or MessageKind.Reply or MessageKind.Cancel);
         }
     }
 
@@ -51,7 +52,8 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
 
     private void OnAnswer(MessageKind kind, NodeInstance from, in AnswerFields fields)
     {
-        var (mode, count) = kind == MessageKind.Reply ? (MessageMode.Request, 1) : (MessageMode.Reliable, fields.Count);
+        var mode = kind == MessageKind.Reply ? MessageMode.Request : MessageMode.Reliable;
+        var count = kind == MessageKind.Reply ? 1 : fields.Count;
         for (var i = 0; i < count && fields.Address.Target == host.Self; i++)
         {
             if (sender.FindAnswered(from, mode, fields.Address.Sequence + (ulong)i, fields.IsWrongGeneration) is { } call)
@@ -64,7 +66,8 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
     private void OnEnvelope(in MessageOrigin origin, in Envelope envelope, ReadOnlySpan<byte> source)
     {
         var isForThisNode = envelope.Address.Target == host.Self;
-        if (origin.Connection is null || (isForThisNode && (origin.Sender.Id == host.Self.Id || origin.IsSenderGone)))
+        var hasInvalidSender = isForThisNode && (origin.Sender.Id == host.Self.Id || origin.IsSenderGone);
+        if (origin.Connection is null || hasInvalidSender)
         {
             counters.Dropped.Add(); // reliable messages and requests are never sent as datagrams
             return;
@@ -100,7 +103,8 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
             return;
         }
 
-        var (isLate, isNew) = (inbox.IsComplete(sequence), inbox.Messages.TryMark(sequence));
+        var isLate = inbox.IsComplete(sequence);
+        var isNew = inbox.Messages.TryMark(sequence);
         inbox.Advance(envelope.Address);
         Release(inbox, sequence, answers);
         if (isNew)
@@ -126,7 +130,8 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
     private void AcceptNew(LegacyInbox inbox, in MessageOrigin origin, in Envelope envelope, ReadOnlySpan<byte> source, bool isLate)
     {
         var sequence = envelope.Address.Sequence;
-        if (intake.IsStopping || !intake.IsOrdered(envelope) || (!isLate && inbox.IsComplete(sequence)))
+        var isInOrder = !isLate && inbox.IsComplete(sequence);
+        if (intake.IsStopping || !intake.IsOrdered(envelope) || isInOrder)
         {
             intake.Accept(origin, envelope);
         }
@@ -151,8 +156,14 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
     /// <summary>Passes on, in order, the held messages up to a number whose predecessors have all arrived.</summary>
     private void Release(LegacyInbox inbox, ulong upTo, List<AnswerPath> answers)
     {
-        while (inbox.Held.Count > 0 && inbox.Held.GetKeyAtIndex(0) is var first && first <= upTo && inbox.IsComplete(first))
+        while (inbox.Held.Count > 0)
         {
+            var first = inbox.Held.GetKeyAtIndex(0);
+            if (first > upTo || !inbox.IsComplete(first))
+            {
+                return;
+            }
+
             var origin = TakeHeld(inbox, first, answers, out var envelope);
             intake.Accept(origin, envelope);
         }

@@ -167,7 +167,8 @@ internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transm
         first();
         lock (_gate)
         {
-            if (!(_isTransmitting = _transmissions.Count > 0))
+            _isTransmitting = _transmissions.Count > 0;
+            if (!_isTransmitting)
             {
                 return;
             }
@@ -180,7 +181,9 @@ internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transm
     {
         lock (_gate)
         {
-            return _isTransmitting = _transmissions.TryDequeue(out transmit);
+            var hasNext = _transmissions.TryDequeue(out transmit);
+            _isTransmitting = hasNext;
+            return hasNext;
         }
     }
 
@@ -260,7 +263,12 @@ internal sealed class LegacySender(INodeContext host, EnvelopeTransmitter transm
         }
 
         // A forgotten peer can return, for example after a partition. Numbering starts above all forgotten numbers, so that none is reused.
-        peer ??= _peers[call.Target.Id] = new LegacyPeer(call.Target, _highestForgottenSequence);
+        if (peer is null)
+        {
+            peer = new LegacyPeer(call.Target, _highestForgottenSequence);
+            _peers[call.Target.Id] = peer;
+        }
+
         if (peer.Instance != call.Target)
         {
             End(call, Answer.MemberLeft);
