@@ -37,9 +37,13 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     public AgreementHost(
         INodeContext node, RegisterRole role, AgreementSetup setup, IAcceptorStorage storage, RegisterMetrics metrics, IRegisterExtension? extension = null)
     {
-        (_node, Role, Setup, _metrics, _extension) = (node, role, setup, metrics, extension);
+        _node = node;
+        Role = role;
+        Setup = setup;
+        _metrics = metrics;
+        _extension = extension;
         var outbox = new AgreementOutbox();
-        _directory = new PeerDirectory(role.Facts);
+        _directory = new PeerDirectory(role.Keys);
         _links = new AgreementLinks(node, setup.Self, setup.Format, role);
         _engine = new AgreementEngine(setup, storage.Recovered ?? new Acceptor(setup.Acceptor), outbox);
         DurableStorage = storage as DiskStorage;
@@ -48,7 +52,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
             Superseded = DurableStorage is null ? null : new SupersededCopies(node, role, DurableStorage),
             Flushes = new SlowFlushes(node.TimeProvider, OnSlowFlush),
         };
-        _publisher = new NoticePublisher(role.Facts, node, error => AgreementLog.NoticeRefused(node.Logger, role.Name, error), _stop.Token);
+        _publisher = new NoticePublisher(role.Keys, node, error => AgreementLog.NoticeRefused(node.Logger, role.Name, error), _stop.Token);
         Pump = new AgreementPump(_engine, outbox, ProcessOutbox, node.TimeProvider) { Name = role.Name, Failed = OnPumpFailed };
         Router = new AgreementRouter(setup.Self, Pump, _links, _writer, extension);
         Calls = new RegisterCalls(role, _engine, setup, Pump, node) { Flushes = _writer.Flushes };
@@ -95,7 +99,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     /// <summary>The error that stops this node from voting until its process restarts, or null.</summary>
     public Exception? Failure { get; private set; }
 
-    /// <summary>The error that keeps this node from writing to its store at present, or null.</summary>
+    /// <summary>The error that keeps this node from writing to its storage at present, or null.</summary>
     public Exception? StorageError { get; private set; }
 
     /// <inheritdoc cref="SlowFlushes.Latest"/>
@@ -106,7 +110,8 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 
     public PacketKind? Packets => PacketKind.Agreement;
 
-    public bool IsBusy => Pump.IsBusy || !_writer.Closing.IsCompleted; // a virtual clock would use up the time that a stop gives the real disk
+    /// <summary>Includes the closing of the files. Otherwise a virtual clock would run past the timeout of the shutdown while the real disk works.</summary>
+    public bool IsBusy => Pump.IsBusy || !_writer.Closing.IsCompleted;
 
     public void Start()
     {
@@ -153,7 +158,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     public ValueTask<ClientResult> AskAsync(IQuestion question, TimeSpan timeout, CancellationToken cancellationToken) =>
         CallAsync(isChange: false, (engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks, question), timeout, cancellationToken);
 
-    /// <summary>Reads nothing. That proves a majority, and finds the current voters.</summary>
+    /// <summary>Makes an empty linearizable read, which proves that a majority answers, and finds the current voters.</summary>
     public ValueTask<ClientResult> ProveMajorityAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
         AskAsync(new NoQuestion(), timeout, cancellationToken);
 
@@ -209,7 +214,10 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     /// <inheritdoc cref="StorageWriter.MarkOutdated"/>
     public void MarkOutdated() => _writer.MarkOutdated();
 
-    /// <summary>Members would take this process's count of openings for that of a copy, and have the directory's new owner mark it.</summary>
+    /// <summary>
+    /// Stops voting after another process has opened the directory. The notice is withdrawn, because members would take two open counts of one replica for a
+    /// copied directory, and the new owner would mark it as outdated.
+    /// </summary>
     public void OnDirectoryLost()
     {
         _publisher.Withdraw();
@@ -243,7 +251,7 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     private TableStatus CreateStatus(AgreementEngine engine, long now)
     {
         ReadView(engine, now);
-        return TableStatusReport.Create(engine, Setup, Role.Facts, _readView!, _node.LastFailedJoin, now);
+        return TableStatusReport.Create(engine, Setup, Role.Keys, _readView!, _node.LastFailedJoin, now);
     }
 
     private ValueTask<ClientResult> CallAsync(bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken token) =>
@@ -262,28 +270,13 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
     {
         if (outbox.Events.Exists(static agreementEvent => agreementEvent.Kind == AgreementEventKind.StoreSuperseded))
         {
-            _writer.MarkOutdated(); // first, so that no further vote of this store is sent
+            _writer.MarkOutdated(); // first, so that no further vote of this replica is sent
         }
 
-        if (_engine.IsLeading != _wasLeading)
-        {
-            _wasLeading = !_wasLeading;
-            _elections.Add(_wasLeading ? 1 : 0);
-        }
-
-        if (_isLarge != (_engine.Acceptor.Value?.State.IsLarge == true || _engine.Proposer.Chosen?.State.IsLarge == true))
-        {
-            (_isLarge, _readView) = (!_isLarge, null); // other members may vote now
-            OnViewChanged(_node.View);
-        }
-
+        CountElection();
+        TrackStateSize();
         Router.Send(outbox);
-        _successions = (int)_engine.HistoryId.Ordinal;
-
-        // Publish the value before completing the calls, so that each caller sees the value that its result refers to.
-        (_known, _voters) = (_engine.Known, _engine.Configuration);
-        Volatile.Write(ref _answeredHeight, _engine.KnownHeight);
-        _held = Setup.Answerer is not null && _engine.Acceptor.IsVoter ? _engine.Acceptor.Value : null;
+        PublishState(); // before the calls complete, so that each caller sees the value that its result refers to
         Calls.Complete(outbox);
         Succession.Complete(outbox, _engine.HistoryId);
         foreach (var agreementEvent in outbox.Events)
@@ -291,7 +284,8 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
             AgreementLog.Report(_node.Logger, Role.Name, agreementEvent);
         }
 
-        _publisher.SetNotice(_engine.Notice, _engine.IsLeading ? _engine.Proposer.Chosen?.State.Height ?? -1 : -1);
+        var committedHeight = _engine.IsLeading ? _engine.Proposer.Chosen?.State.Height : null;
+        _publisher.SetNotice(_engine.Notice, committedHeight ?? NoticePublisher.NoHeight);
         _extension?.OnBatch(_engine.HistoryId);
         if (_readView is not null)
         {
@@ -302,6 +296,39 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
         {
             _mayStop?.TrySetResult();
         }
+    }
+
+    private void CountElection()
+    {
+        var isLeading = _engine.IsLeading;
+        if (isLeading && !_wasLeading)
+        {
+            _elections.Add(1);
+        }
+
+        _wasLeading = isLeading;
+    }
+
+    /// <summary>Reads the peers again when the state becomes large or small, because older library versions cannot vote on a large state.</summary>
+    private void TrackStateSize()
+    {
+        var isLarge = _engine.Acceptor.Value?.State.IsLarge == true || _engine.Proposer.Chosen?.State.IsLarge == true;
+        if (isLarge != _isLarge)
+        {
+            _isLarge = isLarge;
+            _readView = null;
+            OnViewChanged(_node.View);
+        }
+    }
+
+    /// <summary>Copies the engine's state to the fields that other threads read.</summary>
+    private void PublishState()
+    {
+        _successions = (int)_engine.HistoryId.Ordinal;
+        _known = _engine.Known;
+        _voters = _engine.Configuration;
+        Volatile.Write(ref _answeredHeight, _engine.KnownHeight);
+        _held = Setup.Answerer is not null && _engine.Acceptor.IsVoter ? _engine.Acceptor.Value : null;
     }
 
     private void OnSlowFlush(TimeSpan duration) => AgreementLog.FlushIsSlow(_node.Logger, SlowFlushes.Describe(duration), DurableStorage?.Path);

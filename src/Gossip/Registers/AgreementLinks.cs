@@ -55,11 +55,17 @@ internal sealed class AgreementLinks(INodeContext node, NodeInstance self, IRegi
     /// Sends a message to a specific generation of a node. Clients are not in the cluster view, so a client gets the message on the connection that it
     /// opened.
     /// </summary>
-    public bool Send(NodeInstance to, MessageKind kind, byte[] body) =>
-        body.Length <= FrameFormat.MaxPayloadSize
-        && (node.View.Find(to.Id) is not null
+    public bool Send(NodeInstance to, MessageKind kind, byte[] body)
+    {
+        if (body.Length > FrameFormat.MaxPayloadSize)
+        {
+            return false;
+        }
+
+        return node.View.Find(to.Id) is not null
             ? Send(to.Id, kind, to.Generation, body)
-            : node.Clients.TrySend(to, AgreementPacket.Write(Header, role.ToWire(kind), to.Generation, body)));
+            : node.Clients.TrySend(to, AgreementPacket.Write(Header, role.ToWire(kind), to.Generation, body));
+    }
 
     /// <summary>
     /// Starts writing the messages that are queued for a node, on this thread if possible. This call is needed, because <c>Send</c> only queues a message for
@@ -107,7 +113,9 @@ internal sealed class AgreementLinks(INodeContext node, NodeInstance self, IRegi
     {
         var member = messages.Length > 1 ? node.View.Find(to.Id) : null;
         var limit = member?.Abilities.ReadsAgreementBatches == true ? MaxSharedBytes : 0;
-        var (bodies, bytes, isSent) = (new List<byte[]>(messages.Length), 0, true);
+        var bodies = new List<byte[]>(messages.Length);
+        var bytes = 0;
+        var isSent = true;
         foreach (var message in messages)
         {
             var body = encode(message);
@@ -125,9 +133,19 @@ internal sealed class AgreementLinks(INodeContext node, NodeInstance self, IRegi
 
         void SendBodies()
         {
-            isSent &= bodies.Count > 1
-                ? Queue(member!, AgreementPacket.Write(Header, role.ToWire(kind), to.Generation, CollectionsMarshal.AsSpan(bodies)))
-                : kind == MessageKind.Proposal ? Send(to.Id, kind, to.Generation, bodies[0]) : Send(to, kind, bodies[0]);
+            if (bodies.Count > 1)
+            {
+                isSent &= Queue(member!, AgreementPacket.Write(Header, role.ToWire(kind), to.Generation, CollectionsMarshal.AsSpan(bodies)));
+            }
+            else if (kind == MessageKind.Proposal)
+            {
+                isSent &= Send(to.Id, kind, to.Generation, bodies[0]);
+            }
+            else
+            {
+                isSent &= Send(to, kind, bodies[0]); // an answer may go to a client
+            }
+
             bodies.Clear();
             bytes = 0;
         }

@@ -59,7 +59,8 @@ internal static class AgreementPacket
         {
             if (inner.Field == FurtherBodyField && read(inner.Bytes) is { } message)
             {
-                (messages ??= []).Add(message);
+                messages ??= [];
+                messages.Add(message);
             }
         }
 

@@ -44,7 +44,9 @@ internal sealed class AgreementPump : WorkLoop, IAsyncDisposable
     public AgreementPump(AgreementEngine engine, AgreementOutbox outbox, Action<AgreementOutbox> processOutbox, TimeProvider time)
         : base(Scheduler.For(time))
     {
-        (_engine, _outbox, _processOutbox) = (engine, outbox, processOutbox);
+        _engine = engine;
+        _outbox = outbox;
+        _processOutbox = processOutbox;
         Clock = new PumpClock(time, countsSleep: true);
 
         // Waking has no effect on a running pump, which may already have checked the time and would then miss the deadline. The pump always rechecks the queue
@@ -151,8 +153,13 @@ internal sealed class AgreementPump : WorkLoop, IAsyncDisposable
 
     protected override void Work()
     {
-        for (var i = 0; i < MaxBatches && !IsStopping && (i == 0 || HasWork); i++)
+        for (var i = 0; i < MaxBatches && !IsStopping; i++)
         {
+            if (i > 0 && !HasWork)
+            {
+                return;
+            }
+
             HandleBatch();
         }
     }
@@ -173,7 +180,7 @@ internal sealed class AgreementPump : WorkLoop, IAsyncDisposable
         if (!_engineStarted)
         {
             // Start the engine before handling any queued item. Otherwise the engine could adopt the register that its peers announce, instead of the register
-            // in its own store.
+            // in its own storage.
             _engineStarted = true;
             _engine.Start(Now);
         }

@@ -135,9 +135,12 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
     }
 
     private static IEnumerable<(TKey To, T[] Messages)> Group<TItem, TKey, T>(List<TItem> items, Func<TItem, TKey> to, Func<TItem, T> message) =>
-        items.Count == 0 ? []
-        : items.Count == 1 ? [(to(items[0]), [message(items[0])])]
-        : items.GroupBy(to, message).Select(static group => (group.Key, group.ToArray()));
+        items.Count switch
+        {
+            0 => [],
+            1 => [(to(items[0]), [message(items[0])])],
+            _ => items.GroupBy(to, message).Select(static group => (group.Key, group.ToArray())),
+        };
 
     private void Handle(AgreementEngine engine, long now, NodeId from, AgreementMessage message)
     {
@@ -170,13 +173,15 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
             case { Body: TurnMessage turn }:
                 engine.OnTurn(now, from, turn);
                 break;
-            case { Body: RegisterEvent registerEvent } when engine.Configuration?.HasVoterOn(from) == true
-                || engine.Peers.GetValueOrDefault(from)?.Notice is { IsObserver: false }:
-                // The sender need not be a known voter. The coordinator may be leaving, or this node may not know yet that the sender is a voter.
+            case { Body: RegisterEvent registerEvent } when MaySendEvents(engine, from):
                 extension?.OnEvent(registerEvent.Body.Span);
                 break;
         }
     }
+
+    /// <summary>The sender need not be a known voter. The coordinator may be leaving, or this node may not know yet that the sender is a voter.</summary>
+    private static bool MaySendEvents(AgreementEngine engine, NodeId sender) =>
+        engine.Configuration?.HasVoterOn(sender) == true || engine.Peers.GetValueOrDefault(sender)?.Notice is { IsObserver: false };
 
     private void CountWaitingAnswers(in GatedReply gated, int sign)
     {

@@ -11,9 +11,11 @@ internal static class AnnouncedStatus
     /// <param name="expected">The voters of the table. They become the first voters of a new register.</param>
     public static TableStatus? Read(RegisterRole role, ClusterView view, Configuration? expected)
     {
-        var peers = new PeerDirectory(role.Facts).Read(view).ToDictionary(static peer => peer.Id);
-        if (peers.Values.Where(static peer => peer is { IsPresent: true, Notice.HistoryId.IsNone: false }).MaxBy(static peer => peer.Notice!.HistoryId.Ordinal)
-            is not { Notice.HistoryId.Incarnation: var incarnation })
+        var peers = new PeerDirectory(role.Keys).Read(view).ToDictionary(static peer => peer.Id);
+        var newest = peers.Values
+            .Where(static peer => peer is { IsPresent: true, Notice.HistoryId.IsNone: false })
+            .MaxBy(static peer => peer.Notice!.HistoryId.Ordinal);
+        if (newest is not { Notice.HistoryId.Incarnation: var incarnation })
         {
             return null;
         }
@@ -21,16 +23,16 @@ internal static class AnnouncedStatus
         // Only voters announce the list of voters, so the last notice of a dead one counts too.
         var configuration = peers.Values.Select(static peer => peer.Notice).Where(notice => notice?.HistoryId.Incarnation == incarnation)
             .Select(static notice => notice!.Configuration).MaxBy(static voters => voters?.Epoch);
-        if (configuration is null && expected?.Acceptors.Any(voter => peers.GetValueOrDefault(voter.Node) is { IsPresent: true } peer
-            && peer.Notice?.HistoryId.Incarnation != incarnation) == true)
+        if (configuration is null && expected?.Acceptors.Any(IsStillOpening) == true)
         {
             return null;
         }
 
-        var seats = (configuration?.Acceptors ?? []).Select(voter =>
+        var diagnosed = (configuration?.Acceptors ?? []).Select(voter =>
         {
             var peer = peers.GetValueOrDefault(voter.Node);
-            var isNew = configuration!.Epoch == RegisterOrigin.FirstEpoch && peer?.TableNotice is { OpenCount: <= 1 } table && table.ReplicaId == voter.ReplicaId;
+            var isInFirstRun = peer?.TableNotice is { OpenCount: <= 1 } table && table.ReplicaId == voter.ReplicaId;
+            var isNew = configuration!.Epoch == RegisterOrigin.FirstEpoch && isInFirstRun;
             var diagnosis = voter.Node == view.Local.Id ? new VoterDiagnosis(TableVoterState.Missing, "") : Diagnosis.DiagnosePeer(voter, peer, isNew);
             return (Voter: TableStatusReport.Describe(voter, peer, diagnosis.State), Diagnosis: diagnosis);
         }).ToList();
@@ -38,10 +40,13 @@ internal static class AnnouncedStatus
         {
             Incarnation = incarnation,
             Epoch = configuration?.Epoch ?? 0,
-            Voters = [.. seats.Select(static seat => seat.Voter)],
+            Voters = [.. diagnosed.Select(static each => each.Voter)],
             KnownVersion = null,
-            Diagnosis = Describe(seats.ConvertAll(static seat => seat.Diagnosis), role.Name),
+            Diagnosis = Describe(diagnosed.ConvertAll(static each => each.Diagnosis), role.Name),
         };
+
+        bool IsStillOpening(AcceptorId voter) =>
+            peers.GetValueOrDefault(voter.Node) is { IsPresent: true } peer && peer.Notice?.HistoryId.Incarnation != incarnation;
     }
 
     private static string Describe(List<VoterDiagnosis> voters, string register)

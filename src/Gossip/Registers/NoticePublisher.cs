@@ -5,12 +5,14 @@ using Gossip.Runtime;
 namespace Gossip.Registers;
 
 /// <summary>
-/// Gossips two values about a replicated register (the table or the lock store). The notice (<c>AgreementNotice</c>) describes this node's store, vote and
+/// Gossips two values about a replicated register (the table or the lock store). The notice (<c>AgreementNotice</c>) describes this node's replica, vote and
 /// register. The height is the register's version number. The first change after a quiet period is announced immediately, and further changes are
 /// rate-limited.
 /// </summary>
 internal sealed class NoticePublisher : IAsyncDisposable
 {
+    public const long NoHeight = -1;
+
     /// <summary>
     /// The minimum time between two announcements. Watchers of the table need to see changes quickly, but a burst of commits must not become a burst of gossip.
     /// </summary>
@@ -18,29 +20,36 @@ internal sealed class NoticePublisher : IAsyncDisposable
 
     private readonly SemaphoreSlim _due = new(0, 1);
     private readonly Lock _gate = new();
-    private readonly RegisterFacts _keys;
+    private readonly RegisterKeys _keys;
     private readonly INodeContext _node;
     private readonly Scheduler _scheduler;
     private readonly Action<MetadataLimitException> _onRefused;
     private readonly Task _run;
     private AgreementNotice? _notice;
-    private long _height = -1;
+    private long _height = NoHeight;
     private bool _isWithdrawn;
 
     /// <param name="keys">The keys under which the notice and the height are announced.</param>
     /// <param name="node">Announces the values.</param>
     /// <param name="onRefused">Called if the node's tags and metadata leave no room for the notice.</param>
     /// <param name="stopped">Ends the publisher.</param>
-    public NoticePublisher(RegisterFacts keys, INodeContext node, Action<MetadataLimitException> onRefused, CancellationToken stopped)
+    public NoticePublisher(RegisterKeys keys, INodeContext node, Action<MetadataLimitException> onRefused, CancellationToken stopped)
     {
-        (_keys, _node, _onRefused, _scheduler) = (keys, node, onRefused, Scheduler.For(node.TimeProvider));
+        _keys = keys;
+        _node = node;
+        _onRefused = onRefused;
+        _scheduler = Scheduler.For(node.TimeProvider);
         _run = _scheduler.Start(() => RunAsync(stopped));
     }
 
-    /// <summary>Sets the values to announce. A height of -1 means that there is no height to announce.</summary>
+    /// <summary>Sets the values to announce. The height may be <see cref="NoHeight"/>.</summary>
     public void SetNotice(AgreementNotice notice, long height)
     {
-        height = height < 0 ? height : height / _keys.HeightStep * _keys.HeightStep;
+        if (height >= 0)
+        {
+            height -= height % _keys.HeightStep;
+        }
+
         lock (_gate)
         {
             if (notice == _notice && height <= _height)
@@ -48,7 +57,8 @@ internal sealed class NoticePublisher : IAsyncDisposable
                 return;
             }
 
-            (_notice, _height) = (notice, Math.Max(height, _height));
+            _notice = notice;
+            _height = Math.Max(height, _height);
             ScheduleNext();
         }
     }
@@ -86,7 +96,7 @@ internal sealed class NoticePublisher : IAsyncDisposable
     private async Task RunAsync(CancellationToken stopped)
     {
         AgreementNotice? announcedNotice = null;
-        var announcedHeight = -1L;
+        var announcedHeight = NoHeight;
         var isRefused = false;
         while (true)
         {

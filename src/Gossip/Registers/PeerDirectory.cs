@@ -6,7 +6,7 @@ namespace Gossip.Registers;
 /// Extracts from a cluster view what the other members announce about a replicated register (the table or the lock store). Each member's
 /// <see cref="AgreementNotice"/> is decoded once and cached. Not thread-safe.
 /// </summary>
-internal sealed class PeerDirectory(RegisterFacts keys)
+internal sealed class PeerDirectory(RegisterKeys keys)
 {
     private readonly Dictionary<NodeId, (ClusterMember Member, AgreementPeer Peer)> _known = [];
 
@@ -23,15 +23,13 @@ internal sealed class PeerDirectory(RegisterFacts keys)
         {
             if (!member.IsLocal)
             {
-                if (!_known.TryGetValue(member.Id, out var known) || !ReferenceEquals(known.Member, member))
+                var peer = GetPeer(member);
+                if (isLarge && peer.Notice is { } notice && !member.Abilities.UsesLargeStore)
                 {
-                    known = (member, CreatePeer(member, known.Member, known.Peer));
-                    _known[member.Id] = known;
+                    peer = peer with { Notice = notice with { OffersVote = false, IsObserver = true } };
                 }
 
-                peers.Add(isLarge && known.Peer.Notice is { } notice && !member.Abilities.UsesLargeStore
-                    ? known.Peer with { Notice = notice with { OffersVote = false, IsObserver = true } }
-                    : known.Peer);
+                peers.Add(peer);
             }
         }
 
@@ -46,12 +44,29 @@ internal sealed class PeerDirectory(RegisterFacts keys)
         return peers;
     }
 
+    private AgreementPeer GetPeer(ClusterMember member)
+    {
+        if (_known.TryGetValue(member.Id, out var known) && ReferenceEquals(known.Member, member))
+        {
+            return known.Peer;
+        }
+
+        var peer = CreatePeer(member, known.Member, known.Peer);
+        _known[member.Id] = (member, peer);
+        return peer;
+    }
+
     private AgreementPeer CreatePeer(ClusterMember member, ClusterMember? previousMember, AgreementPeer? previousPeer)
     {
         var (notice, tableNotice) = previousMember is not null && ReferenceEquals(previousMember.SystemMetadata, member.SystemMetadata)
             ? (previousPeer!.Notice, previousPeer.TableNotice)
             : Decode(member);
-        var presence = member.IsPresent ? PeerPresence.Present : member.State == MemberState.Left ? PeerPresence.Left : PeerPresence.Dead;
+        var presence = member switch
+        {
+            { IsPresent: true } => PeerPresence.Present,
+            { State: MemberState.Left } => PeerPresence.Left,
+            _ => PeerPresence.Dead,
+        };
         var height = member.SystemMetadata.TryGet(keys.Height, out ulong version) && version <= long.MaxValue
             ? (long)version
             : 0;
@@ -59,8 +74,13 @@ internal sealed class PeerDirectory(RegisterFacts keys)
         return new AgreementPeer(member.Id, member.Endpoint, presence, notice, height) { TableNotice = tableNotice, IsRefusing = isRefusing };
     }
 
-    private (AgreementNotice? Notice, AgreementNotice? TableNotice) Decode(ClusterMember member) =>
-        ReadNotice(member, keys.Notice) is { } notice ? (notice, null)
-            : keys.TableNotice is { } table && member.Abilities.UsesStore ? (null, ReadNotice(member, table))
-            : default;
+    private (AgreementNotice? Notice, AgreementNotice? TableNotice) Decode(ClusterMember member)
+    {
+        if (ReadNotice(member, keys.Notice) is { } notice)
+        {
+            return (notice, null);
+        }
+
+        return keys.TableNotice is { } table && member.Abilities.UsesStore ? (null, ReadNotice(member, table)) : default;
+    }
 }

@@ -37,13 +37,19 @@ internal sealed class PendingCall(bool isChange, ResumingCallers callers) : IThr
         }
 
         // When the pump ends, a result may already be set while its completion is still queued on the thread pool.
-        return Volatile.Read(ref _result) is not null ? await _completion.Task.ConfigureAwait(false)
-            : new ClientResult(0, isChange && Volatile.Read(ref _hasBegun) ? ClientStatus.Abandoned : ClientStatus.Stopped);
+        if (Volatile.Read(ref _result) is not null)
+        {
+            return await _completion.Task.ConfigureAwait(false);
+        }
+
+        var mayHaveHappened = isChange && Volatile.Read(ref _hasBegun);
+        return new ClientResult(0, mayHaveHappened ? ClientStatus.Abandoned : ClientStatus.Stopped);
     }
 
     public void Complete(ClientResult result, string diagnosis, string? supersedingTableDescription)
     {
-        (Diagnosis, SupersedingTableDescription) = (diagnosis, supersedingTableDescription);
+        Diagnosis = diagnosis;
+        SupersedingTableDescription = supersedingTableDescription;
         Volatile.Write(ref _result, result);
         if (_strand is null)
         {

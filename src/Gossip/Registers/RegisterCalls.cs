@@ -12,7 +12,7 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
     private readonly ResumingCallers _callers = new(node.ThreadTime, pump.RunHere);
     private long _lastTicket;
 
-    /// <summary>Those of this node's own disk.</summary>
+    /// <summary>The slow flushes of this node's disk, which the error of a failed call mentions.</summary>
     public SlowFlushes? Flushes { get; init; }
 
     /// <summary>Makes a call that <paramref name="begin"/> passes to the engine with the time and a ticket. Throws unless the call is done.</summary>
@@ -87,7 +87,9 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
             if (_calls.Remove(result.Ticket, out var call))
             {
                 var isUnresolved = result.Status is ClientStatus.NotSent or ClientStatus.Unknown;
-                call.Complete(result, isUnresolved ? Diagnose(result) : "", isUnresolved ? engine.DescribeSupersedingRegister() : null);
+                var diagnosis = isUnresolved ? Diagnose(result) : "";
+                var superseding = isUnresolved ? engine.DescribeSupersedingRegister() : null;
+                call.Complete(result, diagnosis, superseding);
             }
             else if (_changeCallbacks.Remove(result.Ticket, out var onResult))
             {

@@ -39,7 +39,7 @@ internal static class RegisterRecovery
         }
         catch (GossipException e) when (e is not GossipStateException)
         {
-            // A successor that works must not get a rival.
+            // Other members already use a successor with a majority. A recovery would create a second one.
             if (await host.Pump.InvokeAsync(static (engine, _) => engine.DescribeSupersedingRegister(), cancellationToken).ConfigureAwait(false) is not null)
             {
                 throw;

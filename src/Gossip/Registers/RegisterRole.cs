@@ -9,7 +9,7 @@ namespace Gossip.Registers;
 /// <param name="Name">The name in errors and log messages.</param>
 /// <param name="MetricLabel">The name in metrics.</param>
 /// <param name="SizeOf">Gets the size of a state in bytes.</param>
-/// <param name="Facts">The keys under which nodes gossip what they know of the register.</param>
+/// <param name="Keys">The keys under which nodes gossip what they know of the register.</param>
 /// <param name="FirstMessageKind">
 /// The register's first message kind. Its other kinds follow in the same order as the kinds after <see cref="MessageKind.AcceptorRequest"/>.
 /// </param>
@@ -24,7 +24,7 @@ internal sealed record RegisterRole(
     string Name,
     string MetricLabel,
     Func<IRegisterState, long> SizeOf,
-    RegisterFacts Facts,
+    RegisterKeys Keys,
     MessageKind FirstMessageKind,
     Func<string, bool, GossipException> CreateUnavailableException,
     Func<string, GossipException> CreateSupersededException,
@@ -42,4 +42,4 @@ internal sealed record RegisterRole(
 /// <param name="Height">The key of the register's version number (see <see cref="IRegisterState.Height"/>), which the coordinator announces.</param>
 /// <param name="HeightStep">The version number is announced only when it reaches the next multiple of this number.</param>
 /// <param name="TableNotice">For the lock store, the key of the table's notice. See <see cref="AgreementPeer.TableNotice"/>.</param>
-internal sealed record RegisterFacts(string Notice, string Height, long HeightStep = 1, string? TableNotice = null);
+internal sealed record RegisterKeys(string Notice, string Height, long HeightStep = 1, string? TableNotice = null);

@@ -22,25 +22,25 @@ internal sealed record RegisterSettings(ReplicaLabel Label, string? DataDirector
     /// <summary>Whether other nodes can reach this one without opening a connection, which takes longer.</summary>
     public bool HasDatagrams { get; init; }
 
-    /// <summary>Whether members learn of a new node only when they next ask their seed providers. Beside a database, the new node finds them itself.</summary>
+    /// <summary>Whether members learn of a new node only when they next ask their seed providers. False if a database lists the members.</summary>
     public bool IsFoundByPolling { get; init; }
 
     /// <summary>Null outside of a simulation.</summary>
     public DiskDelay? DiskDelay { get; init; }
 
-    /// <summary>What to do with a damaged store.</summary>
+    /// <summary>What to do with a damaged replica.</summary>
     public DamagePolicy DamagePolicy { get; init; }
 
     private TimeSpan LongListening => Timing.ReconnectMin * 2;
 
     private TimeSpan BriefListening => HasDatagrams ? Timing.CallInterval * 3 : Timing.ReconnectMin;
 
-    /// <summary>Opens or creates the acceptor store, in which this node keeps its votes and its copy of a register.</summary>
+    /// <summary>Opens or creates the storage in which this node keeps its votes and its copy of a register.</summary>
     /// <param name="node">The node.</param>
     /// <param name="role">The register.</param>
-    /// <param name="path">The store's directory, or null to keep the store in memory.</param>
-    /// <param name="newReplicaId">The id to assign if a new store is created.</param>
-    /// <param name="openingId">A random id that records which process opened the store last. See <see cref="ReplicaIdentity.OpenToken"/>.</param>
+    /// <param name="path">The replica's directory, or null to keep the replica in memory.</param>
+    /// <param name="newReplicaId">The id to assign if a new replica is created.</param>
+    /// <param name="openingId">A random id that records which process opened the replica last. See <see cref="ReplicaIdentity.OpenToken"/>.</param>
     /// <param name="format">Decodes the stored values.</param>
     /// <param name="cancellationToken">Cancels the wait for another process that has the files open.</param>
     public async Task<IAcceptorStorage> OpenStorageAsync(
@@ -52,7 +52,7 @@ internal sealed record RegisterSettings(ReplicaLabel Label, string? DataDirector
         }
 
         await (DiskDelay?.Invoke(path, isOpening: true).WaitAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
-        var isTable = path == DataDirectory; // its store opens before the node knows whether it may run
+        var isTable = path == DataDirectory; // the table opens before the node has claimed its identity, so its open count is written later
         var storage = await SharingViolation.RetryAsync(
             () => DiskStorage.Open(
                 path, node.Self.Id, newReplicaId, new ValueFormat(format), label: Label, openToken: openingId, policy: DamagePolicy, defersCount: isTable),
@@ -64,12 +64,12 @@ internal sealed record RegisterSettings(ReplicaLabel Label, string? DataDirector
         {
             AgreementLog.StoreDamaged(node.Logger, role.Name, damage.File, damage.Problem, damage.Folder);
         }
-        else if (storage.Cut is { } cut)
+        else if (storage.TornWrite is { } tornWrite)
         {
-            AgreementLog.LogCut(node.Logger, role.Name, cut);
+            AgreementLog.LogCut(node.Logger, role.Name, tornWrite);
         }
 
-        if (!storage.IsSafeFromPowerLoss && isTable) // warn only once: other stores are inside this directory
+        if (!storage.IsSafeFromPowerLoss && isTable) // warn only once: the lock store is inside this directory
         {
             AgreementLog.DirectoryNotFlushed(node.Logger, path);
         }
@@ -105,5 +105,5 @@ internal sealed record RegisterSettings(ReplicaLabel Label, string? DataDirector
     };
 }
 
-/// <summary>Takes the simulated time of opening the store in a directory, or of one write to it.</summary>
+/// <summary>Simulates the time that it takes to open a directory, or to write to it once.</summary>
 internal delegate Task DiskDelay(string directory, bool isOpening);

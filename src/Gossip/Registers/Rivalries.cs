@@ -9,17 +9,17 @@ internal static class Rivalries
 {
     public static TableMark ToMark(this HistoryId historyId) => new(Shorten(historyId.Incarnation), Shorten(historyId.Parent), historyId.Ordinal);
 
-    /// <summary>Finds a member that has met another table's nodes, and keeps them out of the view.</summary>
+    /// <summary>Finds a member's report of a second table, whose nodes are kept out of the view.</summary>
     public static TableRivalry? FindOutside(ClusterView view) => view.Present
         .Select(static member => member.SystemMetadata.TryGet(TableRivalry.MetadataKey, out byte[]? bytes)
             && TableRivalry.TryRead(bytes, out var rivalry) ? rivalry : null)
         .FirstOrDefault(static rivalry => rivalry is not null);
 
-    /// <summary>Finds members that use different registers. A node without a register of its own counts to the side that stays.</summary>
+    /// <summary>Finds members that use different registers. A node without a register of its own belongs to the highest-ranking side.</summary>
     public static TableRivalry? FindInside(ClusterView view, RegisterRole role)
     {
         var groups = view.Present
-            .Select(member => new AgreementPeer(member.Id, member.Endpoint, PeerPresence.Present, PeerDirectory.ReadNotice(member, role.Facts.Notice)))
+            .Select(member => new AgreementPeer(member.Id, member.Endpoint, PeerPresence.Present, PeerDirectory.ReadNotice(member, role.Keys.Notice)))
             .Where(static peer => peer.Notice is { HistoryId.IsNone: false })
             .GroupBy(static peer => peer.Notice!.HistoryId.Incarnation)
             .Select(group => (group.First().Notice!.HistoryId, Side: Describe([.. group]), IsOwn: group.Any(peer => peer.Id == view.Local.Id)))
@@ -27,9 +27,26 @@ internal static class Rivalries
 
         // The members of a register without a majority are about to follow its successor.
         var sides = groups.FindAll(group => group.Side.HasMajority || !groups.Exists(other => other.HistoryId.Succeeds(group.HistoryId)));
-        sides.Sort(static (one, other) => one.Side.Outranks(other.Side) ? -1 : other.Side.Outranks(one.Side) ? 1 : 0);
+        sides.Sort(static (one, other) => CompareRank(one.Side, other.Side));
+        if (sides.Count <= 1)
+        {
+            return null;
+        }
+
         var own = Math.Max(0, sides.FindIndex(static side => side.IsOwn));
-        return sides.Count > 1 ? new TableRivalry(sides[own].Side, sides[own == 0 ? 1 : 0].Side) : null;
+        var strongestOther = own == 0 ? 1 : 0;
+        return new TableRivalry(sides[own].Side, sides[strongestOther].Side);
+    }
+
+    /// <summary>Sorts the side that should be kept first.</summary>
+    private static int CompareRank(TableSide one, TableSide other)
+    {
+        if (one.Outranks(other))
+        {
+            return -1;
+        }
+
+        return other.Outranks(one) ? 1 : 0;
     }
 
     private static TableSide Describe(List<AgreementPeer> members)

@@ -3,7 +3,7 @@ using Gossip.Primitives;
 
 namespace Gossip.Registers;
 
-/// <summary>Remembers that a write to a store has taken long. One thread measures, and any thread may ask.</summary>
+/// <summary>Remembers that a write to the disk has taken long. One thread measures, and any thread may ask.</summary>
 /// <param name="time">The clock.</param>
 /// <param name="warn">Called for a slow write, at most once in <see cref="Memory"/>.</param>
 internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
@@ -26,9 +26,10 @@ internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
         {
             lock (_gate)
             {
-                if (_runningSince is { } start && time.Since(start) is var running && running >= Limit)
+                var running = _runningSince is { } start ? time.Since(start) : TimeSpan.Zero;
+                if (running >= Limit)
                 {
-                    return new SlowFlush(running, IsSingle: false); // a process that can ask is not paused
+                    return new SlowFlush(running, IsSingle: false); // this code runs, so the cause is the disk and not a paused process
                 }
 
                 return _lastSlow is { } last && time.Since(last.EndedAt) < Memory ? last.Flush : null;

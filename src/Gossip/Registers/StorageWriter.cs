@@ -5,12 +5,12 @@ using Gossip.Primitives;
 namespace Gossip.Registers;
 
 /// <summary>
-/// Writes the records of an acceptor (a voter) to its store. Each reply is held back until its record and all earlier records are durable. All waiting
+/// Writes the records of an acceptor (a voter) to its storage. Each reply is held back until its record and all earlier records are durable. All waiting
 /// records are flushed together (group commit). A disk that hangs delays only this acceptor's replies.
 /// </summary>
-/// <param name="storage">The store for the records.</param>
+/// <param name="storage">The storage for the records.</param>
 /// <param name="onConditionChanged">
-/// Called when the store becomes unwritable, and again when it recovers. The acceptor sends no replies while the store is unwritable.
+/// Called when the storage becomes unwritable, and again when it recovers. The acceptor sends no replies while the storage is unwritable.
 /// </param>
 /// <param name="time">The clock.</param>
 internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskCondition> onConditionChanged, TimeProvider time) : IAsyncDisposable
@@ -43,7 +43,7 @@ internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskConditi
     private long _waitingBytes;
     private volatile bool _areRepliesStopped;
 
-    /// <summary>Saves the copies that a write would drop. Null for a store in memory.</summary>
+    /// <summary>Saves the copies that a write would drop. Null for storage in memory.</summary>
     public SupersededCopies? Superseded { get; init; }
 
     /// <summary>Measures the writes that replies wait for.</summary>
@@ -54,12 +54,14 @@ internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskConditi
     /// <summary>Whether so many replies wait for the disk that the acceptor should get no further requests.</summary>
     public bool IsFull => Volatile.Read(ref _waiting) >= MaxWaiting || Volatile.Read(ref _waitingBytes) >= MaxWaitingBytes;
 
+    private bool MayReplyAtOnce => Volatile.Read(ref _waiting) == 0 && !_areRepliesStopped;
+
     /// <summary>
     /// Writes a record, if there is one. Calls <paramref name="onDurable"/> once that record and all earlier ones are durable. Must not be called concurrently.
     /// </summary>
     public void Append(AcceptorRecord? record, CheckpointRecord? checkpoint, Action onDurable)
     {
-        if (!storage.IsDurable || (record is null && Volatile.Read(ref _waiting) == 0 && !_areRepliesStopped))
+        if (!storage.IsDurable || (record is null && MayReplyAtOnce))
         {
             onDurable(); // there is no write to wait for
             return;
@@ -69,7 +71,7 @@ internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskConditi
     }
 
     /// <summary>
-    /// Stops all replies, and marks the store as outdated. Call it when another copy of the store has been in use, because this copy lacks that copy's votes.
+    /// Stops all replies, and marks the storage as outdated. Call it when another copy of the storage has been in use, whose votes this copy lacks.
     /// </summary>
     public void MarkOutdated()
     {
@@ -158,27 +160,33 @@ internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskConditi
 
         foreach (var write in batch)
         {
-            if (write.Kind == WriteKind.Repair && !_areRepliesStopped)
+            if (_areRepliesStopped && write.Kind != WriteKind.OutdatedMark)
             {
-                await RetryAsync(storage.RepairAsync).ConfigureAwait(false);
+                continue;
             }
-            else if (write.Kind == WriteKind.Compact && !_areRepliesStopped)
+
+            switch (write.Kind)
             {
-                storage.Compact(_closing.Token);
-            }
-            else if (write.Kind == WriteKind.OutdatedMark)
-            {
-                await RetryAsync(() =>
-                {
-                    storage.MarkOutdated();
-                    return ValueTask.CompletedTask;
-                }).ConfigureAwait(false);
-            }
-            else if (!_areRepliesStopped)
-            {
-                write.OnDurable();
+                case WriteKind.Reply:
+                    write.OnDurable();
+                    break;
+                case WriteKind.Repair:
+                    await RetryAsync(storage.RepairAsync).ConfigureAwait(false);
+                    break;
+                case WriteKind.Compact:
+                    storage.Compact(_closing.Token);
+                    break;
+                case WriteKind.OutdatedMark:
+                    await RetryAsync(WriteOutdatedMarkAsync).ConfigureAwait(false);
+                    break;
             }
         }
+    }
+
+    private ValueTask WriteOutdatedMarkAsync()
+    {
+        storage.MarkOutdated();
+        return ValueTask.CompletedTask;
     }
 
     private async ValueTask AppendAsync(List<AcceptorRecord> records, CheckpointRecord checkpoint)
@@ -194,12 +202,13 @@ internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskConditi
         }
     }
 
-    /// <summary>Retries a write while the store is unwritable. A retry can succeed once disk space is freed, or another process closes the file.</summary>
+    /// <summary>Retries a write while the storage is unwritable. A retry can succeed once disk space is freed, or another process closes the file.</summary>
     private async ValueTask RetryAsync(Func<ValueTask> write)
     {
         var isReported = false;
         var startedAt = _scheduler.Time.GetTicks();
-        for (var delay = RetryMin; ; delay = delay * 2 < RetryMax ? delay * 2 : RetryMax)
+        var delay = RetryMin;
+        while (true)
         {
             try
             {
@@ -208,7 +217,8 @@ internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskConditi
             }
             catch (TableStoreException e) when (e.Failure == TableStoreFailure.Unwritable && !_closing.IsCancellationRequested)
             {
-                if (!isReported && (e.InnerException is DiskFlushException or CheckpointException || _scheduler.Time.Since(startedAt) >= FailureTimeout))
+                var isDiskFailing = e.InnerException is DiskFlushException or CheckpointException;
+                if (!isReported && (isDiskFailing || _scheduler.Time.Since(startedAt) >= FailureTimeout))
                 {
                     isReported = true;
                     onConditionChanged(new DiskCondition(e, IsPermanent: false));
@@ -216,6 +226,7 @@ internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskConditi
             }
 
             await _scheduler.DelayAsync(delay, _closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            delay = TimeSpan.FromTicks(Math.Min(delay.Ticks * 2, RetryMax.Ticks));
         }
 
         if (isReported && !_areRepliesStopped)
@@ -234,14 +245,14 @@ internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskConditi
     {
         Reply,
 
-        /// <summary>Marks the store as outdated. The mark is written even after replies have stopped.</summary>
+        /// <summary>Marks the storage as outdated. The mark is written even after replies have stopped.</summary>
         OutdatedMark,
         Repair,
         Compact,
     }
 }
 
-/// <summary>Whether a store can be written.</summary>
+/// <summary>Whether the storage can be written.</summary>
 /// <param name="Error">The reason why it cannot be written, or null.</param>
 /// <param name="IsPermanent">Whether the failure is permanent, so the write is not retried.</param>
 internal readonly record struct DiskCondition(Exception? Error, bool IsPermanent);

@@ -5,7 +5,7 @@ using Gossip.Runtime;
 namespace Gossip.Registers;
 
 /// <summary>
-/// Saves this node's copy of a register to a file before its store moves on to a successor. The copy can be newer than the one that the successor started
+/// Saves this node's copy of a register to a file before its storage moves on to a successor. The copy can be newer than the one that the successor started
 /// from. A successor does not name its source, so every copy is saved.
 /// </summary>
 internal sealed class SupersededCopies(INodeContext node, RegisterRole role, DiskStorage storage)
@@ -13,7 +13,7 @@ internal sealed class SupersededCopies(INodeContext node, RegisterRole role, Dis
     private readonly string _directory = storage.Path;
     private RegisterValue? _copy = storage.Recovered?.CreateCheckpoint().Copy;
 
-    /// <summary>Must complete before the store writes a state.</summary>
+    /// <summary>Must complete before the storage writes a state.</summary>
     /// <exception cref="TableStoreException">The file cannot be written.</exception>
     public async Task SaveBeforeAsync(CheckpointRecord next)
     {
@@ -39,7 +39,7 @@ internal sealed class SupersededCopies(INodeContext node, RegisterRole role, Dis
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw StorageDirectory.Unwritable(_directory, e);
+            throw StorageErrors.Unwritable(_directory, e);
         }
     }
 }

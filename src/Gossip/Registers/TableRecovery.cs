@@ -113,8 +113,11 @@ public sealed class TableRecoveryException : GossipException
         : base($"Nothing was recovered: {reason}.") => Reason = reason;
 
     internal TableRecoveryException(TableSuccession table, Exception cause)
-        : base($"The table continues as {table.Successor}, but the locks and the store were not recovered: {ReasonOf(cause)}.", cause) =>
-        (Table, Reason) = (table, ReasonOf(cause));
+        : base($"The table continues as {table.Successor}, but the locks and the store were not recovered: {ReasonOf(cause)}.", cause)
+    {
+        Table = table;
+        Reason = ReasonOf(cause);
+    }
 
     /// <summary>The table's successor, if <see cref="GossipNode.RecoverAsync"/> created one before it failed for the lock store. Otherwise null.</summary>
     public TableSuccession? Table

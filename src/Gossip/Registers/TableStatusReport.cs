@@ -6,7 +6,7 @@ namespace Gossip.Registers;
 internal static class TableStatusReport
 {
     /// <summary>Creates the status. Must be called on the engine's processing loop (its pump).</summary>
-    public static TableStatus Create(AgreementEngine engine, AgreementSetup setup, RegisterFacts keys, ClusterView view, JoinResult? failedJoin, long now)
+    public static TableStatus Create(AgreementEngine engine, AgreementSetup setup, RegisterKeys keys, ClusterView view, JoinResult? failedJoin, long now)
     {
         var acceptors = engine.Configuration?.Acceptors ?? [];
         var hasProblem = acceptors.IsEmpty || acceptors.Any(voter => engine.DiagnoseVoter(voter, now).State != TableVoterState.Serving);
@@ -64,12 +64,13 @@ internal static class TableStatusReport
         return allServe ? $"{engine.DescribeUnavailability(now)} {addresses}" : engine.DescribeUnavailability(now);
     }
 
-    /// <summary>Describes a voter on another node. A restarted node may have a new store, and its notice then says nothing about the listed voter.</summary>
-    public static TableVoter Describe(AcceptorId voter, AgreementPeer? peer, TableVoterState state) =>
-        new(voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), peer?.Notice is { } notice && notice.ReplicaId == voter.ReplicaId ? notice.IsDurable : null, state)
-        {
-            Zone = peer?.Notice?.Zone ?? "",
-        };
+    /// <summary>Describes a voter on another node. A restarted node may have a new replica, and its notice then says nothing about the listed voter.</summary>
+    public static TableVoter Describe(AcceptorId voter, AgreementPeer? peer, TableVoterState state)
+    {
+        var notice = peer?.Notice;
+        bool? isDurable = notice is not null && notice.ReplicaId == voter.ReplicaId ? notice.IsDurable : null;
+        return new TableVoter(voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), isDurable, state) { Zone = notice?.Zone ?? "" };
+    }
 
     private static bool IsUnheardOf(AgreementEngine engine, AgreementSetup setup) =>
         engine.Configuration is null && !setup.ReplacesDamagedStorage && !engine.Peers.Values.Any(static peer => peer.Notice is { HistoryId.IsNone: false });
@@ -78,14 +79,23 @@ internal static class TableStatusReport
     private static bool WaitsForNodes(AgreementEngine engine, AgreementSetup setup, long now)
     {
         var peers = engine.Peers;
-        return peers.Values.All(static peer => peer.IsPresent) && (engine.Configuration is { } configuration
-            ? configuration.Acceptors.Any(IsUnknown) && configuration.Acceptors.All(
-                voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving || IsUnknown(voter) || AwaitsCopy(voter))
-            : peers.Count + 1 < setup.Bootstrap.MaxNodes && peers.Values.All(static peer => peer.Notice is { HistoryId.IsNone: true }));
+        if (!peers.Values.All(static peer => peer.IsPresent))
+        {
+            return false;
+        }
+
+        if (engine.Configuration is not { Acceptors: var voters })
+        {
+            return peers.Count + 1 < setup.Bootstrap.MaxNodes && peers.Values.All(static peer => peer.Notice is { HistoryId.IsNone: true });
+        }
+
+        return voters.Any(IsUnknown) && voters.All(voter => IsServing(voter) || IsUnknown(voter) || AwaitsCopy(voter));
+
+        bool IsServing(AcceptorId voter) => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving;
 
         bool IsUnknown(AcceptorId voter) => voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node) && !UnlistedVoters.MayBeGivenUp(voter);
 
-        // A platform that starts nodes one by one must go on to those that can repair a damaged voter.
+        // A damaged voter needs a majority for its new copy. It counts as waiting, so that a platform that starts nodes one by one starts the others.
         bool AwaitsCopy(AcceptorId voter) => peers.TryGetValue(voter.Node, out var peer) ? peer.Notice?.ReplicaId != voter.ReplicaId : engine.AwaitsCopy;
     }
 
@@ -100,15 +110,14 @@ internal static class TableStatusReport
         return Describe(voter, engine.Peers.GetValueOrDefault(voter.Node), state);
     }
 
-    private static int? KnownVersion(AgreementEngine engine, RegisterFacts keys, ClusterView view)
+    private static int? KnownVersion(AgreementEngine engine, RegisterKeys keys, ClusterView view)
     {
         var known = engine.Known is { State: var state, HistoryId.IsNone: false } ? (int)state.Height : (int?)null;
         foreach (var member in view.Members)
         {
-            if (member.SystemMetadata.TryGet(keys.Height, out ulong reported) && reported <= int.MaxValue
-                && !(known >= (int)reported))
+            if (member.SystemMetadata.TryGet(keys.Height, out ulong reported) && reported <= int.MaxValue)
             {
-                known = (int)reported;
+                known = Math.Max(known ?? 0, (int)reported);
             }
         }
 

@@ -2,23 +2,23 @@ using Gossip.Primitives;
 
 namespace Gossip.Registers;
 
-/// <summary>Takes the seat from a voter that an operator has given up. The request to the voters is repeated until they have changed.</summary>
+/// <summary>Removes a voter that an operator has given up. The request to the voters is repeated until they have changed.</summary>
 internal static class VoterRemoval
 {
     /// <summary>The pause between two requests. A change of the voters usually takes a few round trips and disk flushes.</summary>
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Removes a node from the voters of the registers. Returns false if the node has no seat in any of them.</summary>
+    /// <summary>Removes a node from the voters of the registers. Returns false if the node is no voter of any of them.</summary>
     public static async Task<bool> RunAsync(
         NodeId node, IReadOnlyList<AgreementHost> registers, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
-        var hasSeat = false;
+        var wasVoter = false;
         foreach (var host in registers)
         {
             await host.ProveMajorityAsync(timeout, cancellationToken).ConfigureAwait(false);
-            var seat = (await host.GetStatusAsync(cancellationToken).ConfigureAwait(false)).Voters.FirstOrDefault(voter => voter.Node == node);
-            hasSeat |= seat is not null;
-            if (seat is { State: TableVoterState.Serving })
+            var found = (await host.GetStatusAsync(cancellationToken).ConfigureAwait(false)).Voters.FirstOrDefault(voter => voter.Node == node);
+            wasVoter |= found is not null;
+            if (found is { State: TableVoterState.Serving })
             {
                 throw new InvalidOperationException(
                     $"Node {node.DisplayName} was not removed, because it is a serving voter of the {host.Role.Name}. Stop the node first, "
@@ -44,6 +44,6 @@ internal static class VoterRemoval
             }
         }
 
-        return hasSeat;
+        return wasVoter;
     }
 }

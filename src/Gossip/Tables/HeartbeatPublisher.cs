@@ -4,14 +4,14 @@ using Gossip.Runtime;
 namespace Gossip.Tables;
 
 /// <summary>
-/// Publishes the heartbeats reported on this node, as one fact (a gossiped key-value pair) per row. A fact's time never decreases, and the fact is removed
+/// Publishes the heartbeats reported on this node, as one metadata entry per row. An entry's time never decreases, and the entry is removed
 /// after its row is removed. Thread-safe.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release.")]
 internal sealed class HeartbeatPublisher(INodeContext node)
 {
     /// <summary>
-    /// The maximum number of rows for which a node publishes heartbeats. A node usually has one row. The limit leaves room for the library's other facts.
+    /// The maximum number of rows for which a node publishes heartbeats. A node usually has one row. The limit leaves room for the library's other entries.
     /// </summary>
     public const int MaxRows = 256;
 
@@ -44,12 +44,12 @@ internal sealed class HeartbeatPublisher(INodeContext node)
                     "The number of rows for which this node publishes heartbeats", MaxRows + 1, MaxRows, "Send heartbeats from the node that owns the row.");
             }
 
-            // SetAsync may publish the time even if it throws, so record the time first. A later attempt then cannot lower it, and RemoveOrphansAsync still
-            // removes the fact.
+            // AnnounceAsync may publish the time even if it throws, so record the time first. A later attempt then cannot lower it, and RemoveOrphansAsync
+            // still removes the entry.
             var latest = previous?.Time > time ? previous.Time : time;
             var sequence = Interlocked.Increment(ref _sequence);
             _published[key] = new Published(latest, sequence, IsConfirmed: false);
-            await node.AnnounceAsync(GetFactKey(key), latest.ToUniversalTime(), cancellationToken).ConfigureAwait(false);
+            await node.AnnounceAsync(GetMetadataKey(key), latest.ToUniversalTime(), cancellationToken).ConfigureAwait(false);
             _published[key] = new Published(latest, sequence, IsConfirmed: true);
         }
         finally
@@ -73,13 +73,13 @@ internal sealed class HeartbeatPublisher(INodeContext node)
         {
             foreach (var (key, _) in _published.Where(entry => entry.Value.Sequence <= sequence && table.Find(entry.Key) is null).ToArray())
             {
-                await node.AnnounceAsync(GetFactKey(key), null, cancellationToken).ConfigureAwait(false);
+                await node.AnnounceAsync(GetMetadataKey(key), null, cancellationToken).ConfigureAwait(false);
                 _published.Remove(key);
             }
         }
         catch (GossipException)
         {
-            // The node is stopping, and its facts end with it.
+            // The node is stopping, and its metadata ends with it.
         }
         finally
         {
@@ -87,7 +87,7 @@ internal sealed class HeartbeatPublisher(INodeContext node)
         }
     }
 
-    private static string GetFactKey(string key) => TableFacts.HeartbeatPrefix + HeartbeatName.FromKey(key);
+    private static string GetMetadataKey(string key) => TableMetadataKeys.HeartbeatPrefix + HeartbeatName.FromKey(key);
 
     private sealed record Published(DateTimeOffset Time, long Sequence, bool IsConfirmed);
 }

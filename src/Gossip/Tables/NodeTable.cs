@@ -11,7 +11,7 @@ namespace Gossip.Tables;
 /// <summary>The replicated table of a running node: the register that holds it, and the client that users call.</summary>
 internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
 {
-    /// <summary>Whether the node's store had records from an earlier run.</summary>
+    /// <summary>Whether the node's replica had records from an earlier run.</summary>
     public bool IsRestored { get; private init; }
 
     /// <summary>The table that those records name, or none.</summary>
@@ -21,18 +21,24 @@ internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
         "table",
         "table",
         static state => ((TableState)state).SizeInBytes,
-        new RegisterFacts("agreement", TableFacts.Version),
+        new RegisterKeys("agreement", TableMetadataKeys.Version),
         MessageKind.AcceptorRequest,
         static (message, mayHaveHappened) => new TableUnavailableException(message, mayHaveHappened),
         static message => new TableSupersededException(message),
         new RegisterExport(".json", static (state, path, _) => ExportAsync((TableState)state, path)));
 
-    /// <summary>Opens the node's store of the table. <paramref name="random"/> gives the id of a new store, and the seed of the engine.</summary>
+    /// <summary>Opens the node's replica of the table. <paramref name="random"/> gives the id of a new replica, and the seed of the engine.</summary>
     public static async Task<NodeTable> OpenAsync(
         INodeContext node, TableOptions options, RegisterSettings settings, BootstrapPlan bootstrap, SeededRandom random, CancellationToken cancellationToken)
     {
-        var id = bootstrap.Mode.Proof == LossProof.Unlisted && settings.DataDirectory is null ? UnlistedVoters.Mark(random.NextGuid()) : random.NextGuid();
-        var storage = await settings.OpenStorageAsync(node, Role, settings.DataDirectory, id, id, TableFormat.Instance, cancellationToken).ConfigureAwait(false);
+        var id = random.NextGuid();
+        if (bootstrap.Mode.Proof == LossProof.Unlisted && settings.DataDirectory is null)
+        {
+            id = UnlistedVoters.Mark(id);
+        }
+
+        var storage = await settings.OpenStorageAsync(node, Role, settings.DataDirectory, id, id, TableFormat.Instance, cancellationToken)
+            .ConfigureAwait(false);
         var stored = storage.Recovered?.CreateCheckpoint();
         var setup = settings.CreateSetup(node, storage, TableFormat.Instance, bootstrap, random.NextUInt64());
         var agreement = new AgreementHost(node, Role, setup, storage, settings.Metrics);
@@ -47,7 +53,7 @@ internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
     private static Task ExportAsync(TableState table, string path)
     {
         var rows = new JsonObject(table.Rows.Select(static row => KeyValuePair.Create(row.Key, (JsonNode?)Convert.ToBase64String(row.Value.Value.Span))));
-        StorageDirectory.CreateMarkerFile(Path.GetDirectoryName(path)!, Path.GetFileName(path), Encoding.UTF8.GetBytes(rows.ToString()));
+        DurableFile.Write(Path.GetDirectoryName(path)!, Path.GetFileName(path), Encoding.UTF8.GetBytes(rows.ToString()));
         return Task.CompletedTask;
     }
 }

@@ -18,8 +18,14 @@ internal sealed class RecentKeys
     private readonly long _startStamp;
     private readonly int _length;
 
-    private RecentKeys(RecentKeys? previous, string key, long stamp, long startStamp, int length) =>
-        (_previous, _key, _stamp, _startStamp, _length) = (previous, key, stamp, startStamp, length);
+    private RecentKeys(RecentKeys? previous, string key, long stamp, long startStamp, int length)
+    {
+        _previous = previous;
+        _key = key;
+        _stamp = stamp;
+        _startStamp = startStamp;
+        _length = length;
+    }
 
     /// <summary>Creates the trail of a table whose earlier commits are unknown.</summary>
     public static RecentKeys CreateEmpty(long stamp) => new(previous: null, "", stamp, stamp, length: 0);

@@ -52,7 +52,10 @@ internal sealed class SnapshotCache
                 ? Patch(state, changedKeys)
                 : Build(state, name => _gossip.RemoveHeartbeat(name));
             _gossip.Prune(_snapshot);
-            (_state, _historyId, _position, _heartbeatChangeCount) = (state, value.HistoryId, value.Position, _gossip.ChangeCount);
+            _state = state;
+            _historyId = value.HistoryId;
+            _position = value.Position;
+            _heartbeatChangeCount = _gossip.ChangeCount;
             return _snapshot;
         }
     }
@@ -104,7 +107,9 @@ internal sealed class SnapshotCache
                     _gossip.RemoveHeartbeat(row.HeartbeatName);
                 }
 
-                (_snapshot, _state, _position) = (new TableSnapshot(version, []), null, Position.None);
+                _snapshot = new TableSnapshot(version, []);
+                _state = null;
+                _position = Position.None;
             }
         }
     }
@@ -114,6 +119,12 @@ internal sealed class SnapshotCache
     /// </summary>
     private static bool IsBefore(TableVersion one, TableVersion other) =>
         one.Number < other.Number || (one.Number == other.Number && one.Stamp < other.Stamp);
+
+    private TableRow ReuseOrCreateRow(TableRow? old, string key, StoredRow stored)
+    {
+        var row = old is not null && old.Matches(stored) ? old : new TableRow(key, stored);
+        return row.WithHeartbeat(_gossip.FindHeartbeat(row.HeartbeatName));
+    }
 
     /// <summary>Builds a snapshot from the previous one by replacing a few rows.</summary>
     private TableSnapshot Patch(TableState state, IReadOnlyCollection<string> changedKeys)
@@ -134,8 +145,7 @@ internal sealed class SnapshotCache
                 continue;
             }
 
-            var row = old is not null && old.Matches(stored) ? old : new TableRow(key, stored);
-            row = row.WithHeartbeat(_gossip.FindHeartbeat(row.HeartbeatName));
+            var row = ReuseOrCreateRow(old, key, stored);
             if (old is not null)
             {
                 rows[index] = row;
@@ -162,15 +172,28 @@ internal sealed class SnapshotCache
                 continue;
             }
 
-            var comparison = 1;
-            for (; i < oldRows.Length && (comparison = string.CompareOrdinal(oldRows[i].Key, key)) < 0; i++)
+            TableRow? old = null;
+            while (old is null && i < oldRows.Length)
             {
-                onRemoved?.Invoke(oldRows[i].HeartbeatName);
+                var comparison = string.CompareOrdinal(oldRows[i].Key, key);
+                if (comparison > 0)
+                {
+                    break;
+                }
+
+                if (comparison == 0)
+                {
+                    old = oldRows[i];
+                }
+                else
+                {
+                    onRemoved?.Invoke(oldRows[i].HeartbeatName);
+                }
+
+                i++;
             }
 
-            var row = i < oldRows.Length && comparison == 0 && oldRows[i].Matches(stored) ? oldRows[i] : new TableRow(key, stored);
-            rows.Add(row.WithHeartbeat(_gossip.FindHeartbeat(row.HeartbeatName)));
-            i += i < oldRows.Length && comparison == 0 ? 1 : 0;
+            rows.Add(ReuseOrCreateRow(old, key, stored));
         }
 
         for (; i < oldRows.Length; i++)

@@ -34,15 +34,31 @@ internal static class TableBootstrap
     /// </summary>
     private static BootstrapPlan CreatePlanFromSeeds(ImmutableArray<NodeEndpoint> seeds, NodeEndpoint advertised, bool votes)
     {
-        var useSeedsAsGiven = !votes || seeds.Length == 0 || seeds.Length == Configuration.MaxBootstrapNodes
-            || seeds.Any(seed => seed.SharesAddressWith(advertised));
-        var self = advertised.HasSocket && seeds.Any(seed => seed.HasSocket) ? advertised.SocketPart : advertised.Web is null ? advertised : advertised.WebPart;
-        return useSeedsAsGiven
-            ? new BootstrapPlan(BootstrapMode.Listed, seeds)
-            : new BootstrapPlan(BootstrapMode.Inferred, [.. seeds, self]);
+        var canAddSelf = votes && seeds.Length is not (0 or Configuration.MaxBootstrapNodes);
+        if (!canAddSelf || seeds.Any(seed => seed.SharesAddressWith(advertised)))
+        {
+            return new BootstrapPlan(BootstrapMode.Listed, seeds);
+        }
+
+        return new BootstrapPlan(BootstrapMode.Inferred, [.. seeds, AsSeed(advertised, seeds)]);
+    }
+
+    /// <summary>Gets this node's address in the form that the seeds have, a socket or a URL, so that the lists of all nodes can be equal.</summary>
+    private static NodeEndpoint AsSeed(NodeEndpoint advertised, ImmutableArray<NodeEndpoint> seeds)
+    {
+        if (advertised.HasSocket && seeds.Any(seed => seed.HasSocket))
+        {
+            return advertised.SocketPart;
+        }
+
+        return advertised.Web is null ? advertised : advertised.WebPart;
     }
 
     /// <summary>Gets the endpoint of an address, or null if the address is a name that would have to be resolved.</summary>
-    private static NodeEndpoint? EndpointOf(GossipAddress address) =>
-        address.Web is { } web ? NodeEndpoint.From(web) : address.Ip is { } ip ? NodeEndpoint.From(ip, (ushort)address.Port) : null;
+    private static NodeEndpoint? EndpointOf(GossipAddress address) => address switch
+    {
+        { Web: { } web } => NodeEndpoint.From(web),
+        { Ip: { } ip } => NodeEndpoint.From(ip, (ushort)address.Port),
+        _ => null,
+    };
 }

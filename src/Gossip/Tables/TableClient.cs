@@ -25,8 +25,12 @@ internal sealed class TableClient : ITableClient
 
     public TableClient(IRegister register, INodeContext node, TableOptions options)
     {
-        (_register, _node, _time, _stopped) = (register, node, node.TimeProvider, node.Stopped);
-        (Timeout, _floor) = (options.OperationTimeout, options.VersionFloor);
+        _register = register;
+        _node = node;
+        _time = node.TimeProvider;
+        _stopped = node.Stopped;
+        Timeout = options.OperationTimeout;
+        _floor = options.VersionFloor;
         _heartbeats = new HeartbeatPublisher(node);
         _stopped.UnsafeRegister(static feed => ((Feed<long>)feed!).Complete(), _versions);
     }
@@ -74,9 +78,14 @@ internal sealed class TableClient : ITableClient
 
         // On success, return the row that this caller wrote, not the latest row that this node knows. The latest row may be another caller's, and the next swap
         // would then overwrite a value that this caller never saw.
-        return await WriteAsync(change, seen.Version, key, value.Length, cancellationToken).ConfigureAwait(false) is { } version
-            ? new TableSwap(succeeded: true, _snapshots.GetSnapshot(version, key, new StoredRow(value, version.Stamp, isTerminal), _node.View))
-            : new TableSwap(succeeded: false, (await GetNewerSnapshotAsync(seen.Version, cancellationToken).ConfigureAwait(false)).FilterByKey(key));
+        if (await WriteAsync(change, seen.Version, key, value.Length, cancellationToken).ConfigureAwait(false) is { } version)
+        {
+            var written = new StoredRow(value, version.Stamp, isTerminal);
+            return new TableSwap(succeeded: true, _snapshots.GetSnapshot(version, key, written, _node.View));
+        }
+
+        var newer = await GetNewerSnapshotAsync(seen.Version, cancellationToken).ConfigureAwait(false);
+        return new TableSwap(succeeded: false, newer.FilterByKey(key));
     }
 
     /// <summary>Adds the hidden row, unless there is one.</summary>
@@ -93,12 +102,8 @@ internal sealed class TableClient : ITableClient
             }
 
             var version = ((TableState)value.State).Version;
-            if (await WriteAsync(
-                new InsertRow(version, TableState.HiddenKey, row, IsTerminal: true, Floor),
-                version,
-                TableState.HiddenKey,
-                row.Length,
-                cancellationToken).ConfigureAwait(false) is not null)
+            var insert = new InsertRow(version, TableState.HiddenKey, row, IsTerminal: true, Floor);
+            if (await WriteAsync(insert, version, TableState.HiddenKey, row.Length, cancellationToken).ConfigureAwait(false) is not null)
             {
                 return row;
             }
@@ -357,7 +362,8 @@ internal sealed class TableClient : ITableClient
                 var rows = table.Rows.Where(static row => row.Key != TableState.HiddenKey).Select(static row => (row.Key, row.Value.Stamp));
                 var result = await ChangeAsync(new RemoveRows([.. rows]), GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
                 hasRemoved |= result.Outcome == TableOutcome.Done;
-                if (result.Version.Stamp <= table.Version.Stamp + (result.Outcome == TableOutcome.Done ? 1 : 0))
+                var ownCommits = result.Outcome == TableOutcome.Done ? 1 : 0;
+                if (result.Version.Stamp <= table.Version.Stamp + ownCommits)
                 {
                     return result; // no other change came in between, so only the hidden row is left
                 }

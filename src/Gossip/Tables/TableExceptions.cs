@@ -5,7 +5,11 @@ public sealed class TableLimitException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public TableLimitException(string subject, long size, long limit, string remedy)
-        : base($"{subject} would be {size}, but the limit is {limit}. {remedy}") => (Size, Limit) = (size, limit);
+        : base($"{subject} would be {size}, but the limit is {limit}. {remedy}")
+    {
+        Size = size;
+        Limit = limit;
+    }
 
     /// <summary>
     /// The requested size, in the unit that the message names. For a full table, it is an estimate based on the table that this node last saw.

@@ -24,10 +24,7 @@ internal sealed class TableGossip
 
     public int Count => _times.Count;
 
-    /// <summary>
-    /// Records the heartbeats and versions in the members' facts (gossiped key-value pairs). Reads only the members whose facts have changed since the previous
-    /// call.
-    /// </summary>
+    /// <summary>Records the heartbeats and versions of the members whose metadata has changed since the previous call.</summary>
     public void Observe(ClusterView view)
     {
         if (ReferenceEquals(view, _lastView))
@@ -46,7 +43,7 @@ internal sealed class TableGossip
 
             if (i == previousMembers.Length || previousMembers[i].Id != member.Id || !ReferenceEquals(previousMembers[i].SystemMetadata, member.SystemMetadata))
             {
-                ReadFacts(member.SystemMetadata);
+                ReadMetadata(member.SystemMetadata);
             }
         }
 
@@ -90,23 +87,23 @@ internal sealed class TableGossip
 
         foreach (var member in _lastView?.Members ?? [])
         {
-            ReadFacts(member.SystemMetadata);
+            ReadMetadata(member.SystemMetadata);
         }
 
         _pruneThreshold = MaxOrphans + _times.Count; // at least MaxOrphans more heartbeats fit before the next pruning, however many members publish
     }
 
-    private void ReadFacts(MetadataMap facts)
+    private void ReadMetadata(MetadataMap metadata)
     {
-        foreach (var (key, value) in facts)
+        foreach (var (key, value) in metadata)
         {
-            if (key == TableFacts.Version && value.TryGet(out ulong number) && number <= int.MaxValue)
+            if (key == TableMetadataKeys.Version && value.TryGet(out ulong number) && number <= int.MaxValue)
             {
                 Version = Math.Max(Version, (int)number);
             }
-            else if (key.StartsWith(TableFacts.HeartbeatPrefix, StringComparison.Ordinal) && value.TryGet(out DateTimeOffset time))
+            else if (key.StartsWith(TableMetadataKeys.HeartbeatPrefix, StringComparison.Ordinal) && value.TryGet(out DateTimeOffset time))
             {
-                RecordHeartbeat(key.AsSpan(TableFacts.HeartbeatPrefix.Length), time);
+                RecordHeartbeat(key.AsSpan(TableMetadataKeys.HeartbeatPrefix.Length), time);
             }
         }
     }

@@ -94,11 +94,13 @@ public sealed class TableOptions
     /// Gets this node's effective role in creating the first table. A node that listens only on loopback and has no seeds creates the table alone, because it
     /// has no other node to agree with.
     /// </summary>
-    internal TableFounding GetEffectiveFounding(bool isLoopback, bool hasSeeds) =>
-        !Votes ? TableFounding.Never
-        : Founding == TableFounding.Seeds && InitialNodes > 0 ? TableFounding.Expect
-        : Founding == TableFounding.Seeds && isLoopback && !hasSeeds ? TableFounding.Single
-        : Founding;
+    internal TableFounding GetEffectiveFounding(bool isLoopback, bool hasSeeds) => Founding switch
+    {
+        _ when !Votes => TableFounding.Never,
+        TableFounding.Seeds when InitialNodes > 0 => TableFounding.Expect,
+        TableFounding.Seeds when isLoopback && !hasSeeds => TableFounding.Single,
+        _ => Founding,
+    };
 }
 
 /// <summary>Specifies which nodes create a cluster's first table. No table is created while any reachable node already knows one.</summary>

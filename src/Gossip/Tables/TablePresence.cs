@@ -12,8 +12,8 @@ namespace Gossip.Tables;
 /// </summary>
 internal sealed class TablePresence : INodeService, IAsyncDisposable
 {
-    /// <summary>The most addresses that a member calls. A bootstrap needs a majority of its nodes, and one of them that is called stops it.</summary>
-    private const int MaxFounders = (Configuration.MaxBootstrapNodes / 2) + 1;
+    /// <summary>The most addresses that a member calls. Every majority of bootstrap nodes then includes a called node, which stops the bootstrap.</summary>
+    private const int MaxCalledAddresses = (Configuration.MaxBootstrapNodes / 2) + 1;
 
     /// <summary>The number of calls after which a seed's name is looked up again, because the seed may return at a new address.</summary>
     private const int CallsPerLookup = 2;
@@ -23,7 +23,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly TimeSpan _lookupInterval;
 
-    /// <summary>Half of the time for which a new node listens. That is longer than for names, because a provider may call a platform's API.</summary>
+    /// <summary>Half of a new node's wait before it bootstraps. Providers are asked less often than DNS, because they may call a platform's API.</summary>
     private readonly TimeSpan _providerInterval;
 
     private volatile OwnTable? _own;
@@ -71,30 +71,58 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
         }
 
         _input = (view, engine.HistoryId, engine.Configuration, seeds);
-        var running = engine.Peers.Values.Where(peer => view.Find(peer.Id)?.State == MemberState.Alive).Select(static peer => peer.Notice).Append(engine.Notice)
-            .Where(static notice => notice?.BootstrapIndex >= 0).Select(static notice => notice!.BootstrapList).ToHashSet();
-        var away = seeds.Where(seed => !_runtime.Seeds.IsAlive(view, seed)).ToList();
-
+        var absentSeeds = seeds.Where(seed => !_runtime.Seeds.IsAlive(view, seed)).ToList();
         _hasHadSeeds |= _runtime.Seeds.IsConfigured; // a provider's list is empty while no node runs
+        _areSeedsAway = _hasHadSeeds && absentSeeds.Count == seeds.Count;
 
-        // A bootstrap node that restarts finds the cluster by itself while a seed and another bootstrap node run.
-        _areSeedsAway = _hasHadSeeds && away.Count == seeds.Count;
-        NodeEndpoint[] founders =
-            [.. FindLoneFounders(engine, view, running).Union(FindRival(view)).Union(_areSeedsAway || running.Count == 0 ? away : []).Take(MaxFounders)];
-        var own = new OwnTable(engine.HistoryId.ToMark(), engine.IsQuorate, _own is { } last && last.Founders.SequenceEqual(founders) ? last.Founders : founders);
+        IReadOnlyList<NodeEndpoint> addresses = ChooseAddressesToCall(engine, view, absentSeeds);
+        if (_own is { } last && last.Founders.SequenceEqual(addresses))
+        {
+            addresses = last.Founders; // the record compares its list by reference
+        }
+
+        var own = new OwnTable(engine.HistoryId.ToMark(), engine.IsQuorate, addresses);
         if (own != _own)
         {
             _own = own;
             _ = PublishQuietlyAsync();
         }
 
-        _lookups = _areSeedsAway && _lookups.IsCompleted ? Task.Run(LookUpAsync) : _lookups;
-        _providerPolls = _areSeedsAway && _providerPolls.IsCompleted ? Task.Run(PollProvidersAsync) : _providerPolls;
+        if (_areSeedsAway && _lookups.IsCompleted)
+        {
+            _lookups = Task.Run(LookUpAsync);
+        }
+
+        if (_areSeedsAway && _providerPolls.IsCompleted)
+        {
+            _providerPolls = Task.Run(PollProvidersAsync);
+        }
+    }
+
+    /// <summary>Chooses the addresses at which a node could start without finding this cluster, and create a second table.</summary>
+    private NodeEndpoint[] ChooseAddressesToCall(AgreementEngine engine, ClusterView view, List<NodeEndpoint> absentSeeds)
+    {
+        var runningLists = engine.Peers.Values
+            .Where(peer => view.Find(peer.Id)?.State == MemberState.Alive)
+            .Select(static peer => peer.Notice)
+            .Append(engine.Notice)
+            .Where(static notice => notice?.BootstrapIndex >= 0)
+            .Select(static notice => notice!.BootstrapList)
+            .ToHashSet();
+        var addresses = FindLoneBootstrapNodes(engine, view, runningLists).Union(FindRival(view));
+
+        // A bootstrap node that restarts finds the cluster by itself while a seed and another bootstrap node run.
+        if (_areSeedsAway || runningLists.Count == 0)
+        {
+            addresses = addresses.Union(absentSeeds);
+        }
+
+        return [.. addresses.Take(MaxCalledAddresses)];
     }
 
     /// <summary>Finds the absent bootstrap nodes whose list has no running node. Their seeds can differ from this node's, and they may have none.</summary>
     /// <remarks>Nodes without options need no call, because they find each other at the default ports. Nor do nodes on a list of all.</remarks>
-    private IEnumerable<NodeEndpoint> FindLoneFounders(AgreementEngine engine, ClusterView view, HashSet<Guid> runningLists) =>
+    private IEnumerable<NodeEndpoint> FindLoneBootstrapNodes(AgreementEngine engine, ClusterView view, HashSet<Guid> runningLists) =>
         from peer in engine.Peers.Values
         where _table.Setup.Bootstrap.Mode.Listening != Listening.None && peer.Notice is { BootstrapIndex: >= 0, Expect: 0 } notice
             && !runningLists.Contains(notice.BootstrapList) && !_runtime.Seeds.IsAlive(view, peer.Address)
@@ -117,7 +145,10 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
         while (_areSeedsAway);
     }
 
-    /// <summary>It runs beside the lookups, which a slow provider must not delay. A failing one is asked as often, because new seeds do not wait.</summary>
+    /// <summary>
+    /// Polls apart from the DNS lookups, which a slow provider must not delay. Failures cause no backoff, because a new seed waits only a fixed time before
+    /// it bootstraps.
+    /// </summary>
     private async Task PollProvidersAsync()
     {
         while (_areSeedsAway)

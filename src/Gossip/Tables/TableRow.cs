@@ -16,8 +16,14 @@ public sealed class TableRow
     {
     }
 
-    private TableRow(string key, string heartbeatName, StoredRow stored, ReadOnlyMemory<byte> value, DateTimeOffset? heartbeat) =>
-        (Key, HeartbeatName, _stored, Value, Heartbeat) = (key, heartbeatName, stored, value, heartbeat);
+    private TableRow(string key, string heartbeatName, StoredRow stored, ReadOnlyMemory<byte> value, DateTimeOffset? heartbeat)
+    {
+        Key = key;
+        HeartbeatName = heartbeatName;
+        _stored = stored;
+        Value = value;
+        Heartbeat = heartbeat;
+    }
 
     /// <summary>The key; case-sensitive.</summary>
     public string Key { get; }

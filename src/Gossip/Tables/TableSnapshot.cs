@@ -6,10 +6,17 @@ namespace Gossip;
 public sealed class TableSnapshot
 {
     /// <summary>Creates a snapshot from rows in any order, for a test.</summary>
-    public TableSnapshot(TableVersion version, IEnumerable<TableRow> rows) =>
-        (Version, Rows) = (version, [.. rows.OrderBy(static row => row.Key, StringComparer.Ordinal)]);
+    public TableSnapshot(TableVersion version, IEnumerable<TableRow> rows)
+    {
+        Version = version;
+        Rows = [.. rows.OrderBy(static row => row.Key, StringComparer.Ordinal)];
+    }
 
-    internal TableSnapshot(TableVersion version, ImmutableArray<TableRow> rows) => (Version, Rows) = (version, rows);
+    internal TableSnapshot(TableVersion version, ImmutableArray<TableRow> rows)
+    {
+        Version = version;
+        Rows = rows;
+    }
 
     /// <summary>The version of the whole table.</summary>
     public TableVersion Version { get; }

@@ -4,7 +4,11 @@ namespace Gossip;
 public sealed class TableSwap
 {
     /// <summary>Creates the result of a swap.</summary>
-    public TableSwap(bool succeeded, TableSnapshot table) => (Succeeded, Table) = (succeeded, table);
+    public TableSwap(bool succeeded, TableSnapshot table)
+    {
+        Succeeded = succeeded;
+        Table = table;
+    }
 
     /// <summary>Whether the row was written. False when another write came first; then nothing was changed.</summary>
     public bool Succeeded { get; }

@@ -17,7 +17,11 @@ public readonly record struct TableVersion
     public TableVersion(int number, string etag)
         : this(number, TableEtag.Parse(etag)) => ArgumentOutOfRangeException.ThrowIfNegative(number);
 
-    internal TableVersion(int number, long stamp) => (Number, Stamp) = (number, stamp);
+    internal TableVersion(int number, long stamp)
+    {
+        Number = number;
+        Stamp = stamp;
+    }
 
     /// <summary>
     /// The number of the version. It is 0 before the first commit, rises by one with each commit, and never falls. It can jump only at the first commit (see

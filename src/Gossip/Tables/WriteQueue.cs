@@ -30,7 +30,8 @@ internal sealed class WriteQueue
     {
         lock (_gate)
         {
-            (_latestStamp, _tableId) = (tableId == _tableId ? Math.Max(_latestStamp, stamp) : stamp, tableId);
+            _latestStamp = tableId == _tableId ? Math.Max(_latestStamp, stamp) : stamp;
+            _tableId = tableId;
         }
     }
 

@@ -104,7 +104,7 @@ public sealed class HeartbeatPublisherTests
         told.SetResult();
         await later;
         await earlier;
-        Assert.Equal(Noon, cluster.Gossip.FactsOf('a').Get<DateTimeOffset>(TableFacts.HeartbeatPrefix + "a"));
+        Assert.Equal(Noon, cluster.Gossip.FactsOf('a').Get<DateTimeOffset>(TableMetadataKeys.HeartbeatPrefix + "a"));
         Assert.Equal(1, cluster.Gossip.Sets);
     }
 
@@ -119,7 +119,7 @@ public sealed class HeartbeatPublisherTests
 
         cluster.Gossip.Before = _ => Task.CompletedTask;
         await cluster.Client.HeartbeatAsync("a", Noon.AddMinutes(-1), Token);
-        Assert.Equal(Noon, cluster.Gossip.FactsOf('a').Get<DateTimeOffset>(TableFacts.HeartbeatPrefix + "a"));
+        Assert.Equal(Noon, cluster.Gossip.FactsOf('a').Get<DateTimeOffset>(TableMetadataKeys.HeartbeatPrefix + "a"));
     }
 
     [Fact]
@@ -178,7 +178,7 @@ public sealed class HeartbeatPublisherTests
         for (var name = 'b'; name < 'z'; name++)
         {
             members.Join(name);
-            members.Tell(name, TableFacts.HeartbeatPrefix + name, Noon);
+            members.Tell(name, TableMetadataKeys.HeartbeatPrefix + name, Noon);
         }
 
         TableGossip gossip = new();
@@ -204,7 +204,7 @@ public sealed class HeartbeatPublisherTests
         var state = TableState.Empty.Apply(new InsertRow(default, "row", default, IsTerminal: false, Floor: 0), out _);
         TableSnapshot table = new(state.Version, [new TableRow("row", state.Rows["row"])]);
         gossip.RecordHeartbeat("row", Noon);
-        members.Tell('a', TableFacts.HeartbeatPrefix + "still told", Noon);
+        members.Tell('a', TableMetadataKeys.HeartbeatPrefix + "still told", Noon);
         gossip.Observe(me.View);
         for (var round = 0; round < rounds; round++)
         {
@@ -234,19 +234,19 @@ public sealed class HeartbeatPublisherTests
         {
             for (var row = 0; row < rowsPerRound; row++)
             {
-                members.Tell('b', $"{TableFacts.HeartbeatPrefix}{round} {row}", Noon);
+                members.Tell('b', $"{TableMetadataKeys.HeartbeatPrefix}{round} {row}", Noon);
                 cache.RecordHeartbeat($"own {round} {row}", Noon);
             }
 
             cache.Observe(me.View);
             for (var row = 0; row < rowsPerRound; row++)
             {
-                members.Tell('b', $"{TableFacts.HeartbeatPrefix}{round} {row}", null);
+                members.Tell('b', $"{TableMetadataKeys.HeartbeatPrefix}{round} {row}", null);
             }
         }
 
         Assert.InRange(cache.HeartbeatCount, 1, 2000);
-        members.Tell('b', TableFacts.HeartbeatPrefix + "still told", Noon);
+        members.Tell('b', TableMetadataKeys.HeartbeatPrefix + "still told", Noon);
         cache.Observe(me.View);
         var count = cache.HeartbeatCount;
         cache.RecordHeartbeat("still told", Noon);
@@ -258,7 +258,7 @@ public sealed class HeartbeatPublisherTests
     {
         MemoryGossip members = new();
         var me = members.Join('a');
-        members.Tell('a', TableFacts.HeartbeatPrefix + "a", "noon");
+        members.Tell('a', TableMetadataKeys.HeartbeatPrefix + "a", "noon");
         TableGossip gossip = new();
         gossip.Observe(me.View);
         Assert.Null(gossip.FindHeartbeat("a"));
@@ -269,7 +269,7 @@ public sealed class HeartbeatPublisherTests
         (await client.ReadAllAsync(Token).InTime()).Find(key)!.Heartbeat;
 
     private static string[] Told(MemoryTableCluster cluster) =>
-        [.. cluster.Gossip.FactsOf('a').Keys.Select(key => key[TableFacts.HeartbeatPrefix.Length..])];
+        [.. cluster.Gossip.FactsOf('a').Keys.Select(key => key[TableMetadataKeys.HeartbeatPrefix.Length..])];
 
     private static void Insert(MemoryTableCluster cluster, string key) =>
         Assert.Equal(TableOutcome.Done, cluster.Register.Decide(new InsertRow(cluster.Register.Table.Version, key, default, IsTerminal: false, Floor: 0)).Outcome);

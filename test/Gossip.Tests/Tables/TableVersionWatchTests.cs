@@ -13,16 +13,16 @@ public sealed class TableVersionWatchTests
     public async Task Watch_starts_with_the_latest_known_version_and_only_rises()
     {
         await using var cluster = new MemoryTableCluster();
-        cluster.Gossip.Tell('b', TableFacts.Version, 7UL);
+        cluster.Gossip.Tell('b', TableMetadataKeys.Version, 7UL);
         await using var versions = cluster.Client.WatchAsync(Token).GetAsyncEnumerator(Token);
         Assert.Equal(7, await NextAsync(versions));
 
-        cluster.Gossip.Tell('b', TableFacts.Version, 3UL);
-        cluster.Gossip.Tell('a', TableFacts.Version, 6UL);
+        cluster.Gossip.Tell('b', TableMetadataKeys.Version, 3UL);
+        cluster.Gossip.Tell('a', TableMetadataKeys.Version, 6UL);
         cluster.Gossip.Forget('b');
         var next = NextAsync(versions);
         Assert.False(next.IsCompleted);
-        cluster.Gossip.Tell('a', TableFacts.Version, 9UL);
+        cluster.Gossip.Tell('a', TableMetadataKeys.Version, 9UL);
         Assert.Equal(9, await next);
     }
 
@@ -34,7 +34,7 @@ public sealed class TableVersionWatchTests
         Assert.Equal(0, await NextAsync(versions)); // of the empty table, which this node holds
         for (ulong version = 1; version <= 100; version++)
         {
-            cluster.Gossip.Tell('b', TableFacts.Version, version);
+            cluster.Gossip.Tell('b', TableMetadataKeys.Version, version);
         }
 
         Assert.Equal(100, await NextAsync(versions));
@@ -66,13 +66,13 @@ public sealed class TableVersionWatchTests
     public async Task Invalid_version_from_gossip_is_ignored()
     {
         await using var cluster = new MemoryTableCluster();
-        cluster.Gossip.Tell('b', TableFacts.Version, "seven");
-        cluster.Gossip.Tell('a', TableFacts.Version, 1UL + int.MaxValue);
+        cluster.Gossip.Tell('b', TableMetadataKeys.Version, "seven");
+        cluster.Gossip.Tell('a', TableMetadataKeys.Version, 1UL + int.MaxValue);
         await using var versions = cluster.Client.WatchAsync(Token).GetAsyncEnumerator(Token);
         Assert.Equal(0, await NextAsync(versions));
         var next = NextAsync(versions);
         Assert.False(next.IsCompleted);
-        cluster.Gossip.Tell('a', TableFacts.Version, (ulong)int.MaxValue);
+        cluster.Gossip.Tell('a', TableMetadataKeys.Version, (ulong)int.MaxValue);
         Assert.Equal(int.MaxValue, await next);
     }
 
@@ -111,7 +111,7 @@ public sealed class TableVersionWatchTests
         var watchers = Enumerable.Range(0, 4).Select(_ => cluster.Client.WatchAsync(Token).GetAsyncEnumerator(Token)).ToArray();
         await Task.WhenAll(watchers.Select(NextAsync));
         var next = watchers.Select(NextAsync).ToArray();
-        cluster.Gossip.Tell('b', TableFacts.Version, 5UL);
+        cluster.Gossip.Tell('b', TableMetadataKeys.Version, 5UL);
         Assert.All(await Task.WhenAll(next), version => Assert.Equal(5, version));
         await Task.WhenAll(watchers.Select(watcher => watcher.DisposeAsync().AsTask()));
     }

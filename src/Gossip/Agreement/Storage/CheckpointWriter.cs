@@ -23,7 +23,8 @@ internal sealed class CheckpointWriter(StorageDirectory directory, RecordFormat 
             var files = new FileList(WriteFile(state, log), []);
             directory.CheckOwner(); // so that another process's checkpoint is not overwritten
             directory.SetVersion(ReplicaIdentity.LargeVersion); // first, so that older library versions never take the list for damage
-            directory.WriteCheckpoint(log.Number, log.Sequence, list = files.Encode());
+            list = files.Encode();
+            directory.WriteCheckpoint(log.Number, log.Sequence, list);
             return files;
         }
         catch
@@ -73,7 +74,8 @@ internal sealed class CheckpointWriter(StorageDirectory directory, RecordFormat 
     public (FileList? Files, Exception? Error) End()
     {
         var result = _running?.GetAwaiter().GetResult() ?? default;
-        (_running, _isCancelled) = (null, false);
+        _running = null;
+        _isCancelled = false;
         return result;
     }
 
@@ -83,7 +85,12 @@ internal sealed class CheckpointWriter(StorageDirectory directory, RecordFormat 
         using var file = new LogFile(directory, directory.CreateFile(StorageDirectory.CheckpointFile(log.Number)), log with { Bytes = 0 }, log.Sequence);
         foreach (var frame in LargeRecord.Encode(state, CheckpointRecord.Empty, format))
         {
-            file.Append(_isCancelled ? throw new OperationCanceledException() : frame);
+            if (_isCancelled)
+            {
+                throw new OperationCanceledException();
+            }
+
+            file.Append(frame);
         }
 
         directory.FlushNames();

@@ -27,11 +27,8 @@ internal static partial class DiskFlush
     /// <summary>EACCES and EISDIR. EACCES occurs if this user may create files in a directory but not list them.</summary>
     private static readonly int[] CannotOpen = [13, 21];
 
-    /// <summary>
-    /// The errors of file systems that cannot flush, as some network and user-space ones. On Windows they are ERROR_INVALID_FUNCTION and ERROR_NOT_SUPPORTED.
-    /// Elsewhere they are EINVAL, ENOSYS and EOPNOTSUPP, whose numbers differ between Linux and the BSDs. The BSDs add ENOTSUP and ENOTTY.
-    /// </summary>
-    private static readonly int[] Unsupported = OperatingSystem.IsWindows() ? [1, 50] : OperatingSystem.IsLinux() ? [22, 38, 95] : [22, 78, 102, 45, 25];
+    /// <summary>The errors of file systems that cannot flush, such as some network and user-space ones.</summary>
+    private static readonly int[] Unsupported = GetUnsupportedErrors();
 
     /// <summary>Whether the platform can be called. A statically linked program cannot load libc by its name.</summary>
     private static readonly bool CanCall = OperatingSystem.IsWindows() || CanLoadLibc();
@@ -82,13 +79,17 @@ internal static partial class DiskFlush
         if (descriptor < 0)
         {
             var error = Marshal.GetLastPInvokeError();
-            return CannotOpen.Contains(error)
-                ? false
-                : throw new IOException($"The directory '{path}' cannot be flushed: {Marshal.GetPInvokeErrorMessage(error)}", error);
+            if (CannotOpen.Contains(error))
+            {
+                return false;
+            }
+
+            throw new IOException($"The directory '{path}' cannot be flushed: {Marshal.GetPInvokeErrorMessage(error)}", error);
         }
 
         using var directory = new SafeFileHandle(descriptor, ownsHandle: true);
-        return Flush(directory) is var result and not BadDescriptor && Check(result);
+        var result = Flush(directory);
+        return result != BadDescriptor && Check(result);
     }
 
     private static bool CanLoadLibc()
@@ -104,7 +105,27 @@ internal static partial class DiskFlush
         }
     }
 
-    private static bool Check(int error) => error == 0 || (Unsupported.Contains(error) ? false : throw new DiskFlushException(error));
+    private static int[] GetUnsupportedErrors()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return [1, 50]; // ERROR_INVALID_FUNCTION, ERROR_NOT_SUPPORTED
+        }
+
+        // EINVAL, ENOSYS and EOPNOTSUPP. The BSDs add ENOTSUP and ENOTTY.
+        return OperatingSystem.IsLinux() ? [22, 38, 95] : [22, 78, 102, 45, 25];
+    }
+
+    /// <summary>Returns false if the file system cannot flush, and throws for any other error.</summary>
+    private static bool Check(int error)
+    {
+        if (error != 0 && !Unsupported.Contains(error))
+        {
+            throw new DiskFlushException(error);
+        }
+
+        return error == 0;
+    }
 
     /// <summary>Returns the platform's error number, or 0.</summary>
     private static int Flush(SafeFileHandle handle)
@@ -114,9 +135,13 @@ internal static partial class DiskFlush
             return FlushFileBuffers(handle) != 0 ? 0 : Marshal.GetLastPInvokeError();
         }
 
-        if (OperatingSystem.IsMacOS() && Call(static file => Control(file, FullSync), handle) is var error && !Unsupported.Contains(error))
+        if (OperatingSystem.IsMacOS())
         {
-            return error;
+            var error = Call(static file => Control(file, FullSync), handle);
+            if (!Unsupported.Contains(error))
+            {
+                return error;
+            }
         }
 
         return Call(Sync, handle);

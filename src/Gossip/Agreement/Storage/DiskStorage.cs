@@ -11,21 +11,6 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class DiskStorage : IAcceptorStorage
 {
-    /// <summary>The least size of the log, in bytes, at which a checkpoint replaces it.</summary>
-    private const long MinLogBytes = 1024 * 1024;
-
-    /// <summary>By how much the logs may exceed their limit while a checkpoint is written. Further writes wait for it.</summary>
-    private const int MaxLogFactor = 2;
-
-    /// <summary>How many times longer a byte of small writes takes to replay than a byte of a checkpoint takes to read. Measured: 4 to 7.</summary>
-    private const int ReplayCost = 6;
-
-    /// <summary>Writes wait for a small checkpoint, so its log may be this many times as large.</summary>
-    private const int SmallLogFactor = 8;
-
-    /// <summary>The limit of that, as a multiple of the least size. It keeps the next start short.</summary>
-    private const int MaxSmallLogs = 4;
-
     private const int Overhead = 16;
 
     private readonly StorageDirectory _directory;
@@ -33,19 +18,24 @@ internal sealed class DiskStorage : IAcceptorStorage
     private readonly CheckpointWriter _checkpoints;
     private readonly FlushMark _mark;
     private readonly long _minLogBytes;
-    private readonly Lock _identityGate = new(); // the start counts the opening, and the writer's thread may set the mark meanwhile
+    private readonly Lock _identityGate = new(); // CountOpening and MarkOutdated write the identity file from different threads
     private LogFile _log;
     private FileList? _files; // null in a directory of version 1
     private long _checkpointBytes;
-    private CheckpointRecord _durable; // what the files lead to
-    private bool _mustReplaceLog;
+    private CheckpointRecord _durable; // the state that a replay of the files gives
+    private bool _mustReplaceLog; // a write has failed, so the contents of the log are unknown
 
     private DiskStorage(StorageDirectory directory, RecordFormat format, StorageContents contents, long minLogBytes, bool defersCount)
     {
-        (_directory, _format, _minLogBytes) = (directory, format, minLogBytes);
-        (_checkpoints, _mark) = (new CheckpointWriter(directory, format), new FlushMark(directory));
+        _directory = directory;
+        _format = format;
+        _minLogBytes = minLogBytes;
+        _checkpoints = new CheckpointWriter(directory, format);
+        _mark = new FlushMark(directory);
         Id = directory.Identity.ReplicaId;
-        (Recovered, _files, _checkpointBytes, var log, var sequence) = contents;
+        Recovered = contents.Acceptor;
+        _files = contents.Files;
+        _checkpointBytes = contents.CheckpointBytes;
         _durable = Recovered?.CreateCheckpoint() ?? CheckpointRecord.Empty;
         OpenCount = directory.Identity.OpenCount + 1;
         if (directory.IsOverridden && OpenCount > 1)
@@ -53,20 +43,20 @@ internal sealed class DiskStorage : IAcceptorStorage
             OpenCount += OutdatedMark.OverrideOpenings;
         }
 
-        if (!defersCount || OpenCount == 1) // the first count also says that the store was created
+        if (!defersCount || OpenCount == 1) // a count above 0 tells the next start that a checkpoint must exist
         {
             directory.SetOpenCount(OpenCount);
         }
 
-        _log = new LogFile(directory, directory.OpenLog(log.Number), log, sequence);
+        _log = new LogFile(directory, directory.OpenLog(contents.Log.Number), contents.Log, contents.Sequence);
     }
 
     public Guid Id { get; }
 
     public required string Path { get; init; }
 
-    /// <inheritdoc cref="StorageRecovery.Cut"/>
-    public string? Cut { get; private init; }
+    /// <inheritdoc cref="StorageRecovery.TornWrite"/>
+    public string? TornWrite { get; private init; }
 
     /// <inheritdoc cref="StorageRecovery.Damage"/>
     public StorageDamage? Damage { get; private init; }
@@ -80,15 +70,15 @@ internal sealed class DiskStorage : IAcceptorStorage
 
     public Action? BackgroundFailed { get; set; }
 
-    public bool HasLongLog => _files is not null && !_mustReplaceLog && LogBytes >= Math.Max(_minLogBytes, _checkpointBytes / ReplayCost);
+    public bool HasLongLog => IsLarge && !_mustReplaceLog && LogBytes >= Limits.CompactAt;
 
     /// <summary>Runs a checkpoint. Votes may have to wait for it, so it never depends on the thread pool.</summary>
     public Action<Action> RunInBackground { get; set; } = static action => Workers.Queue(new WorkItem(action));
 
-    /// <summary>Takes the time of a write in a simulation.</summary>
+    /// <summary>Delays each write, to simulate a slow disk.</summary>
     public Func<Task>? WriteDelay { get; set; }
 
-    /// <summary>The number of times that this store was opened, including this time.</summary>
+    /// <summary>The number of times that this replica was opened, including this time.</summary>
     public long OpenCount { get; }
 
     /// <summary>The <see cref="ReplicaIdentity.OpenToken"/> that this process has written.</summary>
@@ -100,31 +90,32 @@ internal sealed class DiskStorage : IAcceptorStorage
     /// <summary>The size of the logs since the checkpoint.</summary>
     private long LogBytes => (_files?.LogBytes ?? 0) + _log.Bytes;
 
-    /// <summary>The size of the logs at which the next checkpoint begins.</summary>
-    private long LogLimit => Math.Max(
-        _files is null ? Math.Clamp(SmallLogFactor * _checkpointBytes, _minLogBytes, MaxSmallLogs * _minLogBytes) : _minLogBytes, _checkpointBytes);
+    /// <summary>Whether the directory has the layout <see cref="ReplicaIdentity.LargeVersion"/>.</summary>
+    private bool IsLarge => _files is not null;
 
-    /// <summary>Opens the store in a directory, or creates it.</summary>
+    private LogLimits Limits => new(_minLogBytes, _checkpointBytes, IsLarge);
+
+    /// <summary>Opens the replica in a directory, or creates it.</summary>
     /// <param name="path">The directory.</param>
     /// <param name="node">The node that owns the directory.</param>
-    /// <param name="newId">The identity for a new store.</param>
+    /// <param name="newId">The identity for a new replica.</param>
     /// <param name="values">Decodes the stored values.</param>
     /// <param name="minLogBytes">The least size of the log, in bytes, at which a checkpoint replaces it.</param>
     /// <param name="label">The configured names of the node and its cluster.</param>
     /// <param name="openToken">
-    /// A random value that identifies this opening of the store. See <see cref="ReplicaIdentity.OpenToken"/>. Default: <paramref name="newId"/>.
+    /// A random value that identifies this opening of the replica. See <see cref="ReplicaIdentity.OpenToken"/>. Default: <paramref name="newId"/>.
     /// </param>
     /// <param name="frameBytes">See <see cref="RecordFormat.FrameBytes"/>.</param>
     /// <param name="beforeStep">See <see cref="StorageDirectory.BeforeStep"/>.</param>
-    /// <param name="policy">What to do with a damaged store. One that replaces it has <paramref name="openToken"/> as its identity.</param>
-    /// <param name="defersCount">Whether the opening counts only with <see cref="CountOpening"/>.</param>
+    /// <param name="policy">What to do with a damaged replica. Its replacement has <paramref name="openToken"/> as its id.</param>
+    /// <param name="defersCount">Whether the new open count is written only by <see cref="CountOpening"/>.</param>
     /// <exception cref="TableStoreException">The directory cannot be used. The message names the cause and what to do.</exception>
     public static DiskStorage Open(
         string path,
         NodeId node,
         Guid newId,
         ValueFormat values,
-        long minLogBytes = MinLogBytes,
+        long minLogBytes = LogLimits.DefaultMinBytes,
         ReplicaLabel? label = null,
         Guid? openToken = null,
         int frameBytes = RecordFormat.UsualFrameBytes,
@@ -140,7 +131,12 @@ internal sealed class DiskStorage : IAcceptorStorage
             var format = new RecordFormat(values, frameBytes);
             var recovery = new StorageRecovery(directory, format, minLogBytes);
             var contents = recovery.Run(policy, openToken ?? newId);
-            storage = new DiskStorage(directory, format, contents, minLogBytes, defersCount) { Path = path, Cut = recovery.Cut, Damage = recovery.Damage };
+            storage = new DiskStorage(directory, format, contents, minLogBytes, defersCount)
+            {
+                Path = path,
+                TornWrite = recovery.TornWrite,
+                Damage = recovery.Damage,
+            };
             storage.FinishOpening();
             return storage;
         }
@@ -212,22 +208,25 @@ internal sealed class DiskStorage : IAcceptorStorage
                 _ = _checkpoints.CancelAsync();
             }
 
-            if (_mustReplaceLog || _checkpoints.IsDone || LogBytes >= MaxLogFactor * LogLimit)
+            if (_mustReplaceLog || _checkpoints.IsDone || LogBytes >= Limits.StallAt)
             {
                 EndCheckpoint();
             }
 
             var state = checkpoint();
-            if (_mustReplaceLog || !TryWrite(records, state) || (_files is null && LogBytes >= LogLimit))
+            var isLogged = !_mustReplaceLog && TryAppendToLog(records, state);
+            var isCheckpointDue = isLogged && LogBytes >= Limits.CheckpointAt;
+            if (!isLogged || (isCheckpointDue && !IsLarge))
             {
                 ReplaceLog(state);
             }
-            else if (LogBytes >= LogLimit && !_checkpoints.HasBegun)
+            else if (isCheckpointDue && !_checkpoints.HasBegun)
             {
                 BeginCheckpoint(state);
             }
 
-            (_durable, _mustReplaceLog) = (state, false);
+            _durable = state;
+            _mustReplaceLog = false;
             _directory.CheckOwner(); // fails if another process has taken over the directory, because that process may have missed these records
             _mark.Write(_log.Sequence);
         }
@@ -246,7 +245,7 @@ internal sealed class DiskStorage : IAcceptorStorage
 
     public void Compact(CancellationToken cancellationToken)
     {
-        using var registration = cancellationToken.Register(Stop);
+        using var registration = cancellationToken.Register(StopIfCancelled);
         try
         {
             if (_checkpoints.IsDone)
@@ -259,7 +258,7 @@ internal sealed class DiskStorage : IAcceptorStorage
                 BeginCheckpoint(_durable);
             }
 
-            Stop(); // the token may have been cancelled just before the checkpoint began
+            StopIfCancelled(); // the token may have been cancelled just before the checkpoint began
             EndCheckpoint();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -268,10 +267,15 @@ internal sealed class DiskStorage : IAcceptorStorage
             throw _directory.Unwritable(e);
         }
 
-        void Stop() => _ = cancellationToken.IsCancellationRequested ? _checkpoints.CancelAsync() : null;
+        void StopIfCancelled()
+        {
+            if (cancellationToken.IsCancellationRequested)
+            {
+                _ = _checkpoints.CancelAsync();
+            }
+        }
     }
 
-    /// <summary>Marks the store so that only an operator can open it again. Call it when another copy of the store has been in use.</summary>
     public void MarkOutdated()
     {
         try
@@ -335,18 +339,17 @@ internal sealed class DiskStorage : IAcceptorStorage
     }
 
     /// <summary>Appends records to the log. Returns false if they do not fit a directory of version 1, so that a checkpoint must take their place.</summary>
-    private bool TryWrite(IReadOnlyList<AcceptorRecord> records, CheckpointRecord state)
+    private bool TryAppendToLog(IReadOnlyList<AcceptorRecord> records, CheckpointRecord state)
     {
         var needsPieces = records.Any(LargeRecord.IsNeededFor) || records.Sum(static record => (long)RecordFormat.SizeHint(record)) > _format.FrameBytes;
-        if (_files is null
-            && (needsPieces || LargeRecord.IsNeededFor(state) || records.Any(static record => record is AcceptRecord { Value.State.IsLarge: true })))
+        if (!IsLarge && (needsPieces || HasLargeValue(records, state)))
         {
             return false;
         }
 
         if (needsPieces)
         {
-            // The state after the records stands for all of them. It mostly differs little from the durable one, or not at all.
+            // The resulting state is written in place of the records. Only its difference from the durable state takes space.
             foreach (var frame in LargeRecord.Encode(state, _durable, _format))
             {
                 _log.Append(frame);
@@ -354,17 +357,20 @@ internal sealed class DiskStorage : IAcceptorStorage
         }
         else if (records.Count > 0)
         {
-            _log.Append(Encode(records), reserves: true);
+            _log.Append(Encode(records), preallocates: true);
         }
 
         return true;
     }
 
+    private static bool HasLargeValue(IReadOnlyList<AcceptorRecord> records, CheckpointRecord state) =>
+        LargeRecord.IsNeededFor(state) || records.Any(static record => record is AcceptRecord { Value.State.IsLarge: true });
+
     /// <summary>Writes a checkpoint and an empty log, and relies on none of the existing files.</summary>
     private void ReplaceLog(CheckpointRecord state)
     {
         var next = CreateNextLog();
-        if (_files is not null || LargeRecord.IsNeededFor(state))
+        if (IsLarge || LargeRecord.IsNeededFor(state))
         {
             _files = _checkpoints.Write(state, next);
             _checkpointBytes = _files.Checkpoint.Bytes;
@@ -382,7 +388,8 @@ internal sealed class DiskStorage : IAcceptorStorage
 
     private void BeginCheckpoint(CheckpointRecord state)
     {
-        var (next, files) = (CreateNextLog(), _files!.With(_log.Written));
+        var next = CreateNextLog();
+        var files = _files!.With(_log.Written);
         _directory.WriteCheckpoint(next.Number, next.Sequence, files.Encode());
         SwitchTo(next);
         _files = files;
@@ -399,7 +406,8 @@ internal sealed class DiskStorage : IAcceptorStorage
 
         if (files is not null)
         {
-            (_files, _checkpointBytes) = (files, files.Checkpoint.Bytes);
+            _files = files;
+            _checkpointBytes = files.Checkpoint.Bytes;
         }
     }
 
@@ -409,7 +417,7 @@ internal sealed class DiskStorage : IAcceptorStorage
         var number = _log.Written.Number + 1;
         while (_directory.Exists(StorageDirectory.CheckpointFile(number)))
         {
-            number++; // after a failed attempt, the list may name that checkpoint
+            number++; // a failed attempt has left this checkpoint, and the file list on the disk may refer to it
         }
 
         _directory.WriteLog(number, []);

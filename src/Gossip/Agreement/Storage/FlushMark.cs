@@ -7,25 +7,34 @@ namespace Gossip.Agreement;
 /// acknowledged votes (Alagappan et al. 2018, "Protocol-Aware Recovery for Consensus-Based Storage").
 /// </summary>
 /// <remarks>
-/// The mark is written after each flush of the log, but flushed only at the end, because that would double the time of a vote. So after a power
-/// failure it can be behind the log or unreadable, but it is never ahead.
+/// The mark is written after each flush of the log, but flushed only at shutdown, because a second flush would double the time of a vote. So after a
+/// power failure it can be behind the log or unreadable, but it is never ahead.
 /// </remarks>
 internal sealed class FlushMark(StorageDirectory directory) : IDisposable
 {
     public const string FileName = "flushed";
 
-    private readonly byte[] _frame = LogFrame.Encode(0, NameOf(directory));
+    private readonly byte[] _frame = LogFrame.Encode(0, EncodeReplicaId(directory));
     private SafeFileHandle? _file;
 
-    /// <summary>Reads the sequence number that follows the last flushed frame. Returns null if the directory has no mark of its present store.</summary>
-    public static long? Read(StorageDirectory directory) =>
-        LogFrame.TryRead(directory.Read(FileName), out var sequence, out var replicaId)
-        && (replicaId.SequenceEqual(NameOf(directory)) || directory.Identity.ReplacesDamaged) ? sequence : null;
+    /// <summary>Reads the sequence number that follows the last flushed frame. Returns null if the directory has no mark of its present replica.</summary>
+    public static long? Read(StorageDirectory directory)
+    {
+        if (!LogFrame.TryRead(directory.Read(FileName), out var sequence, out var replicaId))
+        {
+            return null;
+        }
+
+        // A crash during the replacement of a damaged replica leaves the new id beside the old log and its mark.
+        var belongsToLog = replicaId.SequenceEqual(EncodeReplicaId(directory)) || directory.Identity.ReplacesDamaged;
+        return belongsToLog ? sequence : null;
+    }
 
     public void Write(long sequence)
     {
         LogFrame.WriteHeader(_frame, sequence, _frame.AsSpan(LogFrame.HeaderSize));
-        RandomAccess.Write(_file ??= directory.OpenOrCreate(FileName), _frame, 0);
+        _file ??= directory.OpenOrCreate(FileName);
+        RandomAccess.Write(_file, _frame, 0);
     }
 
     public void Dispose()
@@ -34,13 +43,16 @@ internal sealed class FlushMark(StorageDirectory directory) : IDisposable
         _file = null;
         try
         {
-            _ = file is not null && DiskFlush.FlushFile(file);
+            if (file is not null)
+            {
+                DiskFlush.FlushFile(file);
+            }
         }
         catch (IOException)
         {
-            // The mark may be behind.
+            // A start tolerates a mark that is behind the log.
         }
     }
 
-    private static byte[] NameOf(StorageDirectory directory) => directory.Identity.ReplicaId.ToByteArray(bigEndian: true);
+    private static byte[] EncodeReplicaId(StorageDirectory directory) => directory.Identity.ReplicaId.ToByteArray(bigEndian: true);
 }

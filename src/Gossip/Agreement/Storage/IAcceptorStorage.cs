@@ -1,15 +1,15 @@
 namespace Gossip.Agreement;
 
-/// <summary>Stores the state of an acceptor (a voter). Not thread-safe.</summary>
+/// <summary>Keeps a replica: the promises and the accepted value of an acceptor (a voter). Not thread-safe.</summary>
 internal interface IAcceptorStorage : IAsyncDisposable
 {
-    /// <summary>The identity of the store, chosen at random when it was created. A node with a different store counts as a different acceptor.</summary>
+    /// <summary>The identity of the replica, chosen at random when it was created. A node with a different replica counts as a different acceptor.</summary>
     Guid Id { get; }
 
-    /// <summary>Whether the store outlives the process.</summary>
+    /// <summary>Whether the replica outlives the process.</summary>
     bool IsDurable { get; }
 
-    /// <summary>The acceptor that the stored records led to, for the engine to continue with. Null if the store was just created.</summary>
+    /// <summary>The acceptor that the stored records led to, for the engine to continue with. Null if the replica was just created.</summary>
     Acceptor? Recovered { get; }
 
     /// <summary>Called on any thread when a write in the background has failed. The owner must then call <see cref="RepairAsync"/>.</summary>
@@ -24,18 +24,18 @@ internal interface IAcceptorStorage : IAsyncDisposable
     /// <param name="cancellationToken">Cancels the wait, but not the write.</param>
     /// <exception cref="TableStoreException">
     /// The records may or may not be durable, and the acceptor must not answer. After <see cref="TableStoreFailure.Unwritable"/>, the call can be retried
-    /// with a checkpoint that contains the records. After any other failure, the store cannot be used any more.
+    /// with a checkpoint that contains the records. After any other failure, the replica cannot be used any more.
     /// </exception>
     ValueTask AppendAsync(IReadOnlyList<AcceptorRecord> records, Func<CheckpointRecord> checkpoint, CancellationToken cancellationToken);
 
-    /// <summary>Does what <see cref="AppendAsync"/> does without records: it throws the error of a write in the background, and its retry repairs it.</summary>
+    /// <summary>Calls <see cref="AppendAsync"/> without records. After a failure in the background, the first call throws, and the next repairs.</summary>
     ValueTask RepairAsync();
 
-    /// <summary>Replaces the log with a checkpoint before the store is closed. If it is cancelled, the log stays.</summary>
+    /// <summary>Replaces the log with a checkpoint before the replica is closed. If it is cancelled, the log stays.</summary>
     /// <exception cref="TableStoreException">The checkpoint failed. No record is lost.</exception>
     void Compact(CancellationToken cancellationToken);
 
-    /// <summary>Marks the store so that only an operator can open it again. Call it when another copy of the store has been in use.</summary>
+    /// <summary>Marks the replica so that only an operator can open it again. Call it when another copy of the replica has been in use.</summary>
     /// <exception cref="TableStoreException">The mark could not be written.</exception>
     void MarkOutdated();
 }

@@ -30,7 +30,11 @@ internal sealed class LargeRecord
     /// <param name="outline">The first field of the record.</param>
     /// <param name="before">The state that the earlier records lead to.</param>
     /// <param name="empty">The state of a new register.</param>
-    public LargeRecord(CheckpointRecord outline, CheckpointRecord before, IRegisterState empty) => (_record, _bases) = (outline, Bases(before, empty));
+    public LargeRecord(CheckpointRecord outline, CheckpointRecord before, IRegisterState empty)
+    {
+        _record = outline;
+        _bases = Bases(before, empty);
+    }
 
     /// <summary>The record, once its end has been read.</summary>
     public CheckpointRecord? Complete { get; private set; }
@@ -51,7 +55,8 @@ internal sealed class LargeRecord
     /// <param name="format">The format of the other records.</param>
     public static IEnumerable<ReadOnlyMemory<byte>> Encode(CheckpointRecord record, CheckpointRecord before, RecordFormat format)
     {
-        var (frame, bases) = (new ArrayBufferWriter<byte>(), Bases(before, format.Empty));
+        var frame = new ArrayBufferWriter<byte>();
+        var bases = Bases(before, format.Empty);
         Write(frame, OutlineField, RecordFormat.Encode(record with { Value = Outline(record.Value), PreviousValue = Outline(record.PreviousValue) }));
         foreach (var (field, value) in new[] { (PreviousBasisField, record.PreviousValue), (ValueBasisField, record.Value) })
         {
@@ -60,8 +65,7 @@ internal sealed class LargeRecord
                 continue;
             }
 
-            var same = Array.FindIndex(bases, basis => ReferenceEquals(basis, state));
-            var index = same >= 0 ? same : Math.Max(0, Array.FindIndex(bases, static basis => basis is { IsLarge: true }));
+            var index = ChooseBasis(bases, state);
             Write(frame, field, index + 1);
             foreach (var piece in state.PiecesSince(bases[index]!))
             {
@@ -92,7 +96,8 @@ internal sealed class LargeRecord
                 _building = _building?.WithPiece(reader.Bytes);
                 return _building is not null;
             case (PreviousBasisField or ValueBasisField, WireType.Varint) when reader.Field > _buildingField && TryEndState():
-                (_buildingField, _building) = (reader.Field, reader.Number - 1 < (ulong)_bases.Length ? _bases[reader.Number - 1] : null);
+                _buildingField = reader.Field;
+                _building = reader.Number - 1 < (ulong)_bases.Length ? _bases[reader.Number - 1] : null;
                 return _building is not null;
             case (EndField, WireType.Varint) when TryEndState():
                 Complete = _record;
@@ -104,8 +109,21 @@ internal sealed class LargeRecord
 
     private static bool IsLarge(RegisterValue? value) => value is { State.IsLarge: true };
 
-    /// <summary>Lists the states from which pieces can start. The format has their numbers, which begin at 1.</summary>
+    /// <summary>Lists the states from which pieces can start. A record refers to one by its index plus 1.</summary>
     private static IRegisterState?[] Bases(CheckpointRecord before, IRegisterState empty) => [empty, before.Value?.State, before.PreviousValue?.State, null];
+
+    /// <summary>Prefers the state itself, then any large state, and then the empty state. A similar basis needs fewer pieces.</summary>
+    private static int ChooseBasis(IRegisterState?[] bases, IRegisterState state)
+    {
+        var same = Array.FindIndex(bases, basis => ReferenceEquals(basis, state));
+        if (same >= 0)
+        {
+            return same;
+        }
+
+        var large = Array.FindIndex(bases, static basis => basis is { IsLarge: true });
+        return Math.Max(0, large);
+    }
 
     private static void Write(ArrayBufferWriter<byte> frame, int field, int number)
     {
@@ -127,7 +145,8 @@ internal sealed class LargeRecord
         switch (_building, _buildingField, _record)
         {
             case ({ IsLarge: true } state, PreviousBasisField, { PreviousValue: { } previous }):
-                (_record, _bases[OwnPrevious]) = (_record with { PreviousValue = previous.WithState(state) }, state);
+                _record = _record with { PreviousValue = previous.WithState(state) };
+                _bases[OwnPrevious] = state;
                 return true;
             case ({ IsLarge: true } state, ValueBasisField, { Value: { } value }):
                 _record = _record with { Value = value.WithState(state) };

@@ -28,10 +28,10 @@ internal sealed class LogFile(StorageDirectory directory, SafeFileHandle handle,
     /// <summary>The sequence number of the next frame.</summary>
     public long Sequence { get; private set; } = sequence;
 
-    public void Append(ReadOnlyMemory<byte> payload, bool reserves = false)
+    public void Append(ReadOnlyMemory<byte> payload, bool preallocates = false)
     {
         var end = Bytes + LogFrame.HeaderSize + payload.Length;
-        if (reserves && end > _fileBytes)
+        if (preallocates && end > _fileBytes)
         {
             RandomAccess.Write(handle, Reserve, end);
             _fileBytes = end + Reserve.Length;

@@ -35,7 +35,14 @@ internal sealed class LogReader(RecordFormat format, Action<AcceptorRecord> appl
 
             position += LogFrame.HeaderSize + payload.Length;
             sequence++;
-            end = _large is null ? new LogEnd(position, sequence, end.Bytes, end.Sequence) : end with { CutBytes = position - end.Bytes };
+            if (_large is null)
+            {
+                end = new LogEnd(position, sequence, end.Bytes, end.Sequence);
+            }
+            else
+            {
+                end = end with { CutBytes = position - end.Bytes }; // a large record counts only once its last frame is read
+            }
         }
 
         return end;
@@ -47,14 +54,17 @@ internal sealed class LogReader(RecordFormat format, Action<AcceptorRecord> appl
         Span<byte> rest = new byte[Math.Min(length - position, Array.MaxLength)];
         log.Position = position;
         log.ReadExactly(rest);
-        var used = rest.LastIndexOfAnyExcept((byte)0) + 1;
+        if (ContainsLaterFrame(rest[1..], sequence))
+        {
+            return end with { Damage = $"is damaged at byte {position}, but has valid records after it" };
+        }
 
-        // The right sequence number vouches for the frame's length only if one sector has both.
-        var hasLength = used >= LogFrame.HeaderSize && LogFrame.PeekSequence(rest) == sequence && sequence > 0
-            && (position % SectorBytes) + LogFrame.HeaderSize <= SectorBytes;
-        return ContainsLaterFrame(rest[1..], sequence)
-            ? end with { Damage = $"is damaged at byte {position}, but has valid records after it" }
-            : end with { CutBytes = end.CutBytes + used, ExceedsOneFrame = hasLength && used > LogFrame.PeekSize(rest) };
+        // A disk writes a sector atomically. So the expected sequence number proves the length beside it, if the header lies in one sector.
+        var used = rest.LastIndexOfAnyExcept((byte)0) + 1;
+        var hasExpectedSequence = used >= LogFrame.HeaderSize && LogFrame.PeekSequence(rest) == sequence && sequence > 0;
+        var isHeaderInOneSector = (position % SectorBytes) + LogFrame.HeaderSize <= SectorBytes;
+        var exceedsOneFrame = hasExpectedSequence && isHeaderInOneSector && used > LogFrame.PeekSize(rest);
+        return end with { CutBytes = end.CutBytes + used, ExceedsOneFrame = exceedsOneFrame };
     }
 
     /// <summary>
@@ -67,7 +77,9 @@ internal sealed class LogReader(RecordFormat format, Action<AcceptorRecord> appl
         var last = after + (rest.Length / LogFrame.HeaderSize) + 1;
         for (var i = 0; i + LogFrame.HeaderSize <= rest.Length; i++)
         {
-            if (LogFrame.PeekSequence(rest[i..]) is var sequence && sequence > after && sequence <= last && LogFrame.TryRead(rest[i..], out _, out _))
+            var sequence = LogFrame.PeekSequence(rest[i..]);
+            var isPlausible = sequence > after && sequence <= last;
+            if (isPlausible && LogFrame.TryRead(rest[i..], out _, out _))
             {
                 return true;
             }
@@ -104,36 +116,49 @@ internal sealed class LogReader(RecordFormat format, Action<AcceptorRecord> appl
     {
         var reader = new WireReader(payload);
         var isOutlineAllowed = _large is null; // a large record has its frames to itself, so that an incomplete one can be cut off
-        for (; reader.Next(); isOutlineAllowed = false)
+        while (reader.Next())
         {
-            if (_large is not null)
-            {
-                if (!_large.TryAdd(reader))
-                {
-                    return false;
-                }
-
-                if (_large.Complete is { } complete)
-                {
-                    _large = null;
-                    apply(complete);
-                }
-            }
-            else if (reader.Field == RecordFormat.RecordField && format.TryRead(reader.Bytes, out var record))
-            {
-                apply(record);
-            }
-            else if (reader.Field == LargeRecord.OutlineField && isOutlineAllowed && format.TryRead(reader.Bytes, out record) && record is CheckpointRecord all)
-            {
-                _large = new LargeRecord(all, current(), format.Empty);
-            }
-            else if (reader.Field <= LargeRecord.EndField)
+            var isValid = _large is null ? TryReadRecord(reader, isOutlineAllowed) : TryContinueLargeRecord(reader, _large);
+            if (!isValid)
             {
                 return false;
             }
+
+            isOutlineAllowed = false;
         }
 
         return !reader.Malformed;
+    }
+
+    private bool TryReadRecord(in WireReader reader, bool isOutlineAllowed)
+    {
+        switch (reader.Field)
+        {
+            case RecordFormat.RecordField when format.TryRead(reader.Bytes, out var record):
+                apply(record);
+                return true;
+            case LargeRecord.OutlineField when isOutlineAllowed && format.TryRead(reader.Bytes, out var first) && first is CheckpointRecord outline:
+                _large = new LargeRecord(outline, current(), format.Empty);
+                return true;
+            default:
+                return reader.Field > LargeRecord.EndField; // fields of newer library versions are skipped
+        }
+    }
+
+    private bool TryContinueLargeRecord(in WireReader reader, LargeRecord large)
+    {
+        if (!large.TryAdd(reader))
+        {
+            return false;
+        }
+
+        if (large.Complete is { } complete)
+        {
+            _large = null;
+            apply(complete);
+        }
+
+        return true;
     }
 }
 

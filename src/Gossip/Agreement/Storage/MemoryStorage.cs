@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>
-/// An acceptor store that does not survive the process. A restarted node has a new store, so it counts as a new acceptor. It cannot vote until it is added to
+/// Storage that does not survive the process. A restarted node has a new replica, so it counts as a new acceptor. It cannot vote until it is added to
 /// the voters again.
 /// </summary>
 internal sealed class MemoryStorage(Guid id) : IAcceptorStorage
@@ -28,7 +28,7 @@ internal sealed class MemoryStorage(Guid id) : IAcceptorStorage
 
     public void MarkOutdated()
     {
-        // A store in memory cannot be copied, and is never opened again.
+        // A replica in memory cannot be copied, and is never opened again.
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;

@@ -2,7 +2,10 @@ using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
-/// <summary>How an operator lifts <see cref="ReplicaIdentity.IsOutdated"/>. A file does that once, where an option would stay set for the next mark.</summary>
+/// <summary>
+/// Lets an operator open a directory despite <see cref="ReplicaIdentity.IsOutdated"/>, by creating a file. The start deletes the file, so it works once.
+/// An option would stay set, and override later marks too.
+/// </summary>
 internal static class OutdatedMark
 {
     public const string OverrideFile = "use-anyway";
@@ -10,7 +13,7 @@ internal static class OutdatedMark
     /// <summary>The folder of the lock store, inside the table's directory. It has a mark of its own.</summary>
     public const string LockStoreFolder = "coordination";
 
-    /// <summary>Added to the openings of the copy that an operator has chosen, so that members take it for the newer one.</summary>
+    /// <summary>Added to the open count of the copy that an operator has chosen, so that members take it for the newer one.</summary>
     public const long OverrideOpenings = 1_000_000;
 
     /// <summary>Passes the operator's file on to the lock store, deletes it, and returns whether there was one. The directory must be locked.</summary>
@@ -25,7 +28,7 @@ internal static class OutdatedMark
         var lockStore = Path.Combine(directory, LockStoreFolder);
         if (Directory.Exists(lockStore))
         {
-            StorageDirectory.CreateMarkerFile(lockStore, OverrideFile);
+            DurableFile.Write(lockStore, OverrideFile);
         }
 
         File.Delete(file);

@@ -2,14 +2,14 @@ using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
-/// <summary>The contents of a data directory's identity file: which store the directory holds, and which node owns it.</summary>
+/// <summary>The contents of a data directory's identity file: which replica the directory holds, and which node owns it.</summary>
 /// <param name="Version">The version of the file layout.</param>
-/// <param name="ReplicaId">The identity of the store, chosen at random when it was created.</param>
-/// <param name="Node">The node that created the store.</param>
-/// <param name="OpenCount">The number of times that the store has been opened. Of two copies of one store, the one with the lower number is outdated.</param>
-/// <param name="IsOutdated">Whether another copy of the store has been in use. If so, this copy must not vote; see <see cref="OutdatedMark"/>.</param>
+/// <param name="ReplicaId">The identity of the replica, chosen at random when it was created.</param>
+/// <param name="Node">The node that created the replica.</param>
+/// <param name="OpenCount">The number of times that the replica has been opened. Of two copies, the one with the lower number is outdated.</param>
+/// <param name="IsOutdated">Whether another copy of the replica has been in use. If so, this copy must not vote; see <see cref="OutdatedMark"/>.</param>
 /// <param name="OpenToken">
-/// A random value that is written each time the store is opened. If a process later reads a different value, another process has taken over the store.
+/// A random value that is written each time the replica is opened. If a process later reads a different value, another process has taken over the replica.
 /// </param>
 /// <param name="Label">
 /// The configured names of the node and its cluster. Null if the directory was written by a library version that did not store them.

@@ -31,7 +31,7 @@ internal sealed partial record ReplicaNote(
 {
     private const string FileName = "replica";
 
-    /// <summary>The cautious assumption about a directory that has a store but no readable note.</summary>
+    /// <summary>The cautious assumption about a directory that has a replica but no readable note.</summary>
     public static ReplicaNote Assumed { get; } = new("", HasTable: true, Successions: 0, Epoch: 0, IsVoter: true, "");
 
     /// <summary>Reads the note of a directory. Returns null if it is missing or damaged.</summary>
@@ -49,5 +49,5 @@ internal sealed partial record ReplicaNote(
     }
 
     /// <exception cref="TableStoreException">The directory cannot be written.</exception>
-    public void Save(string directory) => StorageDirectory.CreateMarkerFile(directory, FileName, LogFrame.Encode(0, WireEncoding.Encode(this, Write)));
+    public void Save(string directory) => DurableFile.Write(directory, FileName, LogFrame.Encode(0, WireEncoding.Encode(this, Write)));
 }

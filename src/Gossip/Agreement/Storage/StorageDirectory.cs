@@ -1,26 +1,26 @@
 using System.Globalization;
-using Gossip.Primitives;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gossip.Agreement;
 
-/// <summary>
-/// Manages the files of an acceptor's store: the identity file, the lock file, checkpoints, and the logs of later records. To replace a file, this class
-/// writes and flushes a temporary file, renames it, and then flushes the directory. A crash therefore leaves either the old file or the new one.
-/// </summary>
+/// <summary>The locked directory of an acceptor's replica, with its identity file, its checkpoints and its logs.</summary>
 internal sealed class StorageDirectory : IDisposable
 {
-    private const string IdentityName = "identity";
-    private const string CheckpointName = "checkpoint";
+    public const string CheckpointName = "checkpoint";
+
     private const string CheckpointPrefix = "checkpoint-";
     private const string LogPrefix = "log-";
-    private const string TemporarySuffix = ".tmp";
     private const int ReadBufferBytes = 64 * 1024;
 
     private readonly string _path;
     private readonly FileStream _lock;
 
-    private StorageDirectory(string path, FileStream lockFile, ReplicaIdentity identity) => (_path, _lock, Identity) = (path, lockFile, identity);
+    private StorageDirectory(string path, FileStream lockFile, ReplicaIdentity identity)
+    {
+        _path = path;
+        _lock = lockFile;
+        Identity = identity;
+    }
 
     public ReplicaIdentity Identity { get; private set; }
 
@@ -43,8 +43,8 @@ internal sealed class StorageDirectory : IDisposable
     /// <summary>Opens or creates a directory, and locks it against other processes.</summary>
     /// <param name="path">The directory.</param>
     /// <param name="node">The node that owns the directory.</param>
-    /// <param name="newId">The identity for a new store.</param>
-    /// <param name="openToken">A random value that identifies this opening of the store. See <see cref="ReplicaIdentity.OpenToken"/>.</param>
+    /// <param name="newId">The identity for a new replica.</param>
+    /// <param name="openToken">A random value that identifies this opening of the replica. See <see cref="ReplicaIdentity.OpenToken"/>.</param>
     /// <param name="label">The configured names of the node and its cluster.</param>
     /// <param name="policy">What to do if the identity file is damaged.</param>
     public static StorageDirectory Open(string path, NodeId node, Guid newId, Guid openToken, ReplicaLabel? label = null, DamagePolicy policy = default)
@@ -53,12 +53,12 @@ internal sealed class StorageDirectory : IDisposable
         FileStream? lockFile = null;
         try
         {
-            Create(path);
+            DurableFile.CreateDirectory(path);
             lockFile = DirectoryLock.Acquire(path);
             StorageDirectory opened;
             try
             {
-                var stored = ReadOrCreateIdentity(path, node, newId, out var isOverridden);
+                var stored = IdentityFile.ReadOrCreate(path, node, newId, out var isOverridden);
                 opened = new StorageDirectory(path, lockFile, stored) { IsOverridden = isOverridden };
             }
             catch (TableStoreException e) when (e.Damage is not null && policy == DamagePolicy.Replace)
@@ -80,21 +80,21 @@ internal sealed class StorageDirectory : IDisposable
                 throw;
             }
 
-            throw Unwritable(path, e);
+            throw StorageErrors.Unwritable(path, e);
         }
     }
 
-    /// <summary>Reads a directory's identity file without locking the directory. Returns null if the directory has no store yet.</summary>
+    /// <summary>Reads a directory's identity file without locking the directory. Returns null if the directory has no replica yet.</summary>
     public static ReplicaIdentity? PeekIdentity(string path)
     {
         path = Path.GetFullPath(path);
         try
         {
-            return ReadIdentity(path);
+            return IdentityFile.Read(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Unwritable(path, e);
+            throw StorageErrors.Unwritable(path, e);
         }
     }
 
@@ -103,39 +103,27 @@ internal sealed class StorageDirectory : IDisposable
     {
         try
         {
-            Create(path);
+            DurableFile.CreateDirectory(path);
             return DirectoryLock.TryAcquire(path, name);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Unwritable(path, e);
+            throw StorageErrors.Unwritable(path, e);
         }
     }
 
-    /// <summary>Creates or replaces a small file that survives a power failure.</summary>
-    public static void CreateMarkerFile(string path, string name, ReadOnlySpan<byte> content = default)
-    {
-        try
-        {
-            Replace(path, name, content, beforeStep: null);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw Unwritable(path, e);
-        }
-    }
+    public TableStoreException Unwritable(Exception inner) => StorageErrors.Unwritable(_path, inner);
 
-    public TableStoreException Unwritable(Exception inner) => Unwritable(_path, inner);
+    public TableStoreException Damaged(string file, string problem, bool isOnlyLastWrite = false) =>
+        StorageErrors.Damaged(_path, file, problem, isOnlyLastWrite);
 
-    public TableStoreException Damaged(string file, string problem, bool isOnlyLastWrite = false) => Damaged(_path, file, problem, isOnlyLastWrite);
-
-    /// <summary>Copies the files of a damaged store into a new folder, and returns its path. The directory gets the identity of a new store.</summary>
+    /// <summary>Copies the files of a damaged replica into a new folder, and returns its path. The directory gets the identity of a new replica.</summary>
     /// <remarks>The files stay until the next checkpoint replaces them, so a start after a crash in between finds the same damage.</remarks>
     public string SetAside(Guid newId)
     {
         var folder = Path.Combine(_path, $"damaged-{Identity.ReplicaId:N}");
-        Create(folder);
-        string[] patterns = [IdentityName, CheckpointName + "*", LogPrefix + "*", FlushMark.FileName];
+        DurableFile.CreateDirectory(folder);
+        string[] patterns = [IdentityFile.Name, CheckpointName + "*", LogPrefix + "*", FlushMark.FileName];
         foreach (var file in patterns.SelectMany(pattern => Directory.GetFiles(_path, pattern)))
         {
             var copy = Path.Combine(folder, Path.GetFileName(file));
@@ -152,10 +140,10 @@ internal sealed class StorageDirectory : IDisposable
     /// <summary>Gets a number above those of all logs and numbered checkpoints.</summary>
     public long GetUnusedNumber() => ListNumbered().Select(static file => file.Number).DefaultIfEmpty().Max() + 1;
 
-    /// <summary>Lets the store that was set aside count as lost. See <see cref="AgreementSetup.ReplacesDamagedStorage"/>.</summary>
+    /// <summary>Allows an automatic recovery without the damaged replica. See <see cref="AgreementSetup.ReplacesDamagedStorage"/>.</summary>
     public void GiveUpDamaged() => WriteIdentity(Identity with { ReplacesDamaged = false });
 
-    /// <summary>Stores the number of times that the store has been opened. Call it after the contents have been recovered or created.</summary>
+    /// <summary>Stores the number of times that the replica has been opened. Call it after the contents have been recovered or created.</summary>
     public void SetOpenCount(long count) => WriteIdentity(Identity with { OpenCount = count });
 
     /// <summary>
@@ -167,12 +155,12 @@ internal sealed class StorageDirectory : IDisposable
     /// </exception>
     public void CheckOwner()
     {
-        if (ReadIfExists(Path.Combine(_path, IdentityName)) is not { } bytes)
+        if (DurableFile.ReadIfExists(Path.Combine(_path, IdentityFile.Name)) is not { } bytes)
         {
-            throw Damaged(IdentityName, "was removed after the node opened it");
+            throw Damaged(IdentityFile.Name, "was removed after the node opened it");
         }
 
-        // This process itself changes the version and the mark. The file has the change already if only the last flush of that attempt failed.
+        // Version and IsOutdated may differ: this process may have replaced the file to change them, and then failed to flush the directory.
         if (!LogFrame.TryRead(bytes, out _, out var payload) || !ReplicaIdentity.TryRead(payload, out var found)
             || found with { Version = Identity.Version, IsOutdated = Identity.IsOutdated } != Identity)
         {
@@ -180,7 +168,7 @@ internal sealed class StorageDirectory : IDisposable
         }
     }
 
-    /// <summary>Marks the store so that only an operator can open it again. Call it when another copy of the store has been in use.</summary>
+    /// <summary>Marks the replica so that only an operator can open it again. Call it when another copy of the replica has been in use.</summary>
     public void MarkOutdated() => WriteIdentity(Identity with { IsOutdated = true });
 
     public void SetVersion(int version)
@@ -192,7 +180,7 @@ internal sealed class StorageDirectory : IDisposable
     }
 
     /// <summary>Reads a file, or returns null when there is none.</summary>
-    public byte[]? Read(string name) => ReadIfExists(Path.Combine(_path, name));
+    public byte[]? Read(string name) => DurableFile.ReadIfExists(Path.Combine(_path, name));
 
     public byte[]? ReadCheckpoint() => Read(CheckpointName);
 
@@ -277,111 +265,13 @@ internal sealed class StorageDirectory : IDisposable
         }
     }
 
-    /// <summary>Creates a directory and its missing parents, so that they survive a power failure.</summary>
-    private static void Create(string path)
-    {
-        if (!Directory.Exists(path) && Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(path)) is { } parent)
-        {
-            Create(parent);
-            Directory.CreateDirectory(path);
-            DiskFlush.FlushDirectory(parent);
-        }
-    }
-
-    private static ReplicaIdentity? ReadIdentity(string path)
-    {
-        var bytes = ReadIfExists(Path.Combine(path, IdentityName));
-        if (bytes is null)
-        {
-            return File.Exists(Path.Combine(path, CheckpointName)) ? throw Damaged(path, IdentityName, "is missing, but the other files exist") : null;
-        }
-
-        if (!LogFrame.TryRead(bytes, out _, out var payload) || !ReplicaIdentity.TryRead(payload, out var identity))
-        {
-            throw Damaged(path, IdentityName, "cannot be read");
-        }
-
-        return identity.Version <= ReplicaIdentity.LargeVersion ? identity : throw new TableStoreException(
-            TableStoreFailure.TooNew,
-            $"The data directory '{path}' was written by a newer version of this library. Start that version, or give the node an empty directory. "
-            + $"{DataLoss.OfDirectory}.");
-    }
-
-    private static ReplicaIdentity ReadOrCreateIdentity(string path, NodeId node, Guid newId, out bool isOverridden)
-    {
-        var identity = ReadIdentity(path) ?? new ReplicaIdentity(ReplicaIdentity.SmallVersion, newId, node, OpenCount: 0);
-        if (identity.Node != node)
-        {
-            throw new TableStoreException(
-                TableStoreFailure.OfAnotherNode,
-                $"The data directory '{path}' belongs to node {identity.Node}, but this is node {node}. Give each node its own directory.");
-        }
-
-        isOverridden = OutdatedMark.TakeOverride(path);
-        if (identity.IsOutdated && !isOverridden)
-        {
-            throw new TableStoreException(
-                TableStoreFailure.Superseded,
-                $"The data directory '{path}' is outdated: another copy of it has been in use, and may have votes that this copy lacks. "
-                + OutdatedMark.DescribeRemedy(path));
-        }
-
-        return identity with { IsOutdated = false };
-    }
-
-    /// <summary>Reads a file, or returns null when there is none. Other errors are thrown, because they may be temporary.</summary>
-    private static byte[]? ReadIfExists(string file)
-    {
-        try
-        {
-            return File.ReadAllBytes(file);
-        }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
-        {
-            return null;
-        }
-    }
-
-    public static TableStoreException Unwritable(string path, Exception inner) => new(
-        TableStoreFailure.Unwritable,
-        $"The data directory '{path}' cannot be used: {inner.Message.TrimEnd('.')}. {DiskAdvice.For(path, inner)} {DataLoss.OfDirectory}.",
-        inner);
-
-    private static TableStoreException Damaged(string path, string file, string problem, bool isOnlyLastWrite = false) => new(
-        TableStoreFailure.Damaged,
-        $"In the data directory '{path}', the file '{file}' {problem}. A crash cannot cause such damage, so it is not repaired: "
-        + "voting with the remaining data could undo the cluster's decisions. Move the directory away and start the node with an empty one. "
-        + $"The node then gets the data from the other members. {DataLoss.OfDirectory}.")
-    {
-        Damage = new StorageDamage(file, problem) { IsOnlyLastWrite = isOnlyLastWrite },
-    };
-
     private void WriteIdentity(ReplicaIdentity identity)
     {
-        Replace(IdentityName, LogFrame.Encode(0, identity.Encode()));
+        Replace(IdentityFile.Name, LogFrame.Encode(0, identity.Encode()));
         Identity = identity;
     }
 
-    private void Replace(string name, ReadOnlySpan<byte> bytes) => CanFlush &= Replace(_path, name, bytes, BeforeStep);
-
-    /// <summary>Writes the bytes and the name of a file anew, so that nothing depends on an earlier flush that may have failed.</summary>
-    /// <returns>False if the file system cannot flush.</returns>
-    private static bool Replace(string path, string name, ReadOnlySpan<byte> bytes, Action<DiskStep>? beforeStep)
-    {
-        var file = Path.Combine(path, name);
-        var temporary = file + TemporarySuffix;
-        bool canFlush;
-        using (var handle = File.OpenHandle(temporary, FileMode.Create, FileAccess.Write))
-        {
-            RandomAccess.Write(handle, bytes, 0);
-            beforeStep?.Invoke(DiskStep.FlushFile);
-            canFlush = DiskFlush.FlushFile(handle);
-        }
-
-        File.Move(temporary, file, overwrite: true);
-        beforeStep?.Invoke(DiskStep.FlushDirectory);
-        return DiskFlush.FlushRename(file) && canFlush;
-    }
+    private void Replace(string name, ReadOnlySpan<byte> bytes) => CanFlush &= DurableFile.Replace(_path, name, bytes, BeforeStep);
 }
 
 /// <summary>The steps between which a crash leaves different files.</summary>

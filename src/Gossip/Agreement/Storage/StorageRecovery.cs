@@ -1,12 +1,12 @@
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Reads an acceptor's store when the node starts, and repairs what a crash can leave behind. It removes an incomplete write at the end of the log, and unused
-/// files. Any other inconsistency counts as damage. A damaged store must not vote: an acceptor that has forgotten a promise could help to undo a decision.
+/// Reads a replica when the node starts, and repairs what a crash can leave behind. It removes an incomplete write at the end of the log, and unused
+/// files. Any other inconsistency counts as damage. A damaged replica must not vote: an acceptor that has forgotten a promise could help to undo a decision.
 /// </summary>
 /// <remarks>
-/// What can be read may not be on the disk. A failed flush leaves bytes and names in the page cache, marked as written (Rebello et al. 2020), and they would
-/// vanish at the next power failure. So all that no later write proves to be durable is written anew.
+/// Readable data may not be on the disk. A failed flush leaves bytes and names in the page cache, marked as written (Rebello et al. 2020), and they would
+/// vanish at the next power failure. So data is written again, unless a later write proves that it was flushed.
 /// </remarks>
 /// <param name="directory">The files.</param>
 /// <param name="format">Decodes the records.</param>
@@ -14,13 +14,13 @@ namespace Gossip.Agreement;
 internal sealed class StorageRecovery(StorageDirectory directory, RecordFormat format, long shortLogBytes)
 {
     /// <summary>Describes the incomplete write that was cut off, or is null.</summary>
-    public string? Cut { get; private set; }
+    public string? TornWrite { get; private set; }
 
-    /// <summary>The damage for which the store was replaced, or null.</summary>
+    /// <summary>The damage for which the replica was replaced, or null.</summary>
     public StorageDamage? Damage { get; private set; }
 
-    /// <param name="policy">What to do with a damaged store.</param>
-    /// <param name="newId">The identity of a store that replaces it.</param>
+    /// <param name="policy">What to do with a damaged replica.</param>
+    /// <param name="newId">The identity of a replica that replaces it.</param>
     /// <returns>The contents. After <see cref="Damage"/>, the caller must write the acceptor's state as a checkpoint.</returns>
     public StorageContents Run(DamagePolicy policy, Guid newId)
     {
@@ -30,14 +30,27 @@ internal sealed class StorageRecovery(StorageDirectory directory, RecordFormat f
             var contents = Read(acceptor);
             return directory.IdentityError is { } error ? throw error : contents;
         }
-        catch (TableStoreException e) when (e.Damage is { } damage
-            && (policy == DamagePolicy.Replace || (policy != DamagePolicy.Refuse && acceptor.KnowsRegister)))
+        catch (TableStoreException e) when (e.Damage is { } damage && MayReplace(policy, acceptor))
         {
-            Damage = damage with { Folder = directory.SetAside(newId), IsOnlyLastWrite = damage.IsOnlyLastWrite && acceptor.KnowsRegister };
-            var log = new StoredFile(directory.GetUnusedNumber(), FlushMark.Read(directory) ?? 0, 0);
-            directory.WriteLog(log.Number, []);
-            return new StorageContents(Acceptor.Restore(acceptor.Self with { ReplicaId = newId }, [StorageDamage.Salvage(acceptor)]), null, 0, log, log.Sequence);
+            return ReplaceDamaged(acceptor, damage, newId);
         }
+    }
+
+    private static bool MayReplace(DamagePolicy policy, Acceptor intact) => policy switch
+    {
+        DamagePolicy.Replace => true,
+        DamagePolicy.ReplaceIfRegisterIsKnown => intact.KnowsRegister,
+        _ => false,
+    };
+
+    private StorageContents ReplaceDamaged(Acceptor intact, StorageDamage damage, Guid newId)
+    {
+        var folder = directory.SetAside(newId);
+        Damage = damage with { Folder = folder, IsOnlyLastWrite = damage.IsOnlyLastWrite && intact.KnowsRegister };
+        var log = new StoredFile(directory.GetUnusedNumber(), FlushMark.Read(directory) ?? 0, 0);
+        directory.WriteLog(log.Number, []);
+        var replacement = Acceptor.Restore(intact.Self with { ReplicaId = newId }, [StorageDamage.Salvage(intact)]);
+        return new StorageContents(replacement, Files: null, CheckpointBytes: 0, log, log.Sequence);
     }
 
     private StorageContents Read(Acceptor acceptor)
@@ -45,7 +58,7 @@ internal sealed class StorageRecovery(StorageDirectory directory, RecordFormat f
         var checkpoint = directory.ReadCheckpoint();
         if (checkpoint is null)
         {
-            // The open count is incremented only after the first checkpoint is written. If it is 0, the store is new, or a crash interrupted its creation.
+            // The open count is incremented only after the first checkpoint is written. If it is 0, the replica is new, or a crash interrupted its creation.
             return directory.Identity.OpenCount == 0 ? Create() : throw directory.Damaged("checkpoint", "is missing");
         }
 
@@ -67,7 +80,7 @@ internal sealed class StorageRecovery(StorageDirectory directory, RecordFormat f
         throw directory.Damaged("checkpoint", "cannot be read");
     }
 
-    /// <summary>Creates an empty store. This loses nothing, because no record is written before the first checkpoint.</summary>
+    /// <summary>Creates an empty replica. This loses nothing, because no record is written before the first checkpoint.</summary>
     private StorageContents Create()
     {
         directory.WriteLog(0, []);
@@ -83,7 +96,8 @@ internal sealed class StorageRecovery(StorageDirectory directory, RecordFormat f
         using (var file = Open(StorageDirectory.LogFile(log.Number)))
         {
             end = ReplayCurrent(acceptor, file, log.Sequence);
-            (intact, file.Position) = (new byte[end.Bytes], 0);
+            intact = new byte[end.Bytes];
+            file.Position = 0;
             file.ReadExactly(intact);
         }
 
@@ -101,17 +115,27 @@ internal sealed class StorageRecovery(StorageDirectory directory, RecordFormat f
         var sequence = files.Checkpoint.Sequence;
         foreach (var listed in files.Logs)
         {
-            sequence = ReplayListed(acceptor, StorageDirectory.LogFile(Follow(listed, sequence).Number), listed);
+            CheckContinues(listed, sequence);
+            sequence = ReplayListed(acceptor, StorageDirectory.LogFile(listed.Number), listed);
         }
 
+        CheckContinues(log, sequence);
         LogEnd end;
-        using (var file = Open(StorageDirectory.LogFile(Follow(log, sequence).Number)))
+        using (var file = Open(StorageDirectory.LogFile(log.Number)))
         {
             end = ReplayCurrent(acceptor, file, log.Sequence);
-            var isShort = end.LastStart < shortLogBytes;
-            files = isShort ? files : files.With(log with { Bytes = end.LastStart });
-            file.Position = isShort ? 0 : end.LastStart;
-            log = new StoredFile(log.Number + 1, isShort ? log.Sequence : end.LastSequence, end.Bytes - file.Position);
+            if (end.LastStart < shortLogBytes)
+            {
+                file.Position = 0;
+                log = new StoredFile(log.Number + 1, log.Sequence, end.Bytes);
+            }
+            else
+            {
+                files = files.With(log with { Bytes = end.LastStart });
+                file.Position = end.LastStart;
+                log = new StoredFile(log.Number + 1, end.LastSequence, end.Bytes - end.LastStart);
+            }
+
             Copy(file, log);
         }
 
@@ -122,8 +146,13 @@ internal sealed class StorageRecovery(StorageDirectory directory, RecordFormat f
         return new StorageContents(acceptor, files, files.Checkpoint.Bytes, log, end.Sequence);
     }
 
-    private StoredFile Follow(StoredFile log, long sequence) =>
-        log.Sequence == sequence ? log : throw directory.Damaged(StorageDirectory.LogFile(log.Number), "does not continue the file before it");
+    private void CheckContinues(StoredFile log, long sequence)
+    {
+        if (log.Sequence != sequence)
+        {
+            throw directory.Damaged(StorageDirectory.LogFile(log.Number), "does not continue the file before it");
+        }
+    }
 
     /// <summary>Replays a file whose length is known, so that no frame of it may be damaged. Returns the next sequence number.</summary>
     private long ReplayListed(Acceptor acceptor, string name, StoredFile listed)
@@ -136,14 +165,16 @@ internal sealed class StorageRecovery(StorageDirectory directory, RecordFormat f
     /// <summary>Replays the last log. It may end in a torn write, but must have every frame that was flushed.</summary>
     private LogEnd ReplayCurrent(Acceptor acceptor, FileStream file, long sequence)
     {
-        var (end, flushed, name) = (Replay(acceptor, file, file.Length, sequence), FlushMark.Read(directory), Path.GetFileName(file.Name));
+        var end = Replay(acceptor, file, file.Length, sequence);
+        var flushed = FlushMark.Read(directory);
+        var name = Path.GetFileName(file.Name);
         if (flushed > end.Sequence || end.ExceedsOneFrame)
         {
             var isOnlyLastWrite = flushed == end.Sequence + 1 && !end.ExceedsOneFrame;
             throw directory.Damaged(name, $"has lost acknowledged writes after byte {end.Bytes}", isOnlyLastWrite);
         }
 
-        Cut = end.CutBytes > 0 ? $"{end.CutBytes} bytes after byte {end.Bytes} of {file.Name}" : null;
+        TornWrite = end.CutBytes > 0 ? $"{end.CutBytes} bytes after byte {end.Bytes} of {file.Name}" : null;
         return end;
     }
 
@@ -181,7 +212,7 @@ internal sealed class StorageRecovery(StorageDirectory directory, RecordFormat f
 }
 
 /// <summary>The state that was recovered from a data directory.</summary>
-/// <param name="Acceptor">The acceptor that the records lead to. Null if the store was just created.</param>
+/// <param name="Acceptor">The acceptor that the records lead to. Null if the replica was just created.</param>
 /// <param name="Files">The files before the current log. Null in a directory of version 1.</param>
 /// <param name="CheckpointBytes">The size of the checkpoint.</param>
 /// <param name="Log">The current log.</param>

@@ -47,7 +47,7 @@ internal sealed class LockStoreDirectory(INodeContext node, RegisterSettings set
         {
             try
             {
-                StorageDirectory.CreateMarkerFile(directory, MarkerFileName);
+                DurableFile.Write(directory, MarkerFileName);
             }
             catch
             {

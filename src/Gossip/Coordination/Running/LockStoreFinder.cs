@@ -13,7 +13,7 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
     private static RegisterRole Role => NodeCoordination.Role;
 
     /// <summary>Gets the register that members announce by gossip, if any. Its voters may have changed since the hidden table row was written.</summary>
-    public RegisterOrigin? FindAnnouncedOrigin() => new PeerDirectory(Role.Facts).Read(node.View)
+    public RegisterOrigin? FindAnnouncedOrigin() => new PeerDirectory(Role.Keys).Read(node.View)
         .Where(static peer => peer is { IsPresent: true, Notice: { Configuration: not null, HistoryId.IsNone: false } })
         .Select(static peer => new RegisterOrigin(peer.Notice!.HistoryId, peer.Notice.Configuration!))
         .MaxBy(static origin => (origin.HistoryId.Ordinal, origin.Configuration.Epoch));
@@ -52,7 +52,7 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
     /// <exception cref="TableRecoveryException">A member has the register, but this node cannot learn its voters.</exception>
     public RegisterOrigin? FindLastKnownOrigin()
     {
-        var peers = new PeerDirectory(Role.Facts).Read(node.View);
+        var peers = new PeerDirectory(Role.Keys).Read(node.View);
         var holders = peers.Where(static peer => peer is { IsPresent: true, Notice.HistoryId.IsNone: false });
         if (holders.MaxBy(static peer => peer.Notice!.HistoryId.Ordinal) is not { Notice.HistoryId: var historyId } holder)
         {

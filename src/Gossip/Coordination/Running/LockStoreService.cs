@@ -55,7 +55,7 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
                 _search = _scheduler.Start(() => RecreateAsync(host));
             }
         }
-        else if (view.Members.Any(static member => member.SystemMetadata.ContainsKey(Role.Facts.Notice)))
+        else if (view.Members.Any(static member => member.SystemMetadata.ContainsKey(Role.Keys.Notice)))
         {
             StartSearch();
         }
@@ -177,7 +177,7 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
 
     private static bool IsUnknownToMembers(ClusterView view) =>
         view.Members.Where(static member => member is { IsLocal: false, IsPresent: true }).ToList() is { Count: > 0 } members
-        && !members.Exists(static member => member.SystemMetadata.ContainsKey(Role.Facts.Notice));
+        && !members.Exists(static member => member.SystemMetadata.ContainsKey(Role.Keys.Notice));
 
     /// <summary>
     /// Creates the register anew for a client that has outlived it, which happens when all members restart without data. Members do not create the register

@@ -26,7 +26,7 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
         "lock store",
         "locks",
         static state => ((CoordinationState)state).Bytes,
-        new RegisterFacts("coordination", "coordination.version", HeightStep, NodeTable.Role.Facts.Notice),
+        new RegisterKeys("coordination", "coordination.version", HeightStep, NodeTable.Role.Keys.Notice),
         MessageKind.CoordinationRequest,
         static (message, mayHaveHappened) => new CoordinationUnavailableException(message, mayHaveHappened),
         static message => new CoordinationUnavailableException(

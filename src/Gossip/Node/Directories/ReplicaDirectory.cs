@@ -82,7 +82,7 @@ internal sealed record ReplicaDirectory(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw StorageDirectory.Unwritable(root, e);
+            throw StorageErrors.Unwritable(root, e);
         }
     }
 

@@ -13,9 +13,15 @@ internal sealed partial record StoredRow(
     /// <summary>Encoded fields that only newer library versions understand. They are kept until the row is next written.</summary>
     public ReadOnlyMemory<byte> Unknown { get; init; }
 
-    public bool Equals(StoredRow? other) =>
-        other is not null && Stamp == other.Stamp && IsTerminal == other.IsTerminal && Value.Span.SequenceEqual(other.Value.Span)
-            && Unknown.Span.SequenceEqual(other.Unknown.Span);
+    public bool Equals(StoredRow? other)
+    {
+        if (other is null || Stamp != other.Stamp || IsTerminal != other.IsTerminal)
+        {
+            return false;
+        }
+
+        return Value.Span.SequenceEqual(other.Value.Span) && Unknown.Span.SequenceEqual(other.Unknown.Span);
+    }
 
     public override int GetHashCode() => Stamp.GetHashCode();
 

@@ -8,7 +8,7 @@ namespace Gossip.Tables;
 /// The state of the membership table: rows with etags, and one version for the whole table. It is held in a register (a value that the voters agree on).
 /// Immutable. Applying a change never throws.
 /// </summary>
-[WireMessage(KeepsUnknown = true), IgnoredField(1, typeof(int)), IgnoredField(5, typeof(int))] // those of a change
+[WireMessage(KeepsUnknown = true), IgnoredField(1, typeof(int)), IgnoredField(5, typeof(int))] // the kind and the floor of an EncodedTableChange
 internal sealed partial class TableState : IRegisterState
 {
     /// <summary>
@@ -46,13 +46,15 @@ internal sealed partial class TableState : IRegisterState
         get => Rows;
         init
         {
-            var (rows, size) = (Empty.Rows.ToBuilder(), 0L);
+            var rows = Empty.Rows.ToBuilder();
+            var size = 0L;
             foreach (var (key, row) in value)
             {
                 size += rows.TryAdd(key, row) ? SizeOf(key, row.Value) : int.MaxValue;
             }
 
-            (Rows, SizeInBytes) = (rows.ToImmutable(), int.CreateSaturating(size));
+            Rows = rows.ToImmutable();
+            SizeInBytes = int.CreateSaturating(size);
         }
     }
 
@@ -106,10 +108,20 @@ internal sealed partial class TableState : IRegisterState
     {
         var rows = Rows.SetItems(restore.Rows.Select(row => KeyValuePair.Create(row.Key, row.Row)));
         var bytes = rows.Sum(row => (long)SizeOf(row.Key, row.Value.Value));
-        outcome = Version != default || !Rows.IsEmpty ? TableOutcome.Conflict : bytes > TableLimits.MaxBytes ? TableOutcome.Full : TableOutcome.Done;
-        return outcome == TableOutcome.Done
-            ? new TableState { Version = restore.Version, Rows = rows, SizeInBytes = (int)bytes, Unknown = restore.Unknown }
-            : this;
+        if (Version != default || !Rows.IsEmpty)
+        {
+            outcome = TableOutcome.Conflict;
+            return this;
+        }
+
+        if (bytes > TableLimits.MaxBytes)
+        {
+            outcome = TableOutcome.Full;
+            return this;
+        }
+
+        outcome = TableOutcome.Done;
+        return new TableState { Version = restore.Version, Rows = rows, SizeInBytes = (int)bytes, Unknown = restore.Unknown };
     }
 
     private TableState Insert(InsertRow insert, out TableOutcome outcome)

@@ -27,7 +27,7 @@ public sealed partial class DiskStorageTests
             await using var store = Open();
             Assert.Equal(3UL, Restore(store).PromisedBallot.Round);
             Assert.Equal(whole.Length, new FileInfo(log).Length);
-            Assert.Equal(length > whole.Length, store.Cut is not null);
+            Assert.Equal(length > whole.Length, store.TornWrite is not null);
         }
     }
 

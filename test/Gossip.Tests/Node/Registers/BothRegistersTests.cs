@@ -105,9 +105,9 @@ public sealed class BothRegistersTests
     /// <summary>Announces a notice in a node's name, and waits until "a" has it.</summary>
     private static async Task AnnounceAsync(GossipTestCluster cluster, string name, RegisterRole role, AgreementNotice notice)
     {
-        await cluster.RunAsync(cluster[name].Context.AnnounceAsync(role.Facts.Notice, notice.Encode(), Token), Token);
+        await cluster.RunAsync(cluster[name].Context.AnnounceAsync(role.Keys.Notice, notice.Encode(), Token), Token);
         await cluster.UntilAsync(
-            () => new PeerDirectory(role.Facts).Read(cluster["a"].View)
+            () => new PeerDirectory(role.Keys).Read(cluster["a"].View)
                 .Any(peer => peer.IsPresent && peer.Notice is { } read && (read.ReplicaId, read.HistoryId) == (notice.ReplicaId, notice.HistoryId)),
             cancellationToken: Token);
     }

@@ -17,7 +17,7 @@ public sealed class NoticePublisherTests
         var facts = new NarrowFacts { TimeProvider = clock };
         var refusals = 0;
         using var stop = new CancellationTokenSource();
-        var publisher = new NoticePublisher(new RegisterFacts("notice", "height"), facts, _ => refusals++, stop.Token);
+        var publisher = new NoticePublisher(new RegisterKeys("notice", "height"), facts, _ => refusals++, stop.Token);
         publisher.SetNotice(new AgreementNotice { ReplicaId = Guid.AllBitsSet }, height: -1);
         await Awaiting.UntilAsync(() => AfterAWhile() && facts.Refused > 2);
         Assert.Equal(1, refusals); // it is reported once
