@@ -16,9 +16,9 @@ internal sealed class GossipEngine
     private readonly Reconnector _reconnector;
     private readonly Reaper _reaper;
     private readonly AntiEntropy _antiEntropy;
-    private readonly MetadataExchange _facts;
+    private readonly MetadataExchange _metadata;
     private readonly LocalMetadata _localMetadata;
-    private readonly JoinProtocol _join;
+    private readonly JoinRequester _join;
     private readonly LeaveProtocol _leave;
     private readonly Introduction _introduction;
     private readonly Broadcasts _broadcasts;
@@ -40,13 +40,15 @@ internal sealed class GossipEngine
         Verdicts = new Verdicts(_context);
         _detector = new FailureDetector(_context, _rules, schedule, _paths, Verdicts);
         _antiEntropy = new AntiEntropy(_context);
-        _facts = new MetadataExchange(_context, _antiEntropy);
+        _metadata = new MetadataExchange(_context, _antiEntropy);
         _localMetadata = new LocalMetadata(_context);
         var broadcastTiming = new BroadcastTiming(options.Timing, options.BroadcastWindow);
         _window = new BroadcastWindow(options.BroadcastWindow.Ticks, options.MaxBroadcastBytes, options.BroadcastCounters);
         _repair = new BroadcastRepair(_context, _window, broadcastTiming);
         _introduction = new Introduction(_context);
-        _join = new JoinProtocol(_context, _rules, _detector, OnAdmitted);
+        var compatibility = new JoinCompatibility(_context);
+        _join = new JoinRequester(_context, compatibility, _rules, _detector, OnAdmitted);
+        var responder = new JoinResponder(_context, compatibility, _detector, _join);
         var former = new FormerMembers(_context, _join);
         _reconnector = new Reconnector(_context, _detector, former);
         _reaper = new Reaper(_context, former);
@@ -55,7 +57,7 @@ internal sealed class GossipEngine
         _contact = new ClientContact(_context, _antiEntropy);
         _calls = new TableCalls(_context, _join, _detector, _localMetadata);
         _packets = new PacketHandler(
-            _context, _rules, _detector, _paths, _antiEntropy, _facts, _join, _leave, _introduction, _broadcasts, _repair, _contact, _calls);
+            _context, _rules, _detector, _paths, _antiEntropy, _metadata, _join, responder, _leave, _introduction, _broadcasts, _repair, _contact, _calls);
         _rules.Revived = CatchUpWith;
         var self = _context.Table.TryAdd(options.Self, options.Endpoint, out _)!;
         self.Traits = options.Traits;
@@ -98,7 +100,7 @@ internal sealed class GossipEngine
         {
             var next = Math.Min(_detector.NextDeadline, Math.Min(_rules.NextDeadline, _contact.NextDeadline));
             next = Math.Min(next, Math.Min(_reconnector.NextDeadline, _antiEntropy.NextDeadline));
-            next = Math.Min(next, Math.Min(_facts.NextDeadline, _join.NextDeadline));
+            next = Math.Min(next, Math.Min(_metadata.NextDeadline, _join.NextDeadline));
             next = Math.Min(next, Math.Min(_leave.NextDeadline, _reaper.NextDeadline));
             next = Math.Min(next, Math.Min(_introduction.NextDeadline, _paths.NextDeadline));
             next = Math.Min(next, _calls.NextDeadline);
@@ -146,7 +148,7 @@ internal sealed class GossipEngine
         _reconnector.OnTick();
         _calls.OnTick();
         _reaper.OnTick();
-        _facts.OnTick();
+        _metadata.OnTick();
         _antiEntropy.OnTick();
         _leave.OnTick();
         _repair.OnTick();
@@ -234,11 +236,11 @@ internal sealed class GossipEngine
         TryProbe(now, endpoint);
     }
 
-    /// <summary>Handles an answer on the lifeline to a member. The end of that connection counts only if datagrams arrive, so they are checked.</summary>
+    /// <summary>Handles an answer on a member's lifeline. Checks the datagram path, which <see cref="Verdicts.OnLifelineClosed"/> relies on.</summary>
     public void OnLifelineAnswered(in Moment now, NodeInstance instance)
     {
         _context.Now = now;
-        if (Find(instance) is { } member)
+        if (Table.FindInstance(instance) is { } member)
         {
             Verdicts.OnLifelineAnswered(member);
             _paths.Check(member);
@@ -249,18 +251,18 @@ internal sealed class GossipEngine
     public void OnLifelineClosed(in Moment now, NodeInstance instance, bool isDirect)
     {
         _context.Now = now;
-        if (Find(instance) is { } member)
+        if (Table.FindInstance(instance) is { } member)
         {
             Verdicts.OnLifelineClosed(member, isDirect);
             TryProbe(now, member.Endpoint);
         }
     }
 
-    /// <summary>Pings a suspected or dead member out of turn. If it is reachable again, both nodes refute what they hold against each other.</summary>
+    /// <summary>Pings a suspected or dead member at once. If it is reachable again, each node learns of the other's accusation and refutes it.</summary>
     public void Contact(in Moment now, NodeInstance instance)
     {
         _context.Now = now;
-        if (Find(instance) is { State: MemberState.Suspect or MemberState.Dead } member)
+        if (Table.FindInstance(instance) is { State: MemberState.Suspect or MemberState.Dead } member)
         {
             _detector.SendPing(member);
         }
@@ -307,7 +309,7 @@ internal sealed class GossipEngine
         _reconnector.Stop();
         _reaper.Stop();
         _antiEntropy.Stop();
-        _facts.Stop();
+        _metadata.Stop();
         _repair.Stop();
         _leave.Leave();
     }
@@ -327,7 +329,8 @@ internal sealed class GossipEngine
     public void InheritMetadata(in Moment now, GossipEngine previous)
     {
         _context.Now = now;
-        _localMetadata.Change([.. previous._context.Self.Metadata.ToChanges().Where(static fact => fact is not { Kind: MetadataKind.System, Key: TableRivalry.MetadataKey })]);
+        var edits = previous._context.Self.Metadata.ToChanges();
+        _localMetadata.Change([.. edits.Where(static edit => edit is not { Kind: MetadataKind.System, Key: TableRivalry.MetadataKey })]);
         _calls.SetTable(previous._context.Guard.Own);
     }
 
@@ -340,7 +343,8 @@ internal sealed class GossipEngine
         {
             if (member.IsPresent && member.Slot != MemberTable.LocalSlot && joinCount < Options.Timing.GossipFanout)
             {
-                _join.Join(member.Endpoint, -(++joinCount)); // these joins have negative tokens, because no caller waits for them
+                joinCount++;
+                _join.Join(member.Endpoint, -joinCount); // these joins have negative tokens, because no caller waits for them
             }
         }
     }
@@ -412,6 +416,4 @@ internal sealed class GossipEngine
 
         return false;
     }
-
-    private Member? Find(NodeInstance instance) => Table.TryFind(instance.Id, out var member) && member.Instance == instance ? member : null;
 }

@@ -17,7 +17,7 @@ internal readonly record struct PacketSource(NodeEndpoint Endpoint, long Connect
 internal sealed class PacketComposer(EngineContext context)
 {
     /// <summary>
-    /// The base size of a frame with member states and facts (tags and metadata), in bytes. It is kept small so that a probe queued behind the frame is not
+    /// The base size of a frame with member states and metadata entries, in bytes. It is kept small so that a probe queued behind the frame is not
     /// delayed for long.
     /// </summary>
     private const int FrameSize = 64 * 1024;
@@ -35,7 +35,9 @@ internal sealed class PacketComposer(EngineContext context)
 
     public WireWriter BeginDatagram() => Begin(context.Options.MaxDatagramSize);
 
-    /// <summary>Starts a frame for member states and facts. In addition to the base size, it has room for the largest single fact.</summary>
+    /// <summary>
+    /// Starts a frame for member states and metadata entries. In addition to the base size, it has room for the largest single metadata entry.
+    /// </summary>
     public WireWriter BeginFrame() => BeginFrameWithVersion(null);
 
     /// <summary>
@@ -71,10 +73,7 @@ internal sealed class PacketComposer(EngineContext context)
     /// <summary>Sends a reply the same way that the request arrived: as a datagram, or on the request's connection.</summary>
     public void Reply(ref WireWriter writer, in PacketSource source, Member? sender)
     {
-        writer.Overwrite(
-            PacketHeader.VersionOffset,
-            sender is not null ? context.VersionFor(sender)
-                : context.Options.Versions.Contains(context.LastReceivedVersion) ? context.LastReceivedVersion : context.Version);
+        writer.Overwrite(PacketHeader.VersionOffset, VersionForReply(sender));
 
         if (source.IsStream)
         {
@@ -95,7 +94,7 @@ internal sealed class PacketComposer(EngineContext context)
 
     public void SendFrame(ref WireWriter writer, in NodeEndpoint to) => Send(ref writer, TransmitPath.Stream, to);
 
-    /// <summary>Sends a frame that a node of another table accepts too.</summary>
+    /// <summary>Sends a frame without a <see cref="TableMark"/>, so that a node with another table accepts it too.</summary>
     public void SendUnmarkedFrame(ref WireWriter writer, in NodeEndpoint to) => context.Outbox.Commit(TransmitPath.Stream, to, 0, writer.Position);
 
     public void Send(ref WireWriter writer, TransmitPath path, in NodeEndpoint to)
@@ -116,6 +115,16 @@ internal sealed class PacketComposer(EngineContext context)
         {
             transmits[^1] = transmits[^1] with { MayBypass = true };
         }
+    }
+
+    private byte VersionForReply(Member? sender)
+    {
+        if (sender is not null)
+        {
+            return context.VersionFor(sender);
+        }
+
+        return context.Options.Versions.Contains(context.LastReceivedVersion) ? context.LastReceivedVersion : context.Version;
     }
 
     private WireWriter Begin(int size, byte? version = null)

@@ -12,8 +12,9 @@ internal sealed class PacketHandler(
     FailureDetector detector,
     DatagramPaths paths,
     AntiEntropy antiEntropy,
-    MetadataExchange facts,
-    JoinProtocol join,
+    MetadataExchange metadata,
+    JoinRequester joinRequester,
+    JoinResponder joinResponder,
     LeaveProtocol leave,
     Introduction introduction,
     Broadcasts broadcasts,
@@ -30,8 +31,7 @@ internal sealed class PacketHandler(
 
     public void Handle(in PacketSource source, ReadOnlySpan<byte> packet)
     {
-        if (!PacketHeader.TryRead(packet, out var header) || header.KeyId != 0
-            || !(header.Kind == PacketKind.Control || (header.Kind == PacketKind.Bypass && source.IsStream)))
+        if (!PacketHeader.TryRead(packet, out var header) || header.KeyId != 0 || !IsForEngine(header.Kind, source))
         {
             Refused++;
             return;
@@ -68,30 +68,41 @@ internal sealed class PacketHandler(
             sender = null;
         }
 
-        if (sender is null && !source.IsStream)
+        var isUnknownDatagram = sender is null && !source.IsStream;
+        if (isUnknownDatagram)
         {
             antiEntropy.OnGap(source.Endpoint, header.Version);
         }
 
-        // A full datagram has no room for a mark, so an unknown sender may have another table. The view exchange finds that out.
-        var isDoubtful = sender is null && !source.IsStream && outside.Mark is null && context.Guard.Mark is not null
-            && packet.Length + TableMark.MaxSize > context.Options.MaxDatagramSize;
-        DispatchAll(body, header, source, sender, isDoubtful);
+        var acceptsOnlyPings = isUnknownDatagram && MayHideOtherTable(outside, packet.Length);
+        DispatchAll(body, header, source, sender, acceptsOnlyPings);
         if (sender is not null && sender.Instance == header.Sender)
         {
             detector.OnPacket(sender, source);
         }
     }
 
-    private void DispatchAll(ReadOnlySpan<byte> body, in PacketHeader header, in PacketSource source, Member? sender, bool isDoubtful)
+    private static bool IsForEngine(PacketKind kind, in PacketSource source) => kind == PacketKind.Control || (kind == PacketKind.Bypass && source.IsStream);
+
+    /// <summary>Whether a datagram was too full for a <see cref="TableMark"/>. Only a view exchange then shows if its sender has another table.</summary>
+    private bool MayHideOtherTable(in OutsidePacket packet, int length) =>
+        packet.Mark is null && context.Guard.Mark is not null && length + TableMark.MaxSize > context.Options.MaxDatagramSize;
+
+    private void DispatchAll(ReadOnlySpan<byte> body, in PacketHeader header, in PacketSource source, Member? sender, bool acceptsOnlyPings)
     {
         _seenSyncKinds = 0;
         var reader = new WireReader(body);
         while (reader.Next())
         {
-            if (reader.Type == WireType.Bytes && !IsRepeatedSyncMessage((MessageKind)reader.Field) && (!isDoubtful || reader.Field == (int)MessageKind.Ping))
+            var kind = (MessageKind)reader.Field;
+            if (reader.Type != WireType.Bytes || IsRepeatedSyncMessage(kind))
             {
-                Dispatch((MessageKind)reader.Field, reader.Bytes, header, source, sender);
+                continue;
+            }
+
+            if (!acceptsOnlyPings || kind == MessageKind.Ping)
+            {
+                Dispatch(kind, reader.Bytes, header, source, sender);
             }
         }
 
@@ -112,9 +123,15 @@ internal sealed class PacketHandler(
             return false;
         }
 
-        // A starting node belongs to the cluster of its seeds, and not to one that remembers its address.
-        calls.OnFamiliar(mark, packet.Call, source, sender);
-        return packet.Call is null && (packet.IsJoin || context.Guard.Mark is not null || context.Self.State != MemberState.Joining);
+        calls.OnCompatible(mark, packet.Call, source, sender);
+        if (packet.Call is not null)
+        {
+            return false;
+        }
+
+        // A starting node must join the cluster of its seeds. Another cluster that remembers its address must not draw it in first.
+        var isStarting = context.Guard.Mark is null && context.Self.State == MemberState.Joining;
+        return packet.IsJoin || !isStarting;
     }
 
     private void HandleJoinOnly(in PacketHeader header, in PacketSource source, ReadOnlySpan<byte> body, bool hasOtherTable = false)
@@ -125,7 +142,7 @@ internal sealed class PacketHandler(
             switch ((MessageKind)reader.Field)
             {
                 case MessageKind.JoinRequest when reader.Type == WireType.Bytes:
-                    join.OnRequest(reader.Bytes, header, source, hasOtherTable);
+                    joinResponder.OnRequest(reader.Bytes, header, source, hasOtherTable);
                     break;
                 case MessageKind.JoinReply when reader.Type == WireType.Bytes:
                     OnJoinReply(reader.Bytes, header, hasOtherTable);
@@ -186,13 +203,13 @@ internal sealed class PacketHandler(
                 OnStatement(statement, header.Sender, source);
                 break;
             case MessageKind.Facts:
-                facts.OnDelta(body, source, sender);
+                metadata.OnDelta(body, source, sender);
                 break;
             case MessageKind.Broadcast:
                 broadcasts.OnBroadcast(body);
                 break;
             case MessageKind.JoinRequest:
-                join.OnRequest(body, header, source);
+                joinResponder.OnRequest(body, header, source);
                 break;
             case MessageKind.JoinReply when source.IsStream:
                 OnJoinReply(body, header);
@@ -235,7 +252,7 @@ internal sealed class PacketHandler(
 
         if (rules.IsKnown(statement, out var known))
         {
-            facts.OnVersionReported(known, statement.FactsVersion);
+            metadata.OnVersionReported(known, statement.FactsVersion);
             known.Encode(context.Now.Ticks); // caches the encoded statement, so that the next copy is recognised without parsing
             return;
         }
@@ -248,19 +265,31 @@ internal sealed class PacketHandler(
             context.Packets.Reply(ref writer, source, null); // without rumours, because they would probably repeat the disproved statement
         }
 
-        if (statement.FactsVersion != 0 && context.Table.TryFind(statement.Subject.Id, out var member) && member.Instance == statement.Subject)
+        if (statement.FactsVersion != 0 && context.Table.FindInstance(statement.Subject) is { } member)
         {
-            facts.OnVersionReported(member, statement.FactsVersion);
+            metadata.OnVersionReported(member, statement.FactsVersion);
+        }
+    }
+
+    /// <summary>Passes an acknowledgement to the part that sent the ping. Each part has its own range of sequence numbers.</summary>
+    private void DispatchAck(in ProbeMessage ack, NodeId senderId, in PacketSource source, Member? sender)
+    {
+        // This comes first, because it records the path of every acknowledgement.
+        if (paths.OnAck(ack, source, sender))
+        {
+            return;
+        }
+
+        var isHandled = leave.OnAck(ack) || contact.OnAck(ack, senderId) || introduction.OnAck(ack);
+        if (!isHandled)
+        {
+            detector.OnAck(ack, senderId);
         }
     }
 
     private void OnAck(in ProbeMessage ack, NodeId senderId, in PacketSource source, Member? sender)
     {
-        if (!paths.OnAck(ack, source, sender) && !leave.OnAck(ack) && !contact.OnAck(ack, senderId) && !introduction.OnAck(ack))
-        {
-            detector.OnAck(ack, senderId);
-        }
-
+        DispatchAck(ack, senderId, source, sender);
         if (source.IsStream && sender is { Suspicion: { } suspicion })
         {
             // A slow dial can outlast a probe. If datagrams are blocked, no rumour tells the member that it has to refute the suspicion.
@@ -278,7 +307,8 @@ internal sealed class PacketHandler(
             return; // the ping is for another node that used to have this address
         }
 
-        if (sender is null && source.IsStream && (ClientContact.IsPoll(ping) || ping.Features != NodeFeatures.None))
+        var isClientPing = ClientContact.IsPoll(ping) || ping.Features != NodeFeatures.None;
+        if (sender is null && source.IsStream && isClientPing)
         {
             var kind = ClientContact.IsPoll(ping) ? EngineEventKind.ClientPolled : EngineEventKind.ClientSeen;
             context.Outbox.Events.Add(new EngineEvent(kind) { Subject = from, Features = ping.Features });
@@ -315,7 +345,16 @@ internal sealed class PacketHandler(
 
     private void OnJoinReply(ReadOnlySpan<byte> body, in PacketHeader header, bool hasOtherTable = false)
     {
-        if (join.OnReply(body, header, hasOtherTable) && context.BecomeAlive())
+        if (!JoinMessage.TryRead(body, out var reply))
+        {
+            return;
+        }
+
+        if (!joinRequester.IsPending(reply.Token))
+        {
+            joinResponder.OnWithdrawn(reply, header); // a newcomer sends its withdrawal in the form of a reply
+        }
+        else if (joinRequester.OnReply(reply, header, hasOtherTable) && context.BecomeAlive())
         {
             context.BeginNewcomerPeriod();
         }

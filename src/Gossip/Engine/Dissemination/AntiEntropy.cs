@@ -8,7 +8,7 @@ namespace Gossip.Engine;
 /// </summary>
 /// <remarks>
 /// An exchange starts with a digest, which has one hash for each bucket of members. The receiver answers with the versions of the members in all buckets
-/// that differ. Each side then sends its newer data: statements (member states) and facts (tags and metadata). A node starts an exchange when it joins,
+/// that differ. Each side then sends its newer data: statements (member states) and metadata entries. A node starts an exchange when it joins,
 /// after changes, and when it notices that it missed a change (a gap). It also starts one periodically with a random member. If the views are equal, an
 /// exchange costs one datagram.
 /// </remarks>
@@ -75,7 +75,8 @@ internal sealed class AntiEntropy(EngineContext context)
     public void OnTick()
     {
         var now = context.Now.Ticks;
-        if (_wait > ShortestWait && (IsBacklogged || (_seenChanges != context.Rumours.Changes && now >= _earliestReset)))
+        var isResetDue = _seenChanges != context.Rumours.Changes && now >= _earliestReset;
+        if (_wait > ShortestWait && (IsBacklogged || isResetDue))
         {
             _seenChanges = context.Rumours.Changes;
             _earliestReset = now + (context.Timing.SyncInterval.Ticks / MaxResetsPerSyncInterval);
@@ -106,7 +107,11 @@ internal sealed class AntiEntropy(EngineContext context)
     /// <summary>Starts an exchange with <paramref name="peer"/> soon, because this node missed a change.</summary>
     /// <param name="peer">The endpoint of the node to ask.</param>
     /// <param name="version">The protocol version that the peer writes, if the peer is not a known member. Otherwise null.</param>
-    public void OnGap(in NodeEndpoint peer, byte? version = null) => (_gapPeer, _gapVersion) = (peer, version);
+    public void OnGap(in NodeEndpoint peer, byte? version = null)
+    {
+        _gapPeer = peer;
+        _gapVersion = version;
+    }
 
     /// <summary>Starts an exchange over a connection, because a datagram with the digest could be lost.</summary>
     public void StartExchange(in NodeEndpoint peer, byte? version = null)
@@ -200,11 +205,11 @@ internal sealed class AntiEntropy(EngineContext context)
             return;
         }
 
-        CheckClientsKnowledge(theirs);
+        VerifyClientView(theirs);
     }
 
-    /// <summary>Doubts what a client knows beyond its contact, because no member will ever correct that.</summary>
-    private void CheckClientsKnowledge(SyncEntries theirs)
+    /// <summary>Verifies the members for which a client has newer data than its contact. No view exchange would ever correct that data.</summary>
+    private void VerifyClientView(SyncEntries theirs)
     {
         foreach (var member in _toSend)
         {
@@ -230,13 +235,15 @@ internal sealed class AntiEntropy(EngineContext context)
         var reader = new WireReader(body);
         while (reader.Next())
         {
-            if (reader.Field == EntryField && reader.Type == WireType.Bytes
-                && SyncEntry.TryRead(reader.Bytes, out var want)
-                && context.Table.TryFind(want.Subject.Id, out var member)
-                && wants[member].Subject.Id.IsNone)
+            if (reader.Field != EntryField || reader.Type != WireType.Bytes || !SyncEntry.TryRead(reader.Bytes, out var want))
             {
-                // The floor is the timestamp up to which records of deleted facts have been discarded. Adopt the requester's floor if it is higher. The
-                // requester may have received part of a snapshot of all the member's facts. Only a node with the same floor can send the rest.
+                continue;
+            }
+
+            if (context.Table.TryFind(want.Subject.Id, out var member) && wants[member].Subject.Id.IsNone)
+            {
+                // The floor is the timestamp up to which records of deleted metadata entries have been discarded. Adopt the requester's floor if it is higher.
+                // The requester may have received part of a snapshot of all the member's metadata entries. Only a node with the same floor can send the rest.
                 wants[member] = want;
                 member.Metadata.RaiseFloor(wants.MetadataOf(member).Floor);
                 _toSend.Add(member);
@@ -246,7 +253,7 @@ internal sealed class AntiEntropy(EngineContext context)
         _writer.SendContents(_toSend, wants, source, sender);
     }
 
-    /// <summary>Requests a member's missing facts from <paramref name="sender"/>, unless an earlier request is still awaiting its answer.</summary>
+    /// <summary>Requests a member's missing metadata entries from <paramref name="sender"/>, unless an earlier request is still awaiting its answer.</summary>
     public void RequestMetadata(Member member, in PacketSource source, Member? sender)
     {
         if (context.Now.Ticks < member.MetadataRequestDeadline)

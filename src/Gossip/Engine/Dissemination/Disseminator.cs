@@ -66,7 +66,7 @@ internal sealed class Disseminator
     /// <summary>Spreads the rumour that <paramref name="accuser"/> suspects a member.</summary>
     public void SpreadAccusation(Member member, NodeId accuser) => Enqueue(new RumourKey(RumourKind.Accusation, member.Slot, accuser, 0));
 
-    /// <summary>Spreads the changes to a member's facts (tags and metadata) that were made after <paramref name="since"/>.</summary>
+    /// <summary>Spreads the changes to a member's metadata entries that were made after <paramref name="since"/>.</summary>
     public void SpreadMetadata(Member member, MetadataPosition since) => Enqueue(new RumourKey(RumourKind.Metadata, member.Slot, default, 0), since);
 
     /// <summary>Whether a user's broadcast fits in the queue without evicting another broadcast.</summary>
@@ -141,7 +141,11 @@ internal sealed class Disseminator
     /// <summary>Queues a rumour. Does not queue it on a client, because all of a client's information comes from members.</summary>
     private void Enqueue(RumourKey key, MetadataPosition since = default)
     {
-        Changes += key.Kind == RumourKind.Accusation ? 0 : 1;
+        if (key.Kind != RumourKind.Accusation)
+        {
+            Changes++;
+        }
+
         if (!_context.Options.IsClient)
         {
             _system.Add(key, since);
@@ -167,8 +171,12 @@ internal sealed class Disseminator
             SendTo(after == before ? null : after);
         }
 
-        for (var i = 0; i < _context.Timing.GossipFanout && _system.Count + _user.Count > 0 && SendTo(_context.PickPresent(_isNewReceiver)); i++)
+        for (var i = 0; i < _context.Timing.GossipFanout && _system.Count + _user.Count > 0; i++)
         {
+            if (!SendTo(_context.PickPresent(_isNewReceiver)))
+            {
+                break;
+            }
         }
     }
 
@@ -250,7 +258,8 @@ internal sealed class Disseminator
     /// </summary>
     private RumourResult KeepForOthers(Member receiver)
     {
-        var others = _context.Table.PresentCount - (_context.Self.IsPresent ? 1 : 0) - (receiver.IsPresent ? 1 : 0);
+        var peers = _context.Table.PresentCount - (_context.Self.IsPresent ? 1 : 0);
+        var others = receiver.IsPresent ? peers - 1 : peers;
         return others > 0 ? RumourResult.Withheld : RumourResult.Obsolete;
     }
 
@@ -266,7 +275,7 @@ internal sealed class Disseminator
     private static RumourResult WriteMetadata(ref WireWriter writer, Member member, MetadataPosition since)
     {
         // Never send only part of a change, because later rumours would not complete it. If the change is too large even for an empty packet, send only the
-        // version of the facts (an advert). The receiver then fetches the change.
+        // version of the metadata entries (an advert). The receiver then fetches the change.
         var start = writer.Position;
         var written = MetadataMessage.Write(ref writer, member, ref since);
         if (written == DeltaWritten.Complete || (written == DeltaWritten.Advert && start == PacketHeader.Size))

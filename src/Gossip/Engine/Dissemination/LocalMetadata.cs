@@ -20,9 +20,14 @@ internal sealed class LocalMetadata(EngineContext context)
                         + "Synchronize the clock, for example with NTP, and try again.");
                 }
 
-                _ = change.Value is { } value
-                    ? self.Metadata.Set(change.Kind, change.Key, value, stamp)
-                    : self.Metadata.Remove(change.Kind, change.Key, stamp);
+                if (change.Value is { } value)
+                {
+                    self.Metadata.Set(change.Kind, change.Key, value, stamp);
+                }
+                else
+                {
+                    self.Metadata.Remove(change.Kind, change.Key, stamp);
+                }
             }
         }
         catch

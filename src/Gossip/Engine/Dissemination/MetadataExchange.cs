@@ -1,14 +1,14 @@
 namespace Gossip.Engine;
 
 /// <summary>
-/// Receives changes (deltas) to other members' facts, which are their tags and metadata. Passes the changes on, and fetches missing ones. If a delta reveals
+/// Receives changes (deltas) to other members' tags and metadata. Passes the changes on, and fetches missing ones. If a delta reveals
 /// that earlier changes are missing, they are requested from the delta's sender. A statement (a report of a member's state) can also reveal a newer version of
-/// that member's facts. If no delta follows, the changes are requested from the member itself.
+/// that member's metadata entries. If no delta follows, the changes are requested from the member itself.
 /// </summary>
 internal sealed class MetadataExchange(EngineContext context, AntiEntropy antiEntropy)
 {
     /// <summary>
-    /// The number of gossip intervals to wait for a delta after learning that a member's facts have a newer version. Then the delta is requested.
+    /// The number of gossip intervals to wait for a delta after learning that a member's metadata entries have a newer version. Then the delta is requested.
     /// </summary>
     private const int DeltaWaitIntervals = 6;
 
@@ -38,7 +38,7 @@ internal sealed class MetadataExchange(EngineContext context, AntiEntropy antiEn
             return;
         }
 
-        // Advances this node's clock to the delta's timestamp, unless that is too far in the future. Either way, the timestamp orders the member's facts.
+        // Advances this node's clock to the delta's timestamp, unless that is too far in the future. Either way, the timestamp orders the entries.
         context.Options.Clock.TryObserve(delta.Upto, context.Now.WallMicros);
         var before = member.Metadata.Position;
         switch (member.Metadata.Apply(delta, context.Options.MetadataPool))
@@ -46,10 +46,11 @@ internal sealed class MetadataExchange(EngineContext context, AntiEntropy antiEn
             case DeltaOutcome.Applied:
                 member.MetadataRequestDeadline = 0;
                 MarkChanged(member);
-                // A node that has just joined does not pass on facts that arrive over a connection, because the other members already know them. The
-                // exception is facts that come directly from their owner. An unknown sender counts as the owner, because it is a joining node that is
-                // sending its own facts.
-                if (!context.IsNewcomer || !source.IsStream || sender is null || sender == member)
+                // A node that has just joined does not pass on metadata entries that arrive over a connection, because the other members already know them. The
+                // exception is metadata entries that come directly from their owner. An unknown sender counts as the owner, because it is a joining node that
+                // is sending its own metadata entries.
+                var isFromOwner = sender is null || sender == member;
+                if (!context.IsNewcomer || !source.IsStream || isFromOwner)
                 {
                     context.Rumours.SpreadMetadata(member, before);
                 }
@@ -62,7 +63,7 @@ internal sealed class MetadataExchange(EngineContext context, AntiEntropy antiEn
         }
     }
 
-    /// <summary>Handles the version of a member's facts, as reported in a statement about the member.</summary>
+    /// <summary>Handles the version of a member's metadata entries, as reported in a statement about the member.</summary>
     public void OnVersionReported(Member member, ulong version)
     {
         if (version > member.Metadata.Version && !member.IsAwaitingMetadata)
@@ -79,7 +80,8 @@ internal sealed class MetadataExchange(EngineContext context, AntiEntropy antiEn
             _lagging.Dequeue();
             var member = first.Member;
             member.IsAwaitingMetadata = false;
-            if (member.IsPresent && member.Instance == first.Instance && member.Metadata.Version < first.Version && context.Table[member.Slot] == member)
+            var isStillPresent = member.IsPresent && member.Instance == first.Instance && context.Table.Contains(member);
+            if (isStillPresent && member.Metadata.Version < first.Version)
             {
                 antiEntropy.RequestMetadata(member, default, member);
             }
@@ -93,10 +95,12 @@ internal sealed class MetadataExchange(EngineContext context, AntiEntropy antiEn
     /// </summary>
     private bool IsKnown(ReadOnlySpan<byte> body)
     {
-        if (!MetadataDelta.TryReadHeader(body, out var header)
-            || !context.Table.TryFind(header.Owner.Id, out var member)
-            || header.Owner != member.Instance
-            || !member.Metadata.IsKnown(header))
+        if (!MetadataDelta.TryReadHeader(body, out var header) || context.Table.FindInstance(header.Owner) is not { } member)
+        {
+            return false;
+        }
+
+        if (!member.Metadata.IsKnown(header))
         {
             return false;
         }

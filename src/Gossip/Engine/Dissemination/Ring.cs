@@ -19,8 +19,15 @@ internal static class Ring
                 continue;
             }
 
-            after = after is null || Precedes(member, after) ? member : after;
-            before = before is null || Precedes(before, member) ? member : before;
+            if (after is null || Precedes(member, after))
+            {
+                after = member;
+            }
+
+            if (before is null || Precedes(before, member))
+            {
+                before = member;
+            }
         }
 
         return (before, after);
@@ -28,7 +35,8 @@ internal static class Ring
         // The order starts just above this node's id, and wraps around to the lowest id.
         bool Precedes(Member one, Member other)
         {
-            var (wrapped, otherWrapped) = (HasLowerId(one, table.Local), HasLowerId(other, table.Local));
+            var wrapped = HasLowerId(one, table.Local);
+            var otherWrapped = HasLowerId(other, table.Local);
             return wrapped == otherWrapped ? HasLowerId(one, other) : otherWrapped;
         }
     }

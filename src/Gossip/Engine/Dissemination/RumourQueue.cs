@@ -41,7 +41,11 @@ internal sealed class RumourQueue(int maxCount, int maxBytes)
         if (index != RumourTable.None)
         {
             ref var known = ref _rumours[index];
-            known.Since = known.Since.Version < since.Version ? known.Since : since;
+            if (since.Version <= known.Since.Version)
+            {
+                known.Since = since;
+            }
+
             Move(index, 0);
             return;
         }

@@ -20,7 +20,7 @@ internal readonly struct SyncEntries : IDisposable
     public ref SyncEntry this[Member member] => ref _bySlot[member.Slot];
 
     /// <summary>
-    /// Gets the other side's position in a member's facts (tags and metadata). Returns the default if the other side's entry is for another generation of the
+    /// Gets the other side's position in a member's metadata entries. Returns the default if the other side's entry is for another generation of the
     /// member.
     /// </summary>
     public MetadataPosition MetadataOf(Member member)

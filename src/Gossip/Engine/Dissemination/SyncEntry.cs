@@ -3,7 +3,7 @@ using Gossip.Wire;
 namespace Gossip.Engine;
 
 /// <summary>
-/// The version numbers that one side of a view exchange has for a member's state and facts (tags and metadata). It does not contain the data itself. In a
+/// The version numbers that one side of a view exchange has for a member's state and metadata entries. It does not contain the data itself. In a
 /// <see cref="MessageKind.SyncWant"/> message, an entry requests anything newer.
 /// </summary>
 [WireMessage(IsDescribed = true)]

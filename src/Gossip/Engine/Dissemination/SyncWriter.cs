@@ -4,7 +4,7 @@ using Gossip.Wire;
 namespace Gossip.Engine;
 
 /// <summary>
-/// Writes the messages of view exchanges: digests, and the statements (member states) and facts (tags and metadata) that the other side lacks.
+/// Writes the messages of view exchanges: digests, and the statements (member states) and metadata entries that the other side lacks.
 /// </summary>
 internal sealed class SyncWriter(EngineContext context)
 {
@@ -24,8 +24,8 @@ internal sealed class SyncWriter(EngineContext context)
     public void WriteDigest(ref WireWriter writer, int wantedBuckets)
     {
         // A digest with fewer buckets is coarser but still correct, so a small datagram gets only as many buckets as fit.
-        var room = (writer.Remaining - DigestOverhead) / sizeof(ulong);
-        var count = Math.Min(wantedBuckets, 1 << BitOperations.Log2((uint)room));
+        var maxBuckets = (writer.Remaining - DigestOverhead) / sizeof(ulong);
+        var count = Math.Min(wantedBuckets, 1 << BitOperations.Log2((uint)maxBuckets));
         Span<ulong> buckets = stackalloc ulong[count];
         context.Table.Sums.Compute(context.Table, context.Timing, context.Now.Ticks, buckets);
         Span<byte> bytes = stackalloc byte[buckets.Length * sizeof(ulong)];
@@ -36,7 +36,7 @@ internal sealed class SyncWriter(EngineContext context)
     }
 
     /// <summary>
-    /// Sends a statement about each member, and the facts that are missing according to <paramref name="theirs"/>. Uses as many frames as needed.
+    /// Sends a statement about each member, and the metadata entries that are missing according to <paramref name="theirs"/>. Uses as many frames as needed.
     /// </summary>
     public void SendContents(List<Member> members, in SyncEntries theirs, in PacketSource source, Member? sender)
     {
@@ -49,8 +49,8 @@ internal sealed class SyncWriter(EngineContext context)
         var writer = context.Packets.BeginFrame();
         foreach (var member in members)
         {
-            // The total size can reach its limit while this frame still has space, so check both. That happens when a member's facts fill several frames in the
-            // loop below.
+            // The total size can reach its limit while this frame still has space, so check both. That happens when a member's metadata entries fill several
+            // frames in the loop below.
             if (sent >= MaxAnswerBytes || writer.Remaining < StatementReserve)
             {
                 sent += writer.Position;
@@ -70,12 +70,17 @@ internal sealed class SyncWriter(EngineContext context)
                 continue;
             }
 
-            DeltaWritten written;
-            while ((written = MetadataMessage.Write(ref writer, member, ref since)) is not DeltaWritten.Complete)
+            while (true)
             {
+                var written = MetadataMessage.Write(ref writer, member, ref since);
+                if (written == DeltaWritten.Complete)
+                {
+                    break;
+                }
+
                 if (written == DeltaWritten.Advert && writer.Position <= PacketHeader.Size + StatementReserve)
                 {
-                    break; // the next fact is too large even for an empty frame, which MetadataLimits should prevent
+                    break; // the next metadata entry is too large even for an empty frame, which MetadataLimits should prevent
                 }
 
                 sent += writer.Position;

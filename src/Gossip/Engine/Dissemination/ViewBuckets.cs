@@ -22,8 +22,13 @@ internal readonly struct ViewBuckets : IDisposable
         _links.AsSpan(0, _count).Fill(End);
         for (var slot = table.SlotCount - 1; slot >= 0; slot--) // backwards, so that each bucket's list is in slot order
         {
-            if (table[slot] is { } member && ViewDigest.BucketOf(member.Id, _count) is var bucket && wanted[bucket]
-                && ViewDigest.IsIncluded(member, timing, now))
+            if (table[slot] is not { } member)
+            {
+                continue;
+            }
+
+            var bucket = ViewDigest.BucketOf(member.Id, _count);
+            if (wanted[bucket] && ViewDigest.IsIncluded(member, timing, now))
             {
                 _links[_count + slot] = _links[bucket];
                 _links[bucket] = slot;

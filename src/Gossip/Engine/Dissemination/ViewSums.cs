@@ -33,7 +33,7 @@ internal sealed class ViewSums
         for (var i = _gone.Count - 1; i >= 0; i--)
         {
             var member = _gone[i];
-            if (!member.IsGone || table[member.Slot] != member)
+            if (!member.IsGone || !table.Contains(member))
             {
                 member.Digest.IsInGoneList = false;
                 _gone[i] = _gone[^1];
@@ -51,7 +51,7 @@ internal sealed class ViewSums
         foreach (var member in _changed)
         {
             ref var digest = ref member.Digest;
-            var isInTable = table[member.Slot] == member;
+            var isInTable = table.Contains(member);
             var hash = isInTable && !member.IsGone && !member.IsClient ? ViewDigest.Hash(member) : 0;
             _sums[ViewDigest.BucketOf(member.Id, _sums.Length)] += hash - digest.SummedHash;
             digest.SummedHash = hash;

@@ -18,7 +18,12 @@ public sealed record ClusterMember
 
     /// <summary>Creates an alive member on loopback that is not the local node, for a test. Set the properties that the test needs.</summary>
     [SetsRequiredMembers]
-    public ClusterMember(NodeId id) => (Instance, Address, State) = (new NodeInstance(id, 1), new IPEndPoint(IPAddress.Loopback, 0), MemberState.Alive);
+    public ClusterMember(NodeId id)
+    {
+        Instance = new NodeInstance(id, 1);
+        Address = new IPEndPoint(IPAddress.Loopback, 0);
+        State = MemberState.Alive;
+    }
 
     /// <summary>The identity of the node, which stays the same across restarts.</summary>
     public NodeId Id => Instance.Id;
@@ -120,7 +125,7 @@ public sealed record ClusterMember
     /// <summary>Whether the member has announced tags, metadata or a name, and none of them has arrived yet.</summary>
     internal bool AwaitsMetadata { get; init; }
 
-    /// <summary>Whether some of the facts that the member had when this node found it are missing. They can arrive in several frames.</summary>
+    /// <summary>Whether some of the metadata entries that the member had when this node found it are missing. They can arrive in several frames.</summary>
     internal bool LacksMetadata { get; init; }
 
     /// <summary>Whether the network makes the member <see cref="TcpOnly"/>, and not its options.</summary>
@@ -129,9 +134,12 @@ public sealed record ClusterMember
     internal WebAddress? Web { get; init; }
 
     /// <summary><see cref="Address"/> and <see cref="Web"/> combined, in the form that the transport dials.</summary>
-    internal NodeEndpoint Endpoint => Web is null ? NodeEndpoint.From(Address)
-        : Address.Port == 0 ? NodeEndpoint.From(Web)
-        : NodeEndpoint.From(Address) with { Web = Web };
+    internal NodeEndpoint Endpoint => Web switch
+    {
+        null => NodeEndpoint.From(Address),
+        _ when Address.Port == 0 => NodeEndpoint.From(Web),
+        _ => NodeEndpoint.From(Address) with { Web = Web },
+    };
 
     /// <summary>The values that the library's own components publish for the member, separately from the user's metadata.</summary>
     internal MetadataMap SystemMetadata { get; init; } = MetadataMap.Empty;

@@ -17,7 +17,8 @@ public sealed class ClusterView
     /// <summary>Creates a view from members in any order, for a test. The member with <see cref="ClusterMember.IsLocal"/> is <see cref="Local"/>.</summary>
     public ClusterView(params IEnumerable<ClusterMember> members)
     {
-        (Version, Members) = (1, [.. members.OrderBy(static member => member.Id)]);
+        Version = 1;
+        Members = [.. members.OrderBy(static member => member.Id)];
         Local = Members.FirstOrDefault(static member => member.IsLocal) ?? Empty.Local;
     }
 
@@ -126,10 +127,15 @@ public sealed class ClusterView
             Members);
 
     /// <summary>Looks up a name for <see cref="NodeNames"/>.</summary>
-    internal (string Name, ulong Generation)? FindName(NodeId id) =>
-        Find(id) is { OwnName: not null } member ? (DisplayNameOf(member), member.Instance.Generation)
-            : FindAbsentVoterName(id) is { } name ? (name, 0)
-            : null;
+    internal (string Name, ulong Generation)? FindName(NodeId id)
+    {
+        if (Find(id) is { OwnName: not null } member)
+        {
+            return (DisplayNameOf(member), member.Instance.Generation);
+        }
+
+        return FindAbsentVoterName(id) is { } name ? (name, 0) : null;
+    }
 
     private string? FindAbsentVoterName(NodeId id) => Members
         .Select(member => member.SystemMetadata.TryGet(NameList.MetadataKey, out string? list)

@@ -41,9 +41,12 @@ public sealed class KeyOwners
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(count);
         var owners = new ClusterMember[Math.Min(count, Members.Length)];
-        for (var (i, index, hash) = (0, -1, Hash(key)); i < owners.Length; i++)
+        var hash = Hash(key);
+        var index = -1;
+        for (var i = 0; i < owners.Length; i++)
         {
-            owners[i] = Members[index = FindNext(hash, index)];
+            index = FindNext(hash, index);
+            owners[i] = Members[index];
         }
 
         return ImmutableCollectionsMarshal.AsImmutableArray(owners);
@@ -65,12 +68,16 @@ public sealed class KeyOwners
     /// <summary>Finds the member with the highest weight below that of the previous one, or -1.</summary>
     private int FindNext(ulong hash, int previous)
     {
-        var (limit, best, found) = (previous < 0 ? UInt128.MaxValue : Weigh(hash, previous), UInt128.Zero, -1);
+        var limit = previous < 0 ? UInt128.MaxValue : Weigh(hash, previous);
+        var best = UInt128.Zero;
+        var found = -1;
         for (var i = 0; i < _seeds.Length; i++)
         {
-            if (Weigh(hash, i) is var weight && weight < limit && weight >= best)
+            var weight = Weigh(hash, i);
+            if (weight < limit && weight >= best)
             {
-                (best, found) = (weight, i);
+                best = weight;
+                found = i;
             }
         }
 

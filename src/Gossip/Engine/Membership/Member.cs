@@ -13,7 +13,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     private EncodedStatement _encoded;
     private MemberDigest _digest;
     private DatagramPath _path = new();
-    private Sightings? _sightings; // most members of a large cluster have none
+    private Observations? _observations; // allocated on first use, because most members of a large cluster need none
 
     /// <summary>The member's index in the <see cref="MemberTable"/>. Other structures, such as queued rumours, refer to members by slot.</summary>
     public int Slot { get; } = slot;
@@ -43,7 +43,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     public ref DatagramPath Path => ref _path;
 
     /// <summary>The connection of the member's latest frame, and its time in engine ticks.</summary>
-    public (long ConnectionId, long At)? LastFrame { get => _sightings?.LastFrame; set => (_sightings ??= new()).LastFrame = value; }
+    public (long ConnectionId, long At)? LastFrame { get => _observations?.LastFrame; set => (_observations ??= new()).LastFrame = value; }
 
     /// <summary>The tags and metadata of the member.</summary>
     public MetadataSet Metadata { get; private set; } = new(metadataLimits);
@@ -57,30 +57,35 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     /// <summary>The node that declared the member dead, if known.</summary>
     public NodeId Accuser
     {
-        get => _sightings?.Accuser ?? default;
+        get => _observations?.Accuser ?? default;
         set
         {
-            (value.IsNone ? _sightings : _sightings ??= new())?.Accuser = value;
+            if (!value.IsNone)
+            {
+                _observations ??= new();
+            }
+
+            _observations?.Accuser = value;
             MarkChanged();
         }
     }
 
     /// <summary>The evidence that explains the member's state, or null if none has been recorded.</summary>
-    public EvidenceLog? Evidence { get => _sightings?.Evidence; set => (_sightings ??= new()).Evidence = value; }
+    public EvidenceLog? Evidence { get => _observations?.Evidence; set => (_observations ??= new()).Evidence = value; }
 
-    public SignsOfLife Signs { get => _sightings?.Signs ?? default; set => (_sightings ??= new()).Signs = value; }
+    public SignsOfLife Signs { get => _observations?.Signs ?? default; set => (_observations ??= new()).Signs = value; }
 
     /// <summary>Whether its host has refused a connection since this node last heard of it. See <see cref="Verdicts"/>.</summary>
-    public bool Refuses { get => _sightings?.Refuses == true; set => (_sightings ??= new()).Refuses = value; }
+    public bool Refuses { get => _observations?.Refuses == true; set => (_observations ??= new()).Refuses = value; }
 
     /// <summary>Whether the platform has taken it off its list. See <see cref="Verdicts"/>.</summary>
-    public bool IsUnlisted { get => _sightings?.IsUnlisted == true; set => (_sightings ??= new()).IsUnlisted = value; }
+    public bool IsUnlisted { get => _observations?.IsUnlisted == true; set => (_observations ??= new()).IsUnlisted = value; }
 
     /// <summary>When its host closed this node's lifeline, in engine ticks, unless it has been heard since. See <see cref="Verdicts"/>.</summary>
-    public long? LifelineClosedAt { get => _sightings?.LifelineClosedAt; set => (_sightings ??= new()).LifelineClosedAt = value; }
+    public long? LifelineClosedAt { get => _observations?.LifelineClosedAt; set => (_observations ??= new()).LifelineClosedAt = value; }
 
     /// <summary>Whether that lifeline is known to have passed no proxy.</summary>
-    public bool WasLifelineDirect { get => _sightings?.WasLifelineDirect == true; set => (_sightings ??= new()).WasLifelineDirect = value; }
+    public bool WasLifelineDirect { get => _observations?.WasLifelineDirect == true; set => (_observations ??= new()).WasLifelineDirect = value; }
 
     /// <summary>Whether the <see cref="ProbeSchedule"/> holds the member.</summary>
     public bool Scheduled { get; set; }
@@ -88,13 +93,15 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     /// <summary>If the member is dead, the time of the next attempt to contact it, in engine ticks.</summary>
     public long NextContact { get; set; }
 
-    /// <summary>Whether this node knows that <see cref="Metadata"/> has a newer version, and is waiting for the rumour before it requests the changes.</summary>
+    /// <summary>
+    /// Whether this node knows that <see cref="Metadata"/> has a newer version, and is waiting for the rumour before it requests the changes.
+    /// </summary>
     public bool IsAwaitingMetadata { get; set; }
 
-    /// <summary>The version of the facts that the first statement about this generation reported. It is 0 if the member had none.</summary>
+    /// <summary>The version of the metadata entries that the first statement about this generation reported. It is 0 if the member had none.</summary>
     public ulong AnnouncedMetadataVersion { get; set; }
 
-    /// <summary>The time at which the outstanding request for the member's facts times out, in engine ticks.</summary>
+    /// <summary>The time at which the outstanding request for the member's metadata entries times out, in engine ticks.</summary>
     public long MetadataRequestDeadline { get; set; }
 
     /// <summary>The snapshot for views, cached until the member changes.</summary>
@@ -132,7 +139,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
         Incarnation = 0;
         Metadata = new MetadataSet(metadataLimits);
         Suspicion = null;
-        _sightings = null;
+        _observations = null;
         MetadataRequestDeadline = 0;
         MarkChanged();
     }
@@ -194,7 +201,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
         MarkChanged();
     }
 
-    private sealed class Sightings
+    private sealed class Observations
     {
         public (long ConnectionId, long At)? LastFrame { get; set; }
 

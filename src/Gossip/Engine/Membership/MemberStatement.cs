@@ -63,7 +63,7 @@ internal partial struct MemberStatement
     [Field(7, IsOptional = true)]
     public NodeId Accuser { get; set; }
 
-    /// <summary>The timestamp up to which the sender has the subject's facts (tags and metadata). A receiver that is behind requests them.</summary>
+    /// <summary>The timestamp up to which the sender has the subject's metadata entries. A receiver that is behind requests them.</summary>
     [Field(8, IsFixed = true, IsOptional = true)]
     public ulong FactsVersion { get; set; }
 

@@ -38,7 +38,10 @@ internal sealed class MemberTable(int capacity, MetadataLimits metadataLimits, u
                 common = Local.Versions;
                 foreach (var member in All)
                 {
-                    common = member.IsPresent ? common.Intersect(member.Versions) : common;
+                    if (member.IsPresent)
+                    {
+                        common = common.Intersect(member.Versions);
+                    }
                 }
 
                 _common = common;
@@ -75,6 +78,24 @@ internal sealed class MemberTable(int capacity, MetadataLimits metadataLimits, u
 
         member = null;
         return false;
+    }
+
+    /// <summary>Whether a member is still in the table. After its removal, another member can have its slot.</summary>
+    public bool Contains(Member member) => this[member.Slot] == member;
+
+    /// <summary>Finds a member, unless the table has another generation of that node.</summary>
+    public Member? FindInstance(NodeInstance instance) => TryFind(instance.Id, out var member) && member.Instance == instance ? member : null;
+
+    /// <summary>Finds an older process with the subject's id that is alive at another address. The subject is then a duplicate, and not a restart.</summary>
+    public Member? FindLivingHolderOf(in MemberStatement statement)
+    {
+        if (!TryFind(statement.Subject.Id, out var known) || known.State != MemberState.Alive)
+        {
+            return null;
+        }
+
+        var isOtherProcess = known.Endpoint != statement.Endpoint && known.Instance.Generation < statement.Subject.Generation;
+        return isOtherProcess ? known : null;
     }
 
     /// <summary>

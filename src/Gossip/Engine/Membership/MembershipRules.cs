@@ -64,13 +64,23 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
     public bool IsDisproved(in MemberStatement statement, [NotNullWhen(true)] out Member? accused)
     {
         accused = null;
-        return statement.State is MemberState.Suspect or MemberState.Dead
-            && !statement.History
-            && Table.TryFind(statement.Subject.Id, out accused)
-            && (statement.Subject.Generation < accused.Instance.Generation
-                || (statement.Subject.Generation == accused.Instance.Generation
-                    && (statement.Incarnation < accused.Incarnation
-                        || (statement.Incarnation == accused.Incarnation && accused.State is MemberState.Leaving or MemberState.Left))));
+        var isNewAccusation = statement is { State: MemberState.Suspect or MemberState.Dead, History: false };
+        if (!isNewAccusation || !Table.TryFind(statement.Subject.Id, out accused))
+        {
+            return false;
+        }
+
+        if (statement.Subject.Generation != accused.Instance.Generation)
+        {
+            return statement.Subject.Generation < accused.Instance.Generation;
+        }
+
+        if (statement.Incarnation != accused.Incarnation)
+        {
+            return statement.Incarnation < accused.Incarnation;
+        }
+
+        return accused.State is MemberState.Leaving or MemberState.Left;
     }
 
     /// <summary>Marks a dead member as left, because an operator says that it will not come back.</summary>
@@ -154,13 +164,21 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
                 Generation = statement.Subject.Generation,
             });
         }
-        else if (statement.Subject.Generation == self.Instance.Generation
-            && (statement.Incarnation > self.Incarnation
-                || (statement.Incarnation == self.Incarnation && statement.State != self.State && statement.State != MemberState.Alive)))
+        else if (statement.Subject.Generation == self.Instance.Generation && NeedsRefutation(statement, self))
         {
             context.Awareness.Worsen();
             Refute(statement.Incarnation);
         }
+    }
+
+    private static bool NeedsRefutation(in MemberStatement statement, Member self)
+    {
+        if (statement.Incarnation != self.Incarnation)
+        {
+            return statement.Incarnation > self.Incarnation;
+        }
+
+        return statement.State != self.State && statement.State != MemberState.Alive;
     }
 
     private void AddMember(in MemberStatement statement)
@@ -215,7 +233,8 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
         member.Accuser = statement.Accuser;
         var state = statement.State == MemberState.Suspect ? MemberState.Alive : statement.State;
         var since = Now - (long)(Math.Min(statement.AgeSeconds, (ulong)context.Timing.TombstoneRetention.TotalSeconds) * TimeSpan.TicksPerSecond);
-        ChangeState(member, state, member.IsGone || state is MemberState.Dead or MemberState.Left ? since : Now, reason);
+        var usesReportedAge = member.IsGone || state is MemberState.Dead or MemberState.Left;
+        ChangeState(member, state, usesReportedAge ? since : Now, reason);
         if (member.IsPresent)
         {
             schedule.Add(member);
@@ -263,8 +282,8 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
                 ApplyDeath(member, statement, sender);
                 break;
             case MemberState.Left:
-                if (Outranks(statement, member)
-                    || (statement.Incarnation == member.Incarnation && (statement.Traits & ~member.Traits & MemberTraits.Forgotten) != MemberTraits.None))
+                var isNewlyForgotten = (statement.Traits & ~member.Traits & MemberTraits.Forgotten) != MemberTraits.None;
+                if (Outranks(statement, member) || (statement.Incarnation == member.Incarnation && isNewlyForgotten))
                 {
                     AddEvidence(member, member.Id, EvidenceKind.LeaveAnnounced);
                     StopSuspecting(member);
@@ -313,7 +332,8 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
         member.Incarnation = statement.Incarnation;
         member.Endpoint = statement.Endpoint;
         member.Traits = statement.Traits;
-        (member.Accuser, member.Refuses) = (default, false);
+        member.Accuser = default;
+        member.Refuses = false;
         ChangeState(member, MemberState.Alive, Now, "it reported that it is alive");
         Forward(member, statement);
         if (wasGone)

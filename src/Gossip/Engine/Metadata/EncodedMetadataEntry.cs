@@ -3,7 +3,7 @@ using Gossip.Wire;
 
 namespace Gossip.Engine;
 
-/// <summary>One fact (a tag or metadata entry) in a received <see cref="MetadataDelta"/>. It is validated, but not copied out of the receive buffer.</summary>
+/// <summary>One entry in a received <see cref="MetadataDelta"/>. It is validated, but not copied out of the receive buffer.</summary>
 internal ref struct EncodedMetadataEntry
 {
     private const int KindField = 1;
@@ -67,7 +67,12 @@ internal ref struct EncodedMetadataEntry
         entry.Key = key;
         entry.Stamp = stamp;
         entry.Value = value;
-        return !reader.Malformed && kind != 0 && stamp != 0 && !key.IsEmpty && Utf8.IsValid(key)
-            && (!entry.HasValue || MetadataValueFormat.IsWellFormed(value));
+        if (reader.Malformed || kind == 0 || stamp == 0)
+        {
+            return false;
+        }
+
+        var isKeyValid = !key.IsEmpty && Utf8.IsValid(key);
+        return isKeyValid && (!entry.HasValue || MetadataValueFormat.IsWellFormed(value));
     }
 }

@@ -3,7 +3,7 @@ using Gossip.Wire;
 namespace Gossip.Engine;
 
 /// <summary>
-/// The body of a <see cref="MessageKind.Facts"/> message: changes to the facts (tags and metadata) of one generation of a node. It holds the facts whose
+/// The body of a <see cref="MessageKind.Facts"/> message: changes to the metadata entries of one generation of a node. It holds the entries whose
 /// timestamps (stamps) are above <see cref="After"/> and at most <see cref="Upto"/>. The struct is a view over the receive buffer, which is validated as a
 /// whole before use.
 /// </summary>
@@ -11,7 +11,7 @@ internal ref struct MetadataDelta
 {
     /// <summary>
     /// The maximum size of the header (all fields except the entries), in bytes. A buffer of this size plus <see cref="MetadataSet.SizeInBytes"/> holds all
-    /// facts of a set.
+    /// entries of a set.
     /// </summary>
     public const int MaxHeaderSize = 2 + NodeId.Size + 1 + 10 + (3 * (1 + sizeof(ulong)));
 
@@ -24,11 +24,11 @@ internal ref struct MetadataDelta
 
     private ReadOnlySpan<byte> _body;
 
-    /// <summary>The node and generation that own the facts.</summary>
+    /// <summary>The node and generation that own the entries.</summary>
     public NodeInstance Owner { get; private set; }
 
     /// <summary>
-    /// The stamp after which the delta starts. A reader must have all facts up to this stamp, or it has a gap. It is 0 in a snapshot of all facts.
+    /// The stamp after which the delta starts. A reader must have all entries up to this stamp, or it has a gap. It is 0 in a snapshot of all entries.
     /// </summary>
     public ulong After { get; private set; }
 
@@ -62,7 +62,7 @@ internal ref struct MetadataDelta
         writer.Fixed64(FloorField, floor);
     }
 
-    public static void WriteEntry(ref WireWriter writer, MetadataEntry fact) => writer.Bytes(EntryField, fact.Encoded);
+    public static void WriteEntry(ref WireWriter writer, MetadataEntry entry) => writer.Bytes(EntryField, entry.Encoded);
 
     /// <summary>
     /// Reads and validates a delta without allocating. Stamps must be ascending and lie between <see cref="After"/> and <see cref="Upto"/>. This method has
@@ -98,7 +98,8 @@ internal ref struct MetadataDelta
         delta.After = after;
         delta.Upto = upto;
         delta.Floor = floor;
-        return !reader.Malformed && !owner.IsNone && after <= upto && first > after && last <= upto;
+        var areStampsInRange = after <= upto && first > after && last <= upto;
+        return !reader.Malformed && !owner.IsNone && areStampsInRange;
     }
 
     /// <summary>Reads only the fields before the entries. For most received deltas, these fields are enough to show that nothing is new.</summary>
@@ -121,24 +122,24 @@ internal ref struct MetadataDelta
         return !reader.Malformed && !owner.IsNone && after <= upto;
     }
 
-    /// <summary>Gets the facts, ordered by stamp. Returns shared instances if there is a <paramref name="pool"/>, and new copies otherwise.</summary>
+    /// <summary>Gets the entries, ordered by stamp. Returns shared instances if there is a <paramref name="pool"/>, and new copies otherwise.</summary>
     public readonly MetadataEntry[] ToEntries(SharedEntries? pool) => pool is null ? ReadEntries() : pool(_body, this);
 
-    /// <summary>Copies the facts out of the buffer, ordered by stamp.</summary>
+    /// <summary>Copies the entries out of the buffer, ordered by stamp.</summary>
     public readonly MetadataEntry[] ReadEntries()
     {
-        var facts = new MetadataEntry[Count];
+        var entries = new MetadataEntry[Count];
         var count = 0;
         var reader = new WireReader(_body);
         while (reader.Next())
         {
             if (reader.Field == EntryField && EncodedMetadataEntry.TryRead(reader.Bytes, out var entry))
             {
-                facts[count++] = MetadataEntry.Create(entry);
+                entries[count++] = MetadataEntry.Create(entry);
             }
         }
 
-        return facts;
+        return entries;
     }
 
     private static void ReadHeaderField(ref WireReader reader, ref NodeId owner, ref ulong generation, ref ulong after, ref ulong upto, ref ulong floor)
@@ -164,5 +165,5 @@ internal ref struct MetadataDelta
     }
 }
 
-/// <summary>Gets the facts of a delta with the given body, in an array that others share.</summary>
+/// <summary>Gets the entries of a delta with the given body, in an array that others share.</summary>
 internal delegate MetadataEntry[] SharedEntries(ReadOnlySpan<byte> body, in MetadataDelta delta);

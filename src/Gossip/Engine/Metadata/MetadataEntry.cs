@@ -3,7 +3,7 @@ using Gossip.Wire;
 
 namespace Gossip.Engine;
 
-/// <summary>The kind of a fact. The numeric values are part of the wire format. Unknown kinds from newer versions are kept and passed on.</summary>
+/// <summary>The kind of an entry. The numeric values are part of the wire format. Unknown kinds from newer versions are kept and passed on.</summary>
 internal enum MetadataKind
 {
     /// <summary>A tag of the node. The key is its name.</summary>
@@ -17,8 +17,8 @@ internal enum MetadataKind
 }
 
 /// <summary>
-/// One tag, metadata entry or system entry of a node, or a record of its deletion. A fact keeps its encoded bytes. This lets a node forward fields that it
-/// does not understand, and makes sending the fact a plain copy.
+/// One tag, user value or system value of a node, or a record of its deletion. An entry keeps its encoded bytes. This lets a node forward fields that it
+/// does not understand, and makes sending the entry a plain copy.
 /// </summary>
 internal sealed class MetadataEntry
 {
@@ -47,7 +47,7 @@ internal sealed class MetadataEntry
 
     public bool IsTombstone => Value is null;
 
-    /// <summary>The encoded size in bytes, including the field key and length prefix that precede the fact in a message.</summary>
+    /// <summary>The encoded size in bytes, including the field key and length prefix that precede the entry in a message.</summary>
     public int Size => MetadataDelta.SizeOfEntry(_encoded.Length);
 
     public ReadOnlySpan<byte> Encoded => _encoded;
@@ -60,7 +60,7 @@ internal sealed class MetadataEntry
         return new MetadataEntry(kind, key, value, stamp, writer.Written.ToArray());
     }
 
-    /// <summary>Creates a fact from a received entry, which was validated when it was read.</summary>
+    /// <summary>Copies a received entry, which was validated when it was read.</summary>
     public static MetadataEntry Create(scoped in EncodedMetadataEntry entry)
     {
         MetadataValue? value = null;
@@ -73,6 +73,6 @@ internal sealed class MetadataEntry
         return new MetadataEntry(entry.Kind, Encoding.UTF8.GetString(entry.Key), value, entry.Stamp, entry.Encoded.ToArray());
     }
 
-    /// <summary>Whether this fact is about the given tag or key.</summary>
+    /// <summary>Whether this entry is about the given tag or key.</summary>
     public bool HasKey(MetadataKind kind, string key) => Kind == kind && Key == key;
 }

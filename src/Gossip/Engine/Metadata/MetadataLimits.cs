@@ -1,19 +1,19 @@
 namespace Gossip.Engine;
 
 /// <summary>
-/// Limits on the facts (tags and metadata) that one node owns. Every member stores a replica of every other member's facts, so these limits protect the
+/// Limits on the metadata entries that one node owns. Every member stores a replica of every other member's entries, so these limits protect the
 /// whole cluster.
 /// </summary>
 internal sealed record MetadataLimits
 {
     /// <summary>
-    /// The factor by which a replica may exceed the limits. While a change arrives in parts, a replica can hold both the owner's old facts and its new
+    /// The factor by which a replica may exceed the limits. While a change arrives in parts, a replica can hold both the owner's old entries and its new
     /// ones.
     /// </summary>
     public const int ReplicaHeadroom = 2;
 
     /// <summary>
-    /// The number of additional facts allowed for the library's own entries, such as heartbeats and the node's voting status. Tombstones (records of
+    /// The number of additional entries allowed for the library's own values, such as heartbeats and the node's voting status. Tombstones (records of
     /// deletions) may use any capacity that is left.
     /// </summary>
     private const int SystemEntryAllowance = 512;
@@ -35,7 +35,7 @@ internal sealed record MetadataLimits
     /// <summary>The maximum total size of the user's tags and metadata, in bytes on the wire.</summary>
     public int MaxBytes { get; init; } = 64 * 1024;
 
-    /// <summary>Whether a received delta (a batch of changed facts) is within the limits. This is checked before any memory is allocated for it.</summary>
+    /// <summary>Whether a received delta (a batch of changed entries) is within the limits. This is checked before any memory is allocated for it.</summary>
     public bool AllowsDelta(scoped in MetadataDelta delta) =>
         delta.LongestKey <= MaxKeyBytes && AllowsReplica(delta.Count, delta.SizeInBytes);
 
@@ -53,27 +53,27 @@ internal sealed record MetadataLimits
         }
     }
 
-    /// <summary>Whether an owner may have this many facts and bytes, including tombstones.</summary>
+    /// <summary>Whether an owner may have this many entries and bytes, including tombstones.</summary>
     public bool AllowsOwner(int count, int sizeInBytes) => count <= MaxAllEntries && sizeInBytes <= MaxAllBytes;
 
-    /// <summary>Checks the facts that an owner would have after a change. Tombstones do not count, because the owner can discard them.</summary>
-    /// <exception cref="MetadataLimitException">The owner would have more facts or bytes than allowed.</exception>
-    public void Check(ReadOnlySpan<MetadataEntry> facts)
+    /// <summary>Checks the entries that an owner would have after a change. Tombstones do not count, because the owner can discard them.</summary>
+    /// <exception cref="MetadataLimitException">The owner would have more entries or bytes than allowed.</exception>
+    public void Check(ReadOnlySpan<MetadataEntry> entries)
     {
         int count = 0, size = 0, userCount = 0, userSize = 0;
-        foreach (var fact in facts)
+        foreach (var entry in entries)
         {
-            if (fact.IsTombstone)
+            if (entry.IsTombstone)
             {
                 continue;
             }
 
             count++;
-            size += fact.Size;
-            if (fact.Kind != MetadataKind.System)
+            size += entry.Size;
+            if (entry.Kind != MetadataKind.System)
             {
                 userCount++;
-                userSize += fact.Size;
+                userSize += entry.Size;
             }
         }
 
@@ -83,7 +83,7 @@ internal sealed record MetadataLimits
         Check("The size in bytes of all tags, metadata and the library's own entries", size, MaxAllBytes, TotalLimitRemedy);
     }
 
-    /// <summary>The maximum number of facts that an owner can have, including tombstones. A replica accepts at least as many.</summary>
+    /// <summary>The maximum number of entries that an owner can have, including tombstones. A replica accepts at least as many.</summary>
     private int MaxAllEntries => MaxEntries + Math.Min(MaxEntries, SystemEntryAllowance);
 
     private int MaxAllBytes => MaxBytes + Math.Min(MaxBytes, SystemByteAllowance);

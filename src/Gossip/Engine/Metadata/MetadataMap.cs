@@ -8,25 +8,25 @@ namespace Gossip;
 [SuppressMessage("Naming", "CA1710:Identifiers should have correct suffix", Justification = "Map is the usual word for it.")]
 public sealed class MetadataMap : IReadOnlyDictionary<string, MetadataValue>
 {
-    private readonly MetadataEntry[] _facts; // ordered by key, without tombstones
+    private readonly MetadataEntry[] _entries; // ordered by key, without tombstones
 
     /// <summary>Creates a map with the given entries, for a test.</summary>
     public MetadataMap(IReadOnlyDictionary<string, MetadataValue> entries) =>
-        _facts = Empty.With(entries.Select(static entry => MetadataEntry.Create(MetadataKind.User, entry.Key, entry.Value, 1)))._facts;
+        _entries = Empty.With(entries.Select(static entry => MetadataEntry.Create(MetadataKind.User, entry.Key, entry.Value, 1)))._entries;
 
-    private MetadataMap(MetadataEntry[] facts) => _facts = facts;
+    private MetadataMap(MetadataEntry[] entries) => _entries = entries;
 
     /// <summary>An empty map.</summary>
     public static MetadataMap Empty { get; } = new([]);
 
     /// <summary>The number of keys.</summary>
-    public int Count => _facts.Length;
+    public int Count => _entries.Length;
 
     /// <summary>The keys, in ordinal order.</summary>
-    public IEnumerable<string> Keys => _facts.Select(fact => fact.Key);
+    public IEnumerable<string> Keys => _entries.Select(entry => entry.Key);
 
     /// <summary>The values, in the order of their keys.</summary>
-    public IEnumerable<MetadataValue> Values => _facts.Select(fact => fact.Value.GetValueOrDefault());
+    public IEnumerable<MetadataValue> Values => _entries.Select(entry => entry.Value.GetValueOrDefault());
 
     /// <summary>Gets the value of a key.</summary>
     /// <param name="key">The key, which is case-sensitive.</param>
@@ -48,9 +48,9 @@ public sealed class MetadataMap : IReadOnlyDictionary<string, MetadataValue>
     /// <exception cref="ArgumentNullException"><paramref name="key"/> is null.</exception>
     public bool TryGetValue(string key, out MetadataValue value)
     {
-        var fact = Find(key);
-        value = fact?.Value ?? default;
-        return fact is not null;
+        var entry = Find(key);
+        value = entry?.Value ?? default;
+        return entry is not null;
     }
 
     /// <summary>Gets a value without converting it, as <see cref="MetadataValue.Get{T}"/> does.</summary>
@@ -98,14 +98,14 @@ public sealed class MetadataMap : IReadOnlyDictionary<string, MetadataValue>
     /// <param name="key">The key, which is case-sensitive.</param>
     /// <returns>The timestamp, or null when there is no value.</returns>
     /// <exception cref="ArgumentNullException"><paramref name="key"/> is null.</exception>
-    public HybridTimestamp? GetTimestamp(string key) => Find(key) is { } fact ? new HybridTimestamp(fact.Stamp) : null;
+    public HybridTimestamp? GetTimestamp(string key) => Find(key) is { } entry ? new HybridTimestamp(entry.Stamp) : null;
 
     /// <inheritdoc/>
     public IEnumerator<KeyValuePair<string, MetadataValue>> GetEnumerator()
     {
-        foreach (var fact in _facts)
+        foreach (var entry in _entries)
         {
-            yield return KeyValuePair.Create(fact.Key, fact.Value.GetValueOrDefault());
+            yield return KeyValuePair.Create(entry.Key, entry.Value.GetValueOrDefault());
         }
     }
 
@@ -113,17 +113,22 @@ public sealed class MetadataMap : IReadOnlyDictionary<string, MetadataValue>
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
     /// <summary>Gets a map with the given entries. Returns this instance if they are unchanged.</summary>
-    internal MetadataMap With(IEnumerable<MetadataEntry> facts)
+    internal MetadataMap With(IEnumerable<MetadataEntry> entries)
     {
-        MetadataEntry[] ordered = [.. facts.OrderBy(fact => fact.Key, StringComparer.Ordinal)];
-        return ordered.Length == 0 ? Empty : ordered.AsSpan().SequenceEqual(_facts) ? this : new MetadataMap(ordered);
+        MetadataEntry[] ordered = [.. entries.OrderBy(entry => entry.Key, StringComparer.Ordinal)];
+        if (ordered.Length == 0)
+        {
+            return Empty;
+        }
+
+        return ordered.AsSpan().SequenceEqual(_entries) ? this : new MetadataMap(ordered);
     }
 
     private MetadataEntry? Find(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var index = _facts.AsSpan().BinarySearch(new SoughtKey(key));
-        return index >= 0 ? _facts[index] : null;
+        var index = _entries.AsSpan().BinarySearch(new SoughtKey(key));
+        return index >= 0 ? _entries[index] : null;
     }
 
     private readonly struct SoughtKey(string key) : IComparable<MetadataEntry>

@@ -1,13 +1,13 @@
 namespace Gossip.Engine;
 
 /// <summary>
-/// Describes how up to date a replica is. A replica is one node's copy of another node's facts (tags and metadata). Positions are ordered by floor, then by
+/// Describes how up to date a replica is. A replica is one node's copy of another node's metadata entries. Positions are ordered by floor, then by
 /// version. A replica's position never moves back.
 /// </summary>
-/// <param name="Version">The timestamp up to which the replica has all facts, except those that newer facts have replaced.</param>
+/// <param name="Version">The timestamp up to which the replica has all entries, except those that newer entries have replaced.</param>
 /// <param name="Floor">
 /// The timestamp up to which deletions have been applied and their records (tombstones) removed. If it is above <paramref name="Version"/>, a snapshot of
-/// all facts has begun to arrive, and the facts above the version are not confirmed yet.
+/// all entries has begun to arrive, and the entries above the version are not confirmed yet.
 /// </param>
 internal readonly record struct MetadataPosition(ulong Version, ulong Floor);
 
@@ -17,13 +17,13 @@ internal enum DeltaWritten
     /// <summary>Nothing was written, because not even the header fits in the buffer.</summary>
     Nothing,
 
-    /// <summary>Only the version was written. Either the reader already has all facts, or the next fact does not fit in the buffer.</summary>
+    /// <summary>Only the version was written. Either the reader already has all entries, or the next entry does not fit in the buffer.</summary>
     Advert,
 
-    /// <summary>Some of the missing facts were written, and more remain.</summary>
+    /// <summary>Some of the missing entries were written, and more remain.</summary>
     Partial,
 
-    /// <summary>All remaining facts were written.</summary>
+    /// <summary>All remaining entries were written.</summary>
     Complete,
 }
 
@@ -37,7 +37,7 @@ internal enum DeltaOutcome
     Applied,
 
     /// <summary>
-    /// Earlier facts are missing. The newer facts of the delta were applied, but the position did not change. The caller should request the changes after
+    /// Earlier entries are missing. The newer entries of the delta were applied, but the position did not change. The caller should request the changes after
     /// <see cref="MetadataSet.Position"/>.
     /// </summary>
     Gap,

@@ -5,31 +5,31 @@ using Gossip.Wire;
 namespace Gossip.Engine;
 
 /// <summary>
-/// The facts (tags, metadata and the library's own values) of one generation of a node. The node itself is the owner, and every other node holds a replica.
+/// The entries (tags, metadata and the library's own values) of one generation of a node. The node itself is the owner, and every other node holds a replica.
 /// </summary>
 /// <remarks>
-/// Replication follows Scuttlebutt (van Renesse et al. 2008), as implemented by the chitchat library. Only the owner writes, and it gives each change a higher
-/// timestamp (stamp). One number, <see cref="Version"/>, therefore describes a replica: it has all facts up to that stamp. Of two facts with the same key, the
-/// one with the higher stamp wins. A deletion is also a fact, called a tombstone. When the owner removes old tombstones, it raises <see cref="Floor"/>.
-/// Replicas normally receive deltas, which hold the facts in a range of stamps. A replica that has not seen all deletions up to the floor needs a snapshot of
-/// all facts instead. Such a replica drops every fact that the snapshot does not contain. The class is not thread-safe, but the objects that <see cref="Tags"/>
-/// and <see cref="User"/> return are.
+/// Replication follows Scuttlebutt (van Renesse et al. 2008), as implemented by the chitchat library. The wire format calls the entries entries. Only the owner
+/// writes, and it gives each change a higher timestamp (stamp). One number, <see cref="Version"/>, therefore describes a replica: it has all entries up to that
+/// stamp. Of two entries with the same key, the one with the higher stamp wins. A deletion is also an entry, called a tombstone. When the owner removes old
+/// tombstones, it raises <see cref="Floor"/>. Replicas normally receive deltas, which hold the entries in a range of stamps. A replica that has not seen all
+/// deletions up to the floor needs a snapshot of all entries instead. Such a replica drops every entry that the snapshot does not contain. The class is not
+/// thread-safe, but the objects that <see cref="Tags"/> and <see cref="User"/> return are.
 /// </remarks>
 internal sealed class MetadataSet(MetadataLimits limits)
 {
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <summary>The number of facts up to which comparing all pairs is faster than a dictionary.</summary>
+    /// <summary>The number of entries up to which comparing all pairs is faster than a dictionary.</summary>
     private const int MaxEntriesForLinearScan = 16;
 
-    private MetadataEntry[] _facts = []; // ordered by stamp; replaced as a whole, so a refused change has no effect
-    private ulong _highestVersion; // the highest Version so far; a received fact at or below this stamp is either already in the set or outdated
+    private MetadataEntry[] _entries = []; // ordered by stamp; replaced as a whole, so a refused change has no effect
+    private ulong _highestVersion; // the highest Version so far; a received entry at or below this stamp is either already in the set or outdated
     private ImmutableSortedSet<string> _tags = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
     private MetadataMap _user = MetadataMap.Empty;
     private MetadataMap _system = MetadataMap.Empty;
-    private bool _areMapsCurrent = true; // whether the three fields above match _facts
+    private bool _areMapsCurrent = true; // whether the three fields above match _entries
 
-    /// <summary>The stamp up to which all facts are present. For the owner: the stamp of the last change.</summary>
+    /// <summary>The stamp up to which all entries are present. For the owner: the stamp of the last change.</summary>
     public ulong Version { get; private set; }
 
     /// <summary>
@@ -39,16 +39,16 @@ internal sealed class MetadataSet(MetadataLimits limits)
 
     public MetadataPosition Position => new(Version, Floor);
 
-    /// <summary>The number of facts, including tombstones.</summary>
-    public int Count => _facts.Length;
+    /// <summary>The number of entries, including tombstones.</summary>
+    public int Count => _entries.Length;
 
-    /// <summary>The total encoded size of the facts, in bytes.</summary>
+    /// <summary>The total encoded size of the entries, in bytes.</summary>
     public int SizeInBytes { get; private set; }
 
     /// <summary>The tags in ordinal order. Returns the same object until a tag changes.</summary>
     public ImmutableSortedSet<string> Tags => EnsureMaps()._tags;
 
-    /// <summary>The metadata. Returns the same object until it changes.</summary>
+    /// <summary>The user's keys and values. Returns the same object until they change.</summary>
     public MetadataMap User => EnsureMaps()._user;
 
     /// <summary>The library's own values. Returns the same object until they change.</summary>
@@ -83,9 +83,9 @@ internal sealed class MetadataSet(MetadataLimits limits)
         }
 
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(stamp, Version);
-        var facts = With(MetadataEntry.Create(kind, key, value, stamp), old);
-        limits.Check(facts);
-        CommitOwn(facts, stamp);
+        var entries = With(MetadataEntry.Create(kind, key, value, stamp), old);
+        limits.Check(entries);
+        CommitOwn(entries, stamp);
         return true;
     }
 
@@ -105,24 +105,27 @@ internal sealed class MetadataSet(MetadataLimits limits)
     }
 
     /// <summary>Owner: saves the current state, so that several changes can be undone together.</summary>
-    public Savepoint CreateSavepoint() => new(_facts, Version, Floor);
+    public Savepoint CreateSavepoint() => new(_entries, Version, Floor);
 
     /// <summary>Owner: undoes all changes since the savepoint.</summary>
     public void Restore(Savepoint savepoint) => Commit(savepoint.Entries, savepoint.Version, savepoint.Floor);
 
     /// <summary>Gets the changes that would create the same content in an empty set.</summary>
     public IEnumerable<MetadataEdit> ToChanges() =>
-        _facts.Where(fact => !fact.IsTombstone).Select(fact => new MetadataEdit(fact.Kind, fact.Key, fact.Value));
+        _entries.Where(entry => !entry.IsTombstone).Select(entry => new MetadataEdit(entry.Kind, entry.Key, entry.Value));
 
     /// <summary>
     /// Owner: removes the tombstones with stamps below <paramref name="olderThan"/>, and raises <see cref="Floor"/> to the highest removed stamp.
     /// </summary>
     public void CollectTombstones(ulong olderThan)
     {
-        ulong last = 0; // facts are in the order of stamps
-        foreach (var fact in _facts)
+        ulong last = 0; // entries are in the order of stamps
+        foreach (var entry in _entries)
         {
-            last = fact.IsTombstone && fact.Stamp < olderThan && fact.Stamp <= Version ? fact.Stamp : last;
+            if (entry.IsTombstone && entry.Stamp < olderThan && entry.Stamp <= Version)
+            {
+                last = entry.Stamp;
+            }
         }
 
         RaiseFloor(last);
@@ -141,11 +144,11 @@ internal sealed class MetadataSet(MetadataLimits limits)
     }
 
     /// <summary>
-    /// Writes a delta, the body of a <see cref="MessageKind.Facts"/> message. The delta holds the facts that a reader at <paramref name="since"/> lacks, in
+    /// Writes a delta, the body of a <see cref="MessageKind.Facts"/> message. The delta holds the entries that a reader at <paramref name="since"/> lacks, in
     /// stamp order, as many as fit in the buffer. While the result is <see cref="DeltaWritten.Partial"/>, call the method again with the same variable.
     /// </summary>
     /// <param name="writer">The writer. It must not have overflowed.</param>
-    /// <param name="owner">The owner of the facts.</param>
+    /// <param name="owner">The owner of the entries.</param>
     /// <param name="since">The reader's position. On return, the position that the reader will have after it applies the delta.</param>
     public DeltaWritten WriteDelta(ref WireWriter writer, NodeInstance owner, ref MetadataPosition since)
     {
@@ -153,18 +156,18 @@ internal sealed class MetadataSet(MetadataLimits limits)
         // with the same floor. It is already receiving that snapshot, and continues from its version.
         var continues = since.Version >= Floor || since.Floor == Floor;
         var after = continues ? since.Version : 0;
-        var room = writer.Remaining - MetadataDelta.SizeOfHeader(owner);
-        if (room < 0)
+        var freeBytes = writer.Remaining - MetadataDelta.SizeOfHeader(owner);
+        if (freeBytes < 0)
         {
             return DeltaWritten.Nothing;
         }
 
         var first = CountUpTo(after);
-        var end = CountUpTo(Version); // above its version, a replica has only some of the facts
+        var end = CountUpTo(Version); // above its version, a replica has only some of the entries
         var next = first;
-        for (; next < end && _facts[next].Size <= room; next++)
+        for (; next < end && _entries[next].Size <= freeBytes; next++)
         {
-            room -= _facts[next].Size;
+            freeBytes -= _entries[next].Size;
         }
 
         var complete = next >= end;
@@ -174,16 +177,16 @@ internal sealed class MetadataSet(MetadataLimits limits)
             after = Version; // send only the version (an advert): a reader that is behind detects a gap, and any other reader ignores it
         }
 
-        var upto = complete || advert ? Version : _facts[next - 1].Stamp;
+        var upto = complete || advert ? Version : _entries[next - 1].Stamp;
         MetadataDelta.WriteHeader(ref writer, owner, after, upto, Floor);
         if (advert)
         {
             return DeltaWritten.Advert;
         }
 
-        foreach (var fact in _facts.AsSpan(first..next))
+        foreach (var entry in _entries.AsSpan(first..next))
         {
-            MetadataDelta.WriteEntry(ref writer, fact);
+            MetadataDelta.WriteEntry(ref writer, entry);
         }
 
         since = new MetadataPosition(upto, Math.Max(since.Floor, Floor));
@@ -211,22 +214,33 @@ internal sealed class MetadataSet(MetadataLimits limits)
             return DeltaOutcome.Refused;
         }
 
-        // While a snapshot is arriving in parts, only a delta with exactly the same floor can continue it. A delta with a lower floor may contain facts
+        // While a snapshot is arriving in parts, only a delta with exactly the same floor can continue it. A delta with a lower floor may contain entries
         // that have since been deleted. A delta with a higher floor omits deletions that the earlier parts do not reflect.
         var restarts = delta.After == 0 && delta.Floor > known;
-        var continues = delta.After <= Version && (Version >= Floor ? delta.Floor <= Version : delta.Floor == Floor);
+        var isReceivingSnapshot = Version < Floor;
+        var isFloorCompatible = isReceivingSnapshot ? delta.Floor == Floor : delta.Floor <= Version;
+        var continues = delta.After <= Version && isFloorCompatible;
         if (!restarts && !continues)
         {
-            // There is a gap before this delta. Merge its facts, but keep the position. Skip facts below the floor: they may have been deleted, and only a
+            // There is a gap before this delta. Merge its entries, but keep the position. Skip entries below the floor: they may have been deleted, and only a
             // delta that closes the gap can show that.
             return delta.Count == 0 || Merge(delta.ToEntries(pool), Math.Max(_highestVersion, Floor), Unconfirmed.None, Position)
                 ? DeltaOutcome.Gap
                 : DeltaOutcome.Refused;
         }
 
-        // Only a snapshot removes the facts that it omits. If any other delta omits a fact, a newer fact for that key is still to come. Removing the old
-        // fact early would make the key vanish for a moment.
-        var unconfirmed = restarts || Version < Floor ? new Unconfirmed(restarts ? 0 : Version, delta.Upto) : Unconfirmed.None;
+        // Only a snapshot removes the entries that it omits. If any other delta omits an entry, a newer entry for that key is still to come. Removing the old
+        // entry early would make the key vanish for a moment.
+        var unconfirmed = Unconfirmed.None;
+        if (restarts)
+        {
+            unconfirmed = new Unconfirmed(0, delta.Upto);
+        }
+        else if (isReceivingSnapshot)
+        {
+            unconfirmed = new Unconfirmed(Version, delta.Upto);
+        }
+
         var position = new MetadataPosition(delta.Upto, Math.Max(Floor, delta.Floor));
         return Merge(delta.ToEntries(pool), _highestVersion, unconfirmed, position) ? DeltaOutcome.Applied : DeltaOutcome.Refused;
     }
@@ -234,43 +248,47 @@ internal sealed class MetadataSet(MetadataLimits limits)
     /// <summary>
     /// Removes the tombstones up to a floor. This is a separate method so that <see cref="RaiseFloor"/> does not allocate the closure on every call.
     /// </summary>
-    private void RemoveTombstonesUpTo(ulong floor) => Commit(Array.FindAll(_facts, fact => !fact.IsTombstone || fact.Stamp > floor), Version, floor);
+    private void RemoveTombstonesUpTo(ulong floor) => Commit(Array.FindAll(_entries, entry => !entry.IsTombstone || entry.Stamp > floor), Version, floor);
 
-    private MetadataEntry[] With(MetadataEntry fact, MetadataEntry? replaced) => [.. _facts.Where(other => other != replaced), fact];
+    private MetadataEntry[] With(MetadataEntry entry, MetadataEntry? replaced) => [.. _entries.Where(other => other != replaced), entry];
 
     /// <summary>Owner: forgets the oldest tombstones if there are too many. Readers that missed those deletions get a snapshot.</summary>
-    private void CommitOwn(MetadataEntry[] facts, ulong version)
+    private void CommitOwn(MetadataEntry[] entries, ulong version)
     {
-        Commit(facts, version, Floor);
-        var (count, size, last) = (Count, SizeInBytes, 0UL);
-        foreach (var fact in facts)
+        Commit(entries, version, Floor);
+        var count = Count;
+        var size = SizeInBytes;
+        var last = 0UL;
+        foreach (var entry in entries)
         {
             if (limits.AllowsOwner(count, size))
             {
                 break;
             }
 
-            if (fact.IsTombstone)
+            if (entry.IsTombstone)
             {
-                (count, size, last) = (count - 1, size - fact.Size, fact.Stamp);
+                count--;
+                size -= entry.Size;
+                last = entry.Stamp;
             }
         }
 
         RaiseFloor(last);
     }
 
-    private void Commit(MetadataEntry[] facts, ulong version, ulong floor)
+    private void Commit(MetadataEntry[] entries, ulong version, ulong floor)
     {
         Version = version;
         Floor = floor;
         _highestVersion = Math.Max(_highestVersion, version);
-        if (facts.AsSpan().SequenceEqual(_facts))
+        if (entries.AsSpan().SequenceEqual(_entries))
         {
             return;
         }
 
-        _facts = facts;
-        SizeInBytes = SizeOf(facts);
+        _entries = entries;
+        SizeInBytes = SizeOf(entries);
         _areMapsCurrent = false;
     }
 
@@ -279,8 +297,12 @@ internal sealed class MetadataSet(MetadataLimits limits)
     {
         if (!_areMapsCurrent)
         {
-            var tags = LiveEntries(MetadataKind.Tag).Select(fact => fact.Key).Order(StringComparer.Ordinal);
-            _tags = tags.SequenceEqual(_tags, StringComparer.Ordinal) ? _tags : ImmutableSortedSet.CreateRange(StringComparer.Ordinal, tags);
+            var tags = LiveEntries(MetadataKind.Tag).Select(entry => entry.Key).Order(StringComparer.Ordinal);
+            if (!tags.SequenceEqual(_tags, StringComparer.Ordinal))
+            {
+                _tags = ImmutableSortedSet.CreateRange(StringComparer.Ordinal, tags);
+            }
+
             _user = _user.With(LiveEntries(MetadataKind.User));
             _system = _system.With(LiveEntries(MetadataKind.System));
             _areMapsCurrent = true;
@@ -289,29 +311,29 @@ internal sealed class MetadataSet(MetadataLimits limits)
         return this;
     }
 
-    private static int SizeOf(MetadataEntry[] facts)
+    private static int SizeOf(MetadataEntry[] entries)
     {
         var size = 0;
-        foreach (var fact in facts)
+        foreach (var entry in entries)
         {
-            size += fact.Size;
+            size += entry.Size;
         }
 
         return size;
     }
 
-    private IEnumerable<MetadataEntry> LiveEntries(MetadataKind kind) => _facts.Where(fact => fact.Kind == kind && !fact.IsTombstone);
+    private IEnumerable<MetadataEntry> LiveEntries(MetadataKind kind) => _entries.Where(entry => entry.Kind == kind && !entry.IsTombstone);
 
-    private MetadataEntry? Find(MetadataKind kind, string key) => Array.Find(_facts, fact => fact.HasKey(kind, key));
+    private MetadataEntry? Find(MetadataKind kind, string key) => Array.Find(_entries, entry => entry.HasKey(kind, key));
 
-    // The number of facts with stamps up to the given one.
+    // The number of entries with stamps up to the given one.
     private int CountUpTo(ulong stamp)
     {
-        int low = 0, high = _facts.Length;
+        int low = 0, high = _entries.Length;
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            if (_facts[middle].Stamp <= stamp)
+            if (_entries[middle].Stamp <= stamp)
             {
                 low = middle + 1;
             }
@@ -337,30 +359,30 @@ internal sealed class MetadataSet(MetadataLimits limits)
             return true;
         }
 
-        var newest = _facts.ToDictionary(fact => (fact.Kind, fact.Key));
-        foreach (var fact in update)
+        var newest = _entries.ToDictionary(entry => (entry.Kind, entry.Key));
+        foreach (var entry in update)
         {
-            var stamp = newest.TryGetValue((fact.Kind, fact.Key), out var other) ? other.Stamp : 0;
-            var confirms = fact.Stamp == stamp;
-            if (confirms || (fact.Stamp > staleUpTo && fact.Stamp > stamp))
+            var stamp = newest.TryGetValue((entry.Kind, entry.Key), out var other) ? other.Stamp : 0;
+            var confirms = entry.Stamp == stamp;
+            if (confirms || (entry.Stamp > staleUpTo && entry.Stamp > stamp))
             {
-                newest[(fact.Kind, fact.Key)] = fact;
+                newest[(entry.Kind, entry.Key)] = entry;
             }
         }
 
         // Entries that the snapshot did not confirm are outdated. They are dropped after the merge, not before it, so that the merge cannot replace them with
-        // even older facts.
-        foreach (var fact in _facts)
+        // even older entries.
+        foreach (var entry in _entries)
         {
-            if (unconfirmed.Contains(fact.Stamp) && newest[(fact.Kind, fact.Key)] == fact)
+            if (unconfirmed.Contains(entry.Stamp) && newest[(entry.Kind, entry.Key)] == entry)
             {
-                newest.Remove((fact.Kind, fact.Key));
+                newest.Remove((entry.Kind, entry.Key));
             }
         }
 
-        // Keep the tombstones above the version, even those below the floor. Without them, an older fact that arrives late could bring a deleted key back.
+        // Keep the tombstones above the version, even those below the floor. Without them, an older entry that arrives late could bring a deleted key back.
         var collectedUpTo = Math.Min(position.Floor, position.Version);
-        MetadataEntry[] merged = [.. newest.Values.Where(fact => !fact.IsTombstone || fact.Stamp > collectedUpTo).OrderBy(fact => fact.Stamp)];
+        MetadataEntry[] merged = [.. newest.Values.Where(entry => !entry.IsTombstone || entry.Stamp > collectedUpTo).OrderBy(entry => entry.Stamp)];
         if (!limits.AllowsReplica(merged.Length, SizeOf(merged)))
         {
             return false;
@@ -371,12 +393,12 @@ internal sealed class MetadataSet(MetadataLimits limits)
     }
 
     /// <summary>
-    /// Whether the update can be stored as it is, without a merge. The set must be empty, and the update must have only a few facts, all new and with distinct
-    /// keys. This is typical for a newly discovered member, and is the most frequent case in a large cluster.
+    /// Whether the update can be stored as it is, without a merge. The set must be empty, and the update must have only a few entries, all new and with
+    /// distinct keys. This is typical for a newly discovered member, and is the most frequent case in a large cluster.
     /// </summary>
     private bool CanStoreWithoutMerge(MetadataEntry[] update, ulong staleUpTo, ulong collectedUpTo)
     {
-        if (_facts.Length > 0 || update.Length > MaxEntriesForLinearScan)
+        if (_entries.Length > 0 || update.Length > MaxEntriesForLinearScan)
         {
             return false;
         }
@@ -403,7 +425,7 @@ internal sealed class MetadataSet(MetadataLimits limits)
     /// <summary>A saved state of the set.</summary>
     internal readonly record struct Savepoint(MetadataEntry[] Entries, ulong Version, ulong Floor);
 
-    // The range of stamps whose facts are dropped unless the snapshot contains them.
+    // The range of stamps whose entries are dropped unless the snapshot contains them.
     private readonly record struct Unconfirmed(ulong After, ulong Upto)
     {
         public static Unconfirmed None => default;

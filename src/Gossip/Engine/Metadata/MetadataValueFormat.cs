@@ -139,9 +139,14 @@ internal static class MetadataValueFormat
             offset = Unzigzag(reader.Number);
         }
 
+        if (offset < -MaxOffsetMinutes || offset > MaxOffsetMinutes)
+        {
+            return false;
+        }
+
         // Near either end of the DateTime range, adding the offset can push the local time out of range.
-        if (offset < -MaxOffsetMinutes || offset > MaxOffsetMinutes
-            || ticks + (offset * TimeSpan.TicksPerMinute) is var local && (local < 0 || local > DateTime.MaxValue.Ticks))
+        var local = ticks + (offset * TimeSpan.TicksPerMinute);
+        if (local < 0 || local > DateTime.MaxValue.Ticks)
         {
             return false;
         }

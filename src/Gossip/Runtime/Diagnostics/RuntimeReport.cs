@@ -128,7 +128,7 @@ internal sealed class RuntimeReport(PendingJoins joins, NodeIdentity identity, i
     {
         if (_refusalLimit.TryAcquire())
         {
-            GossipLog.NewcomerRefused(logger, node, from.ToString(), JoinProtocol.DescribeOtherCluster(difference));
+            GossipLog.NewcomerRefused(logger, node, from.ToString(), JoinCompatibility.DescribeOtherCluster(difference));
         }
     }
 

@@ -31,13 +31,14 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
 
     public void OnWant(ReadOnlySpan<byte> body, in PacketSource source, Member sender)
     {
-        _bytes = _datagrams = 0;
+        _bytes = 0;
+        _datagrams = 0;
         var writer = Begin(source.IsStream);
         var reader = new WireReader(body);
         while (reader.Next())
         {
-            if (reader.Field != BroadcastRequests.RangeField || reader.Type != WireType.Bytes || !BroadcastRange.TryRead(reader.Bytes, out var range)
-                || !window.TryFind(range.Origin, out var origin))
+            var isRange = reader.Field == BroadcastRequests.RangeField && reader.Type == WireType.Bytes;
+            if (!isRange || !BroadcastRange.TryRead(reader.Bytes, out var range) || !window.TryFind(range.Origin, out var origin))
             {
                 continue;
             }
@@ -99,7 +100,11 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
     {
         if (writer.Position > PacketHeader.Size)
         {
-            _datagrams += source.IsStream ? 0 : 1;
+            if (!source.IsStream)
+            {
+                _datagrams++;
+            }
+
             context.Packets.Reply(ref writer, source, sender);
         }
     }

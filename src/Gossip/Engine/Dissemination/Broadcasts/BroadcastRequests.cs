@@ -32,8 +32,7 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
         for (var i = 0; i < _assignments.Count;)
         {
             var next = i + 1;
-            while (!_assignments[i].Wanted.IsLarge && next < _assignments.Count && _assignments[next].Holder == _assignments[i].Holder
-                && !_assignments[next].Wanted.IsLarge)
+            while (next < _assignments.Count && CanShareRequest(_assignments[i], _assignments[next]))
             {
                 next++;
             }
@@ -44,6 +43,9 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
 
         _assignments.Clear();
     }
+
+    private static bool CanShareRequest((Member Holder, WantedBroadcast Wanted) one, (Member Holder, WantedBroadcast Wanted) other) =>
+        one.Holder == other.Holder && !one.Wanted.IsLarge && !other.Wanted.IsLarge;
 
     private static (int, bool, NodeId, ulong, ulong) OrderOf(Member holder, WantedBroadcast broadcast) =>
         (holder.Slot, broadcast.IsLarge, broadcast.Origin.Id, broadcast.Origin.Generation, broadcast.Sequence);
@@ -96,9 +98,14 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
         {
             var start = _assignments[first].Wanted;
             bitmap.Clear();
-            for (; first < end && _assignments[first].Wanted is var broadcast && broadcast.Origin == start.Origin
-                && broadcast.Sequence - start.Sequence < BroadcastLimits.PerOrigin; first++)
+            for (; first < end; first++)
             {
+                var broadcast = _assignments[first].Wanted;
+                if (broadcast.Origin != start.Origin || broadcast.Sequence - start.Sequence >= BroadcastLimits.PerOrigin)
+                {
+                    break;
+                }
+
                 BroadcastRange.Set(bitmap, (int)(broadcast.Sequence - start.Sequence));
             }
 

@@ -46,12 +46,13 @@ internal sealed class BroadcastWindow(long retentionTicks, int maxBytes, Broadca
         }
 
         _outdated.Clear();
-        if (now - sentAt >= retentionTicks || !origin.IsRecent(sequence) || body.Length > maxBytes || origin.Find(sequence) is not null)
+        var isTooOld = now - sentAt >= retentionTicks || !origin.IsRecent(sequence);
+        if (isTooOld || body.Length > maxBytes || origin.Find(sequence) is not null)
         {
             return;
         }
 
-        while (Count >= BroadcastLimits.MaxKept || Bytes + body.Length > maxBytes)
+        while (!HasCapacityFor(body.Length))
         {
             Evict(_byAge.Dequeue());
         }
@@ -70,8 +71,7 @@ internal sealed class BroadcastWindow(long retentionTicks, int maxBytes, Broadca
     }
 
     /// <summary>Whether <paramref name="bytes"/> more bytes would evict a broadcast that was sent after <paramref name="sentAfter"/>.</summary>
-    public bool WouldEvict(int bytes, long sentAfter) =>
-        (Count >= BroadcastLimits.MaxKept || Bytes + bytes > maxBytes) && _byAge.TryPeek(out _, out var sentAt) && sentAt > sentAfter;
+    public bool WouldEvict(int bytes, long sentAfter) => !HasCapacityFor(bytes) && _byAge.TryPeek(out _, out var sentAt) && sentAt > sentAfter;
 
     /// <summary>Removes the broadcasts that are older than the window.</summary>
     public void Expire(long now)
@@ -83,6 +83,8 @@ internal sealed class BroadcastWindow(long retentionTicks, int maxBytes, Broadca
 
         counters.SetKept(Count, Bytes);
     }
+
+    private bool HasCapacityFor(int bytes) => Count < BroadcastLimits.MaxKept && Bytes + bytes <= maxBytes;
 
     private void Evict(KeptBroadcast kept)
     {

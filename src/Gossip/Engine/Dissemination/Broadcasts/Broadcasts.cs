@@ -88,9 +88,14 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
 
     private void Receive(ReadOnlySpan<byte> body, long age, bool isRumour)
     {
-        var isRead = BroadcastBody.TryRead(body, out var read);
-        var (instance, sequence) = (read.Origin, read.Sequence);
-        if (!isRead || body.Length > MaxBodySize || !IsGenerationKnown(context, instance) || !window.TryMark(instance, sequence))
+        if (!BroadcastBody.TryRead(body, out var read) || body.Length > MaxBodySize)
+        {
+            return;
+        }
+
+        var instance = read.Origin;
+        var sequence = read.Sequence;
+        if (!IsGenerationKnown(context, instance) || !window.TryMark(instance, sequence))
         {
             return;
         }
@@ -208,8 +213,9 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
             return false;
         }
 
-        if (_spreading.Count > 0
-            && (_spreading.Count >= BroadcastLimits.PerOrigin || _spreadingBytes + bytes > context.Options.MaxBroadcastBytes / BroadcastLimits.OwnShareDivisor))
+        var ownShare = context.Options.MaxBroadcastBytes / BroadcastLimits.OwnShareDivisor;
+        var exceedsOwnShare = _spreading.Count >= BroadcastLimits.PerOrigin || _spreadingBytes + bytes > ownShare;
+        if (_spreading.Count > 0 && exceedsOwnShare)
         {
             return false;
         }

@@ -58,7 +58,10 @@ internal sealed class WantedBroadcasts
     {
         if (_wanted.TryGetValue((origin, sequence), out var known))
         {
-            known.Holder = known.RequestedFrom == holder ? known.Holder : holder;
+            if (known.RequestedFrom != holder)
+            {
+                known.Holder = holder;
+            }
         }
         else if (_wanted.Count < BroadcastLimits.MaxWanted)
         {
@@ -123,10 +126,10 @@ internal sealed class WantedBroadcasts
             {
                 NextDeadline = Math.Min(NextDeadline, wanted.Due);
             }
-            else if (wanted.IsLarge ? _largeInFlight < BroadcastLimits.MaxLargeInFlight : _smallInFlight < BroadcastLimits.MaxSmallInFlight)
+            else if (InFlightCountOf(wanted) < InFlightLimitOf(wanted))
             {
                 wanted.IsInFlight = true;
-                _ = wanted.IsLarge ? _largeInFlight++ : _smallInFlight++;
+                InFlightCountOf(wanted)++;
                 due.Add(wanted);
             }
             else
@@ -150,17 +153,22 @@ internal sealed class WantedBroadcasts
     public void Clear()
     {
         _wanted.Clear();
-        _smallInFlight = _largeInFlight = 0;
+        _smallInFlight = 0;
+        _largeInFlight = 0;
         _hasDeferredRequests = false;
         NextDeadline = long.MaxValue;
     }
+
+    private static int InFlightLimitOf(WantedBroadcast wanted) => wanted.IsLarge ? BroadcastLimits.MaxLargeInFlight : BroadcastLimits.MaxSmallInFlight;
+
+    private ref int InFlightCountOf(WantedBroadcast wanted) => ref wanted.IsLarge ? ref _largeInFlight : ref _smallInFlight;
 
     private void EndRequest(WantedBroadcast wanted)
     {
         if (wanted.IsInFlight)
         {
             wanted.IsInFlight = false;
-            _ = wanted.IsLarge ? _largeInFlight-- : _smallInFlight--;
+            InFlightCountOf(wanted)--;
         }
     }
 }

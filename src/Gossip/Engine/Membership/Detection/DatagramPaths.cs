@@ -69,7 +69,12 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
 
     public void Start() => _isRunning = !context.Self.StreamOnly;
 
-    public void Stop() => (_isRunning, _nextStep, _nextRetry) = (false, long.MaxValue, long.MaxValue);
+    public void Stop()
+    {
+        _isRunning = false;
+        _nextStep = long.MaxValue;
+        _nextRetry = long.MaxValue;
+    }
 
     /// <summary>Handles users' datagrams that were sent to an endpoint. In a large cluster, the next probe of that member can be minutes away.</summary>
     public void OnUsed(in NodeEndpoint endpoint)
@@ -86,7 +91,12 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
     /// <summary>Starts to check the path to a member, unless a check is running or the member gets no datagrams.</summary>
     public void Check(Member member)
     {
-        if (_isRunning && member.Path.Steps == 0 && !member.StreamOnly && MayPing(member))
+        if (!_isRunning || member.Path.Steps != 0)
+        {
+            return;
+        }
+
+        if (!member.StreamOnly && MayPing(member))
         {
             member.Path = member.Path with { CheckStarted = Now, Steps = 1, Misses = 0 };
             _checked.Add(member);
@@ -105,7 +115,8 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
         }
         else if (sender is not null)
         {
-            (sender.Path.LastAnswer, _lastAnswered) = (Now, sender);
+            sender.Path.LastAnswer = Now;
+            _lastAnswered = sender;
             if (_isRunning && sender.Datagrams != DatagramVerdict.Open && answers is > 0 and <= AnswersToOpen)
             {
                 OnRetryAnswered(sender, answers);
@@ -136,13 +147,13 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
 
     private void StepAll()
     {
-        var isAlone = false;
+        var mayBeCutOff = false;
         for (var i = _checked.Count - 1; i >= 0; i--)
         {
             var member = _checked[i];
             if (TryStep(member))
             {
-                isAlone |= member.Path.Steps > QuietSteps && !HasAnyAnsweredSince(member.Path.CheckStarted);
+                mayBeCutOff |= member.Path.Steps > QuietSteps && !HasAnyAnsweredSince(member.Path.CheckStarted);
             }
             else
             {
@@ -152,7 +163,7 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
             }
         }
 
-        if (isAlone)
+        if (mayBeCutOff)
         {
             PingOthers();
         }
@@ -164,20 +175,27 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
     private bool TryStep(Member member)
     {
         ref var path = ref member.Path;
-        if (path.LastAnswer >= path.CheckStarted || path.Steps == MaxSteps || !MayPing(member) || context.Table[member.Slot] != member)
+        var isAnswered = path.LastAnswer >= path.CheckStarted;
+        var isCheckable = MayPing(member) && context.Table.Contains(member);
+        if (isAnswered || !isCheckable || path.Steps == MaxSteps)
         {
             return false;
         }
 
-        if (path.Steps > QuietSteps && path.HasAnsweredOnStream && ++path.Misses == MissesToBlock)
+        if (path.Steps > QuietSteps && path.HasAnsweredOnStream)
         {
-            Block(member);
-            return false;
+            path.Misses++;
+            if (path.Misses == MissesToBlock)
+            {
+                Block(member);
+                return false;
+            }
         }
 
         path.HasAnsweredOnStream = false;
         Ping(member, CheckSequence, TransmitPath.Datagram);
-        if (++path.Steps > QuietSteps)
+        path.Steps++;
+        if (path.Steps > QuietSteps)
         {
             Ping(member, CheckSequence, TransmitPath.Stream);
         }
@@ -207,7 +225,8 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
             ChangeAll(DatagramVerdict.Open, DatagramVerdict.PresumedBlocked, context.Self.Traits | CutOff);
         }
 
-        context.Outbox.ViewChanged = IsRetrying = true;
+        IsRetrying = true;
+        context.Outbox.ViewChanged = true;
         _nextRetry = Math.Min(_nextRetry, Now + (StepsPerRetry * StepInterval));
         onBlocked(member);
     }
@@ -215,7 +234,8 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
     /// <summary>Pings the next few members with a blocked path. Gone members keep their verdict, so that a connection finds them after a partition.</summary>
     private void Retry()
     {
-        var (pinged, isAnyBlocked) = (0, false);
+        var pinged = 0;
+        var isAnyBlocked = false;
         for (var i = 0; i < context.Table.SlotCount && pinged < PathsPerRetry; i++)
         {
             _retrySlot = (_retrySlot + 1) % context.Table.SlotCount;

@@ -41,8 +41,7 @@ internal sealed class FailureDetector
         _verdicts = verdicts;
         _rollCall = new RollCall(context, _probes, PingOnAllPaths);
         _sequence = context.Random.NextUInt64() >> 40; // small enough for a short varint, different after a restart
-        _isHelper = member =>
-            member.Slot != MemberTable.LocalSlot && member.State == MemberState.Alive && member != _indirectTarget && !_helpers.Contains(member);
+        _isHelper = CanHelp;
         Relay = new ProbeRelay(context, NextSequence);
     }
 
@@ -106,7 +105,8 @@ internal sealed class FailureDetector
 
         var probe = _pool.TryPop(out var pooled) ? pooled : new Probe(member);
         probe.Begin(member, NextSequence(), _context.Now.Ticks, _context.Now.Ticks + _context.Awareness.Scale(_context.Timing.ProbeTimeout));
-        (probe.SkipsSampling, probe.IsConfirmation) = (skipsSampling, isConfirmation);
+        probe.SkipsSampling = skipsSampling;
+        probe.IsConfirmation = isConfirmation;
         _probes.Add(probe);
         _context.Options.ProbeCounters.OnSent();
         SendPing(member, probe.Sequence);
@@ -171,7 +171,7 @@ internal sealed class FailureDetector
             return;
         }
 
-        if (Find(ack.Sequence) is { } probe && (probe.Asked != RollCallQuestions.None || sender == probe.Target.Id || probe.IndexOfHelper(sender) >= 0))
+        if (Find(ack.Sequence) is { } probe && probe.AcceptsAckFrom(sender))
         {
             End(probe);
             _verdicts.OnHeard(probe.Target);
@@ -227,6 +227,12 @@ internal sealed class FailureDetector
                 }
             }
         }
+    }
+
+    private bool CanHelp(Member member)
+    {
+        var isAlivePeer = member.Slot != MemberTable.LocalSlot && member.State == MemberState.Alive;
+        return isAlivePeer && member != _indirectTarget && !_helpers.Contains(member);
     }
 
     private ulong NextSequence() => ++_sequence;
@@ -288,7 +294,7 @@ internal sealed class FailureDetector
 
     private void Advance(Probe probe)
     {
-        if (!probe.Target.IsPresent || _context.Table[probe.Target.Slot] != probe.Target || probe.Target.Instance != probe.Instance)
+        if (!probe.Target.IsPresent || !_context.Table.Contains(probe.Target) || probe.Target.Instance != probe.Instance)
         {
             End(probe);
         }

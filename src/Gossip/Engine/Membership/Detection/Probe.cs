@@ -47,9 +47,12 @@ internal sealed class Probe(Member target)
         IsIndirect = false;
         StreamFailed = false;
         Refused = false;
-        (Asked, HasAskedAll) = (RollCallQuestions.None, false);
+        Asked = RollCallQuestions.None;
+        HasAskedAll = false;
         Helpers.Clear();
     }
+
+    public bool AcceptsAckFrom(NodeId sender) => Asked != RollCallQuestions.None || sender == Target.Id || IndexOfHelper(sender) >= 0;
 
     public int IndexOfHelper(NodeId id)
     {

@@ -54,7 +54,7 @@ internal sealed class ProbeSchedule(EngineContext context)
     /// <summary>Whether a member must be removed from the list. If so, marks it as not scheduled, so that it can be added again when it comes back.</summary>
     private bool IsStale(Member member)
     {
-        var stale = !member.IsPresent || context.Table[member.Slot] != member;
+        var stale = !member.IsPresent || !context.Table.Contains(member);
         if (stale)
         {
             member.Scheduled = false;

@@ -8,13 +8,17 @@ internal enum RollCallQuestions
 {
     None = 0,
 
-    /// <summary>Whether it answers a ping, after a helper got no answer. No other packet counts, because a member that receives nothing still sends.</summary>
+    /// <summary>
+    /// Whether the target answers a ping. Asked after a helper's nack. Other packets do not count, because a member that cannot receive still sends.
+    /// </summary>
     Ack = 1,
 
-    /// <summary>The same on a connection, after that of this node has failed. A firewall usually spares those that are open.</summary>
+    /// <summary>
+    /// Whether the target answers on a connection. Asked after this node's connection failed, because a firewall usually spares open connections.
+    /// </summary>
     AckOnStream = 2,
 
-    /// <summary>Whether any membership packet of it arrives, after its machine has refused a connection. An ended process sends nothing.</summary>
+    /// <summary>Whether the target sends any membership packet. Asked after its machine refused a connection, because an ended process sends nothing.</summary>
     AnyPacket = 4,
 }
 
@@ -23,8 +27,8 @@ internal enum RollCallQuestions
 /// target. The probe's deadline stays, so a crash is found no later.
 /// </summary>
 /// <remarks>
-/// The question for any packet is a ping request without an endpoint, which nodes before version 0.4 ignore. After a crash many members ask it at once. So
-/// they get no nacks, and their questions share the pings.
+/// The question for any packet is a ping request without an endpoint, which nodes before version 0.4 ignore. After a crash, many members ask that question at
+/// once. To save traffic, the receiver sends no nacks, and pings the target once for all of them.
 /// </remarks>
 internal sealed class RollCall(EngineContext context, List<Probe> probes, Action<Member> ping)
 {
@@ -33,30 +37,34 @@ internal sealed class RollCall(EngineContext context, List<Probe> probes, Action
 
     private const int MaxQuestions = 1024;
 
-    /// <summary>The number of members that a probe asks. After a refusal, about as many nodes ask all members, if a crash makes all nodes probe.</summary>
+    /// <summary>
+    /// The number of members that a probe asks. If a crash makes every node probe, it is also about the number of nodes that ask all members.
+    /// </summary>
     private const int SampleSize = 32;
 
     /// <summary>The average number of unanswered questions that this node may send in a probe interval. It bounds the traffic after many crashes.</summary>
     private const int QuestionsPerInterval = 32;
 
     private readonly List<Question> _questions = [];
-    private long _restsUntil = long.MinValue;
+    private long _backoffUntil = long.MinValue;
 
     private long Now => context.Now.Ticks;
 
     public void Ask(Probe probe, RollCallQuestions question)
     {
-        var (target, isRefused) = (probe.Target, question == RollCallQuestions.AnyPacket);
-        var isOpen = isRefused ? target.IsPresent : target.State == MemberState.Alive;
-        if (!isOpen || probe.Asked.HasFlag(question) || probes.Count(other => other.Asked.HasFlag(question)) >= MaxProbes)
+        var target = probe.Target;
+        var isRefused = question == RollCallQuestions.AnyPacket;
+        var isUndecided = isRefused ? target.IsPresent : target.State == MemberState.Alive;
+        if (!isUndecided || probe.Asked.HasFlag(question) || probes.Count(other => other.Asked.HasFlag(question)) >= MaxProbes)
         {
             return;
         }
 
         // Each node's sequence starts at a random number, which spreads the load.
         var isChosen = probe.SkipsSampling || probe.Sequence % (ulong)Math.Max(1, context.Table.PresentCount) < SampleSize;
-        var asksAll = isRefused && isChosen && Now >= _restsUntil;
-        (probe.Asked, probe.HasAskedAll) = (probe.Asked | question, probe.HasAskedAll || asksAll);
+        var asksAll = isRefused && isChosen && Now >= _backoffUntil;
+        probe.Asked |= question;
+        probe.HasAskedAll |= asksAll;
         var request = new ProbeMessage
         {
             Sequence = probe.Sequence,
@@ -66,10 +74,16 @@ internal sealed class RollCall(EngineContext context, List<Probe> probes, Action
         };
         var slots = context.Table.SlotCount;
         var start = (int)(probe.Sequence % (ulong)slots);
-        for (var (i, left) = (0, asksAll ? slots : SampleSize); i < slots && left > 0; i++)
+        var left = asksAll ? slots : SampleSize;
+        for (var i = 0; i < slots && left > 0; i++)
         {
-            if (context.Table[(start + i) % slots] is { IsPresent: true, Slot: not MemberTable.LocalSlot } member && member != target
-                && (question != RollCallQuestions.Ack || probe.IndexOfHelper(member.Id) < 0))
+            if (context.Table[(start + i) % slots] is not { IsPresent: true, Slot: not MemberTable.LocalSlot } member || member == target)
+            {
+                continue;
+            }
+
+            var wasAskedAsHelper = question == RollCallQuestions.Ack && probe.IndexOfHelper(member.Id) >= 0;
+            if (!wasAskedAsHelper)
             {
                 var writer = context.Packets.BeginDatagram();
                 request.Write(ref writer, MessageKind.PingRequest);
@@ -84,16 +98,20 @@ internal sealed class RollCall(EngineContext context, List<Probe> probes, Action
     {
         if (probe.HasAskedAll)
         {
-            _restsUntil = Now + (context.Timing.ProbeInterval.Ticks * (context.Table.PresentCount / QuestionsPerInterval));
+            _backoffUntil = Now + (context.Timing.ProbeInterval.Ticks * (context.Table.PresentCount / QuestionsPerInterval));
         }
     }
 
     public void OnQuestion(in ProbeMessage request, Member? requester, in PacketSource source)
     {
         DropExpired();
+        if (requester is null || _questions.Count >= MaxQuestions)
+        {
+            return;
+        }
+
         var instance = request.Target;
-        if (requester is null || _questions.Count >= MaxQuestions || !context.Table.TryFind(instance.Id, out var target)
-            || target.Instance != instance || !target.IsPresent || target == context.Self)
+        if (context.Table.FindInstance(instance) is not { IsPresent: true } target || target == context.Self)
         {
             return;
         }

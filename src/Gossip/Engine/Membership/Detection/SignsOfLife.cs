@@ -9,14 +9,17 @@ internal readonly record struct SignsOfLife(long? OutlivedRefusalAt, bool DiedCo
     /// <summary>Whether a member has a sign of life. An open connection is one, because the system closes those of an ended process.</summary>
     public static bool Exist(ProtocolTiming timing, MemberTable table, Member member, bool isConnected, long now)
     {
+        var wasConnected = member is { State: MemberState.Dead, Signs.DiedConnected: true };
+        var usesSockets = member.Endpoint.HasSocket && table.Local.Endpoint.HasSocket; // a link over HTTP can stay open after its process has ended
+        if (usesSockets && (isConnected || wasConnected))
+        {
+            return true;
+        }
+
         var members = table.PresentCount;
         var grace = timing.SuspicionMax(members).Ticks;
         var betweenProbes = timing.ProbeInterval.Ticks * 2 * members; // SWIM §4.3
-        var wasConnected = member is { State: MemberState.Dead, Signs.DiedConnected: true };
         var judgedAt = member.State == MemberState.Dead ? member.StateSince : now;
-
-        // A link over HTTP outlasts its process.
-        return ((isConnected || wasConnected) && member.Endpoint.HasSocket && table.Local.Endpoint.HasSocket)
-            || (member.Signs.OutlivedRefusalAt is { } at && judgedAt - at < betweenProbes + grace);
+        return member.Signs.OutlivedRefusalAt is { } at && judgedAt - at < betweenProbes + grace;
     }
 }

@@ -15,10 +15,15 @@ internal sealed class Verdicts(EngineContext context)
         _ => MemberVerdict.Silent,
     };
 
-    /// <summary>The proof is no part of the verdict: a silo whose end is proven need not be <see cref="MemberVerdict.Ended"/>.</summary>
+    /// <summary>
+    /// Whether a closed lifeline proves that a silent member has ended. The verdict ignores this proof, so it need not be <see cref="MemberVerdict.Ended"/>.
+    /// </summary>
     public static bool IsEndProven(MemberState state, bool isLifelineClosed) => isLifelineClosed && (state is MemberState.Suspect or MemberState.Dead);
 
-    /// <summary>A proxy that keeps the ports of its connections could have closed the lifeline. It leaves datagrams alone, so these must have worked.</summary>
+    /// <summary>
+    /// Records the end of a lifeline, the connection that a silo keeps open while it runs. A transparent proxy could have closed it too, but does not affect
+    /// datagrams. The end therefore counts only for a member that has answered datagrams.
+    /// </summary>
     public void OnLifelineClosed(Member member, bool isDirect)
     {
         var hasAnsweredDatagrams = member.Path.LastAnswer != long.MinValue;

@@ -25,7 +25,7 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
     /// </summary>
     private const ulong FirstSequence = 1UL << 33;
 
-    /// <summary>The sequence number of a ping that is no poll, so that its receiver does not take itself for the contact.</summary>
+    /// <summary>The sequence number of <see cref="CheckUnknown"/>. It is outside the range of polls, so the receiver does not become the contact.</summary>
     private const ulong CheckSequence = FirstSequence - 1;
 
     private readonly HashSet<NodeId> _tried = [];
@@ -112,7 +112,8 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
             _tried.Add(_contact);
         }
 
-        (_contact, _unanswered) = (default, 0);
+        _contact = default;
+        _unanswered = 0;
         if (context.PickPresent(member => member.Slot != MemberTable.LocalSlot && !_tried.Contains(member.Id)) is { } next)
         {
             _contact = next.Id;
@@ -150,7 +151,9 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
                 continue;
             }
 
-            if ((_unansweredChecks[id] = _unansweredChecks.GetValueOrDefault(id) + 1) > MaxUnanswered)
+            var checks = _unansweredChecks.GetValueOrDefault(id) + 1;
+            _unansweredChecks[id] = checks;
+            if (checks > MaxUnanswered)
             {
                 context.Table.Remove(member);
                 context.Outbox.ViewChanged = true;
@@ -167,15 +170,19 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
     }
 
     /// <summary>
-    /// Makes a member raise its generation if it has restarted with a lower one, after its clock went back. Only this client may remember the higher one,
-    /// and its messages go to no lower generation.
+    /// Makes a member raise its generation if it has restarted with a lower one, after its clock went back. This client may be the only node that remembers the
+    /// higher generation, and it never sends messages to a lower one.
     /// </summary>
     private void CorrectGenerations()
     {
         foreach (var former in _forgotten)
         {
-            if (context.Table.TryFind(former.Id, out var member) && member.IsPresent && member.Endpoint == former.Endpoint
-                && member.Instance.Generation < former.Instance.Generation)
+            if (!context.Table.TryFind(former.Id, out var member) || !member.IsPresent)
+            {
+                continue;
+            }
+
+            if (member.Endpoint == former.Endpoint && member.Instance.Generation < former.Instance.Generation)
             {
                 var writer = context.Packets.BeginFrame();
                 former.ToStatement(context.Now.Ticks, history: false).Write(ref writer);
@@ -188,7 +195,11 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
     {
         _tried.Clear();
         var known = context.Table.All.Where(static member => member.Slot != MemberTable.LocalSlot).ToList();
-        _forgotten = known.Count > 0 ? known : _forgotten;
+        if (known.Count > 0)
+        {
+            _forgotten = known;
+        }
+
         foreach (var member in known)
         {
             context.Table.Remove(member);

@@ -6,7 +6,7 @@ namespace Gossip.Engine;
 /// The addresses of dead members that have been removed from the member table. The node keeps trying to join through these addresses indefinitely, at growing
 /// intervals. This lets the two sides of a partition find each other however long it lasts, even if no seed is on the other side.
 /// </summary>
-internal sealed class FormerMembers(EngineContext context, JoinProtocol join)
+internal sealed class FormerMembers(EngineContext context, JoinRequester join)
 {
     /// <summary>
     /// The maximum number of addresses that are kept. The oldest is dropped first. Reaching one node on the other side of a partition is enough, so this number

@@ -63,7 +63,7 @@ internal sealed class Introduction(EngineContext context)
     /// <summary>Starts the introduction. Call it after a host accepted the node and the first packet of the view exchange was queued.</summary>
     public void Begin(NodeInstance host, in NodeEndpoint endpoint)
     {
-        _greeted.Add(host); // JoinProtocol has already sent this node's state to the host
+        _greeted.Add(host); // JoinRequester has already sent this node's state to the host
         PingHost(Step.Compared, host, endpoint);
     }
 
@@ -114,8 +114,8 @@ internal sealed class Introduction(EngineContext context)
         _pending.RemoveAll(request => request.Deadline <= now);
         foreach (var request in expired)
         {
-            if (request.Step == Step.Greeted && request.Attempts < MaxAttempts && context.Table.TryFind(request.To.Id, out var member)
-                && member.Instance == request.To)
+            var mayRetry = request.Step == Step.Greeted && request.Attempts < MaxAttempts;
+            if (mayRetry && context.Table.FindInstance(request.To) is { } member)
             {
                 Greet(member, request.Attempts + 1);
             }

@@ -2,7 +2,7 @@ using Gossip.Wire;
 
 namespace Gossip.Engine;
 
-/// <summary>The parts of a packet that decide whether it counts, if its sender is not a present member.</summary>
+/// <summary>The parts of a packet that decide whether it is accepted, if its sender is not a present member.</summary>
 /// <param name="Mark">The sender's table, or null if the packet names none.</param>
 /// <param name="Call">The packet's call, or null.</param>
 /// <param name="IsJoin">Whether the packet has a join request or reply.</param>
@@ -14,7 +14,12 @@ internal readonly record struct OutsidePacket(TableMark? Mark, TableCall? Call, 
         var reader = new WireReader(body);
         while (reader.Next())
         {
-            packet = reader.Type != WireType.Bytes ? packet : (MessageKind)reader.Field switch
+            if (reader.Type != WireType.Bytes)
+            {
+                continue;
+            }
+
+            packet = (MessageKind)reader.Field switch
             {
                 MessageKind.TableMark when TableMark.TryRead(reader.Bytes, out var mark) => packet with { Mark = mark },
                 MessageKind.TableCall when packet.Call is null && TableCall.TryRead(reader.Bytes, out var call) => packet with { Call = call },

@@ -3,12 +3,12 @@ using Gossip.Wire;
 
 namespace Gossip.Engine;
 
-/// <summary>
-/// Sends and answers <see cref="TableCall"/>. A seed that restarts without its data knows no member, and cannot tell that from a first start. So the members
-/// call its address for as long as it is away, without backoff, and it listens for a moment before it creates a table. Calls also keep track of another
-/// table's members, once one of them has been met.
-/// </summary>
-internal sealed class TableCalls(EngineContext context, JoinProtocol join, FailureDetector detector, LocalMetadata facts)
+/// <summary>Tells nodes outside the view that this cluster has a table, by sending them a <see cref="TableCall"/>.</summary>
+/// <remarks>
+/// A seed that restarts without its data knows no member, and could bootstrap a second table. The members therefore call its address without backoff while it
+/// is absent, and a starting node listens briefly before it bootstraps. Calls also track whether a cluster with another table (a rival) still runs.
+/// </remarks>
+internal sealed class TableCalls(EngineContext context, JoinRequester join, FailureDetector detector, LocalMetadata metadata)
 {
     /// <summary>In a larger cluster each member calls less often, so that an address gets no more calls than from this many.</summary>
     private const int MaxCallers = 8;
@@ -19,10 +19,10 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
     /// <summary>The number of unanswered calls after which the other table counts as gone.</summary>
     private const int MaxUnanswered = 10;
 
-    /// <summary>No caller waits for such a join, and other joins without a caller count down from -1.</summary>
+    /// <summary>The token of a join that a call triggers. It is far from the tokens of the engine's other joins, which count down from -1.</summary>
     private const long JoinToken = long.MinValue;
 
-    private readonly List<Member> _doubted = [];
+    private readonly List<Member> _disconnected = [];
     private TableRivalry? _rivalry;
     private TableRivalry? _announced;
     private int _unanswered;
@@ -40,15 +40,18 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
     public void SetTable(OwnTable? table)
     {
         Guard.Own = table;
-        _nextCall = table is { Founders.Count: > 0 } ? Math.Min(_nextCall, Now) : _nextCall;
+        if (table is { Founders.Count: > 0 })
+        {
+            _nextCall = Math.Min(_nextCall, Now);
+        }
     }
 
     /// <summary>Calls a member until its probe has ended. Its process may have crashed, and the next one can start before any member suspects it.</summary>
     public void OnConnectionEnded(Member member)
     {
-        if (Guard.Own is not null && !_doubted.Contains(member))
+        if (Guard.Own is not null && !_disconnected.Contains(member))
         {
-            _doubted.Add(member);
+            _disconnected.Add(member);
             _nextCall = Math.Min(_nextCall, Now + context.Timing.CallInterval.Ticks);
         }
     }
@@ -64,7 +67,7 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
 
         if (Now >= _nextCall)
         {
-            CallFounders();
+            CallAbsentNodes();
         }
 
         if (Now >= _nextRivalCall)
@@ -74,7 +77,7 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
     }
 
     /// <summary>Handles a packet from outside the view, whose table is not foreign.</summary>
-    public void OnFamiliar(TableMark mark, TableCall? call, in PacketSource source, Member? sender)
+    public void OnCompatible(TableMark mark, TableCall? call, in PacketSource source, Member? sender)
     {
         var from = call?.Side.Address ?? source.Endpoint;
         if (Guard.Own is null && !mark.IsBorrowed && !from.IsNone)
@@ -82,7 +85,8 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.Called) { Endpoint = from });
         }
 
-        if (call is not null && sender is null && context.Self.State == MemberState.Alive && Now >= _nextJoin)
+        var isCallFromUnknownNode = call is not null && sender is null;
+        if (isCallFromUnknownNode && context.Self.State == MemberState.Alive && Now >= _nextJoin)
         {
             _nextJoin = Now + context.Timing.ReconnectMin.Ticks;
             join.Join(from, JoinToken);
@@ -97,10 +101,15 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
             return; // a borrowed mark does not prove that its table still exists
         }
 
-        if (call is not null && (_rivalry is null || call.Side.Address == _rivalry.Other.Address || _unanswered > 1))
+        if (call is not null && ShouldTrack(call.Side))
         {
-            _nextRivalCall = _rivalry is null ? Now : _nextRivalCall;
-            (_rivalry, _unanswered) = (new TableRivalry(DescribeOwnSide(), call.Side), 0);
+            if (_rivalry is null)
+            {
+                _nextRivalCall = Now;
+            }
+
+            _rivalry = new TableRivalry(DescribeOwnSide(), call.Side);
+            _unanswered = 0;
         }
 
         if (call is not { IsAnswer: true })
@@ -110,13 +119,17 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
         }
     }
 
-    private void CallFounders()
+    /// <summary>Whether to record a rival's node. This node tracks only one, and switches to another only if the first has stopped answering.</summary>
+    private bool ShouldTrack(TableSide other) => _rivalry is null || other.Address == _rivalry.Other.Address || _unanswered > 1;
+
+    private void CallAbsentNodes()
     {
-        _doubted.RemoveAll(member => !detector.IsBeingProbed(member));
+        _disconnected.RemoveAll(member => !detector.IsBeingProbed(member));
         _nextCall = long.MaxValue;
         var half = context.Timing.CallInterval.Ticks * Math.Max(1, context.Table.PresentCount / MaxCallers) / 2;
-        var usesConnection = ++_calls % CallsPerConnection == 0;
-        foreach (var address in Guard.Own!.Founders.Union(_doubted.Select(static member => member.Endpoint)))
+        _calls++;
+        var usesConnection = _calls % CallsPerConnection == 0;
+        foreach (var address in Guard.Own!.Founders.Union(_disconnected.Select(static member => member.Endpoint)))
         {
             _nextCall = Now + half + context.Random.NextTicks(half);
             Call(address, usesConnection);
@@ -125,7 +138,12 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
 
     private void CheckRival()
     {
-        _rivalry = _unanswered++ < MaxUnanswered ? _rivalry : null;
+        if (_unanswered >= MaxUnanswered)
+        {
+            _rivalry = null;
+        }
+
+        _unanswered++;
         if (_rivalry is not null)
         {
             Call(_rivalry.Other.Address, usesConnection: true);
@@ -136,7 +154,8 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
             Announce();
         }
 
-        _nextRivalCall = (_rivalry ?? _announced) is null ? long.MaxValue : Now + context.Timing.ReconnectMin.Ticks;
+        var isResolved = _rivalry is null && _announced is null;
+        _nextRivalCall = isResolved ? long.MaxValue : Now + context.Timing.ReconnectMin.Ticks;
     }
 
     private void Announce()
@@ -148,12 +167,12 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
 
         try
         {
-            facts.Change([new MetadataEdit(MetadataKind.System, TableRivalry.MetadataKey, _rivalry is null ? default(MetadataValue?) : _rivalry.Encode())]);
+            metadata.Change([new MetadataEdit(MetadataKind.System, TableRivalry.MetadataKey, _rivalry is null ? default(MetadataValue?) : _rivalry.Encode())]);
             _announced = _rivalry;
         }
         catch (GossipException)
         {
-            // The node's metadata leaves no room. The log has the event, and the next check tries again.
+            // The node's metadata is at its limit. The log has the event, and the next check tries again.
         }
     }
 
@@ -186,7 +205,10 @@ internal sealed class TableCalls(EngineContext context, JoinProtocol join, Failu
         var first = context.Self;
         foreach (var member in context.Table.All)
         {
-            first = member.IsPresent && member.Instance.Generation < first.Instance.Generation ? member : first;
+            if (member.IsPresent && member.Instance.Generation < first.Instance.Generation)
+            {
+                first = member;
+            }
         }
 
         return new TableSide(context.Self.Endpoint, Guard.Own!.HasMajority, context.Table.PresentCount, first.Instance.Generation, Guard.Own.Mark.Table);

@@ -4,8 +4,8 @@ using Gossip.Wire;
 namespace Gossip.Engine;
 
 /// <summary>
-/// Keeps the members of two tables apart. They can have the same cluster name and key, and a node of one can get the address of a dead member of the other.
-/// So a packet from outside the view counts only if its <see cref="TableMark"/> fits this node's.
+/// Keeps two clusters with different agreed tables from merging. They can have the same name and key, and a node of one can get the address of a dead member
+/// of the other. A packet from outside the view is therefore accepted only if its <see cref="TableMark"/> is compatible with this node's.
 /// </summary>
 internal sealed class TableGuard(EngineContext context)
 {
@@ -17,25 +17,28 @@ internal sealed class TableGuard(EngineContext context)
     public OwnTable? Own { get; set; }
 
     /// <summary>The node's own mark, or else that of a member, for as long as that member is present.</summary>
-    public TableMark? Mark => Own?.Mark
-        ?? (_borrowed is not null && context.Table.TryFind(_lender.Id, out var lender) && lender.IsPresent && lender.Instance == _lender ? _borrowed : null);
+    public TableMark? Mark => Own?.Mark ?? (IsLenderPresent ? _borrowed : null);
 
     /// <summary>
-    /// Whether a join through a seed may cross to another table. A node without a majority must do so, to learn that the cluster has gone on without it.
+    /// Whether a join through a seed may enter a cluster with another table. A node without a majority needs that to learn that the cluster has a newer table.
     /// </summary>
     public bool MayMerge => Own is { HasMajority: false } || context.Now.Ticks < _mergesUntil;
 
-    /// <summary>Lets the next joins cross to another table, because the application asks for them.</summary>
+    private bool IsLenderPresent => _borrowed is not null && context.Table.FindInstance(_lender) is { IsPresent: true };
+
+    /// <summary>Lets the next joins enter a cluster with another table, because the application asks for them.</summary>
     public void AllowMerge() => _mergesUntil = context.Now.Ticks + context.Timing.JoinTimeout.Ticks;
 
     public bool IsForeign(TableMark mark) => Mark?.IsForeignTo(mark) == true;
 
-    /// <summary>Handles the mark of a packet that this node has accepted.</summary>
+    /// <summary>Adopts the mark of a member while this node has no table, so that this node cannot link two clusters with different tables.</summary>
     public void Borrow(TableMark mark, NodeInstance sender)
     {
-        if (Own is null && !mark.IsBorrowed && !context.Options.IsClient && context.Table.TryFind(sender.Id, out var member) && member.IsPresent)
+        var mayBorrow = Own is null && !mark.IsBorrowed && !context.Options.IsClient;
+        if (mayBorrow && context.Table.TryFind(sender.Id, out var member) && member.IsPresent)
         {
-            (_borrowed, _lender) = (mark with { IsBorrowed = true }, sender);
+            _borrowed = mark with { IsBorrowed = true };
+            _lender = sender;
         }
     }
 

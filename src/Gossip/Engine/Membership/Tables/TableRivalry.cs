@@ -19,7 +19,8 @@ internal sealed partial record TableRivalry([Field(1)] TableSide Own, [Field(2)]
 
     public string Describe(string register)
     {
-        var (own, other) = ($"this node's side ({Describe(Own)})", $"the other side ({Describe(Other)})");
+        var own = $"this node's side ({Describe(Own)})";
+        var other = $"the other side ({Describe(Other)})";
         return $"Two groups of nodes have the same cluster name, and each has a {register} of its own. The two never merge. "
             + $"Stop {(MustStop ? own : other)}, and keep {(MustStop ? other : own)}. "
             + "But the side to keep may be new and empty. So first compare both, with `gossip store list --seed ADDRESS`, and keep the one with your data. "

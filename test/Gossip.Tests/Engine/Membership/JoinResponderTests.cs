@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Engine.Membership;
 
 /// <summary>Which nodes may join, and the reason that a refused one gets: node b asks node a.</summary>
-public class JoinProtocolTests
+public class JoinResponderTests
 {
     private const long Token = 7;
     private const long Connection = 3;

@@ -1,0 +1,37 @@
+using Gossip.Primitives;
+
+namespace Gossip.Engine;
+
+/// <summary>Compares the versions and cluster names in a join message with this node's, and explains a mismatch. Both sides of a join use it.</summary>
+internal sealed class JoinCompatibility(EngineContext context)
+{
+    /// <summary>Gets the reason why this node refuses a newcomer of another cluster.</summary>
+    /// <param name="difference">How the names differ, or null if the newcomer has not sent its names.</param>
+    public static string DescribeOtherCluster(string? difference) => $"it belongs to another cluster{(difference is null ? "" : $": {difference}")}. "
+        + "Give both nodes the same ClusterName and ServiceId, or remove this node's address from its seeds";
+
+    /// <summary>Gets the reason why this node refuses the other one, or null if the two are compatible.</summary>
+    public string? GetMismatchReason(in JoinMessage other, string otherDescription)
+    {
+        if (context.Versions.Intersect(other.Versions).IsEmpty)
+        {
+            return DescribeProtocolMismatch(other);
+        }
+
+        return context.Options.AcceptsApplicationVersion?.Invoke(other.ApplicationVersion) == false
+            ? $"{otherDescription} runs application version '{UntrustedText.Clean(other.ApplicationVersion)}', "
+                + "which this node's AcceptApplicationVersion refuses"
+            : null;
+    }
+
+    /// <summary>Works out why the other node refused this one, from the versions in its reply. The reply itself carries no reason text.</summary>
+    public string GetRefusalReason(in JoinMessage reply) => context.Versions.Intersect(reply.Versions).IsEmpty
+        ? DescribeProtocolMismatch(reply)
+        : $"the other node, with application version '{UntrustedText.Clean(reply.ApplicationVersion)}', "
+            + $"does not accept '{UntrustedText.Clean(context.Options.ApplicationVersion)}', the version of this node";
+
+    public string? CompareNames(in JoinMessage other) => other.Names is { } names ? context.Options.Names?.DescribeDifference(names) : null;
+
+    private string DescribeProtocolMismatch(in JoinMessage other) =>
+        $"the nodes have no protocol version in common: this node's cluster reads {context.Versions}, but the other cluster reads {other.Versions}";
+}

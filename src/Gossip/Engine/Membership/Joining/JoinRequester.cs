@@ -1,0 +1,275 @@
+using Gossip.Primitives;
+using Gossip.Wire;
+
+namespace Gossip.Engine;
+
+/// <summary>
+/// The newcomer's side of a join. It sends a request over a connection to a member (the host), whose <see cref="JoinResponder"/> replies. An accepted newcomer
+/// checks the host in turn, and presents itself by sending its state and metadata. <see cref="Introduction"/> then completes the join.
+/// </summary>
+internal sealed class JoinRequester(
+    EngineContext context, JoinCompatibility compatibility, MembershipRules rules, FailureDetector detector, Action<NodeInstance, NodeEndpoint> onAdmitted)
+{
+    private const int MaxPending = 4096;
+
+    /// <summary>The token of a join request to the other process that has this node's id (the holder). No caller waits for that join.</summary>
+    private const long HolderToken = long.MinValue + 1;
+
+    private readonly Dictionary<long, Pending> _pending = [];
+
+    public long NextDeadline
+    {
+        get
+        {
+            var next = long.MaxValue;
+            foreach (var pending in _pending.Values)
+            {
+                next = Math.Min(next, pending.Deadline);
+            }
+
+            return next;
+        }
+    }
+
+    private IdentityClaim Claim => context.Options.Claim;
+
+    /// <summary>Asks the node at an endpoint to accept this node. An event with the same token reports the result.</summary>
+    public void Join(in NodeEndpoint endpoint, long token)
+    {
+        if (Claim.IsLost)
+        {
+            Complete(token, endpoint, JoinStatus.DuplicateId, default);
+            return;
+        }
+
+        if (_pending.Count >= MaxPending)
+        {
+            Complete(token, endpoint, JoinStatus.Full, default);
+            return;
+        }
+
+        var isAwaited = token >= 0; // joins that the engine starts by itself have negative tokens, and must never merge two tables
+        var mayMerge = isAwaited && context.Guard.MayMerge;
+        _pending[token] = new Pending(endpoint, context.Now.Ticks + context.Timing.JoinTimeout.Ticks, mayMerge);
+        var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);
+        JoinMessage.Write(
+            ref writer,
+            MessageKind.JoinRequest,
+            (ulong)token,
+            default,
+            0,
+            context.Versions,
+            context.Options.ApplicationVersion,
+            CreateOwnStatement(),
+            context.Options.Names,
+            Claim.Statement);
+        if (!mayMerge)
+        {
+            context.Guard.WriteMark(ref writer);
+        }
+
+        context.Packets.SendUnmarkedFrame(ref writer, endpoint);
+    }
+
+    /// <summary>Sends a join request to the other process that has this node's id. Its reply decides which of the two keeps the id.</summary>
+    public void AskHolder(in NodeEndpoint holder) => Join(holder, HolderToken);
+
+    public bool IsPending(long token) => _pending.ContainsKey(token);
+
+    public void OnTick()
+    {
+        foreach (var (token, pending) in _pending)
+        {
+            if (pending.Deadline <= context.Now.Ticks)
+            {
+                _pending.Remove(token);
+                Complete(token, pending.Endpoint, JoinStatus.TimedOut, default);
+            }
+        }
+    }
+
+    /// <summary>Handles a connection that could not be opened or that broke.</summary>
+    public void OnUndeliverable(in NodeEndpoint endpoint)
+    {
+        foreach (var (token, pending) in _pending)
+        {
+            if (pending.Endpoint == endpoint)
+            {
+                _pending.Remove(token);
+                Complete(token, endpoint, JoinStatus.Unreachable, default);
+            }
+        }
+    }
+
+    public void Stop()
+    {
+        foreach (var (token, pending) in _pending)
+        {
+            _pending.Remove(token);
+            Complete(token, pending.Endpoint, JoinStatus.Stopped, default);
+        }
+    }
+
+    /// <summary>Handles the reply to a pending request. Returns true if this node has joined.</summary>
+    public bool OnReply(in JoinMessage reply, in PacketHeader header, bool hasOtherTable)
+    {
+        var pending = _pending[reply.Token];
+        var status = hasOtherTable && !pending.MayMerge ? JoinStatus.OtherTable : reply.Status;
+        if (status == JoinStatus.Accepted)
+        {
+            return OnAccepted(reply, header, pending.Endpoint);
+        }
+
+        OnRefused(status, reply, header, pending.Endpoint);
+        return false;
+    }
+
+    /// <summary>Handles a request or reply from another process with this node's id. <see cref="IdentityClaim"/> decides which process yields.</summary>
+    public void OnDuplicateMet(in JoinMessage message, NodeInstance duplicate, in NodeEndpoint endpoint)
+    {
+        if (!Claim.IsOpen)
+        {
+            return;
+        }
+
+        Claim.OnDuplicate(new DuplicateNode(endpoint, message.ReplicaId, message.Precedence, message.Openings, message.OpenToken));
+        if (Claim.State == ClaimState.Yielded)
+        {
+            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityLost));
+        }
+
+        if (Claim.IsLost)
+        {
+            Stop(); // no other seed may accept this node now
+        }
+        else if (duplicate == context.Self.Instance)
+        {
+            // Both processes started at the same time, so their generations are equal. Members can tell them apart only if this node takes a new one.
+            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.GenerationOutdated) { Generation = duplicate.Generation, Endpoint = endpoint });
+        }
+    }
+
+    /// <summary>Checks a host that has accepted this node, because this node may still refuse the host. Returns true if this node has joined.</summary>
+    private bool OnAccepted(in JoinMessage reply, in PacketHeader header, in NodeEndpoint host)
+    {
+        if (compatibility.GetMismatchReason(reply, "the other node") is { } mismatch)
+        {
+            Withdraw(reply.Token, host);
+            _pending.Remove(reply.Token);
+            Complete(reply.Token, host, JoinStatus.VersionMismatch, header.Sender, mismatch);
+            return false;
+        }
+
+        if (header.ClusterHash != context.Options.ClusterHash || !reply.TryReadStatement(header.Sender, out var statement))
+        {
+            return false; // the reply is invalid, so the request stays pending
+        }
+
+        if (!context.Options.IsClient && context.Table.FindLivingHolderOf(statement) is { } holder)
+        {
+            detector.OnContested(holder);
+            var reason = $"the node there has the identity of the member at {holder.Endpoint}. It is accepted if that member has ended";
+            _pending.Remove(reply.Token);
+            Complete(reply.Token, host, JoinStatus.NotReady, header.Sender, reason);
+            return false;
+        }
+
+        Enter(reply, statement, host);
+        _pending.Remove(reply.Token);
+        Complete(reply.Token, host, JoinStatus.Accepted, header.Sender);
+        return true;
+    }
+
+    private void OnRefused(JoinStatus status, in JoinMessage reply, in PacketHeader header, in NodeEndpoint host)
+    {
+        _pending.Remove(reply.Token);
+        string? reason = null;
+        ClusterNames? otherNames = null;
+        switch (status)
+        {
+            case JoinStatus.VersionMismatch:
+                reason = compatibility.GetRefusalReason(reply);
+                break;
+            case JoinStatus.ClusterMismatch:
+                reason = compatibility.CompareNames(reply);
+                otherNames = reply.Names;
+                break;
+            case JoinStatus.DuplicateId:
+                OnRefusedAsDuplicate(reply, header, host);
+                if (header.Sender.Id == context.Self.Id && Claim.IsOpen)
+                {
+                    status = JoinStatus.NotReady;
+                    reason = "the process there has this node's identity, and yields";
+                }
+
+                break;
+            case JoinStatus.StaleGeneration when reply.Generation < MemberStatement.MaxGeneration:
+                context.Outbox.Events.Add(new EngineEvent(EngineEventKind.GenerationOutdated) { Generation = reply.Generation, Endpoint = host });
+                break;
+        }
+
+        Complete(reply.Token, host, status, header.Sender, reason, otherNames);
+    }
+
+    private void Enter(in JoinMessage reply, in MemberStatement host, in NodeEndpoint endpoint)
+    {
+        context.NarrowVersions(reply.Versions);
+        rules.Apply(host, host.Subject.Id);
+        if (!context.Options.IsClient)
+        {
+            SendOwnState(endpoint);
+        }
+
+        onAdmitted(host.Subject, endpoint);
+    }
+
+    /// <summary>Asks the holder of the id directly if another member refused this node. That member may not have noticed yet that the holder crashed.</summary>
+    private void OnRefusedAsDuplicate(in JoinMessage reply, in PacketHeader header, in NodeEndpoint host)
+    {
+        if (header.Sender.Id == context.Self.Id)
+        {
+            OnDuplicateMet(reply, header.Sender, host);
+            return;
+        }
+
+        var isAskingHolder = reply.Token == HolderToken || IsPending(HolderToken);
+        if (Claim.IsOpen && !isAskingHolder && reply.FindHolderOf(context.Self.Id) is { } holder)
+        {
+            AskHolder(holder);
+        }
+    }
+
+    /// <summary>Sends this node's state, tags and metadata to the host. Only then can other members learn of the node.</summary>
+    private void SendOwnState(in NodeEndpoint host)
+    {
+        var writer = context.Packets.BeginFrame();
+        CreateOwnStatement().Write(ref writer);
+        var since = default(MetadataPosition);
+        MetadataMessage.Write(ref writer, context.Self, ref since);
+        context.Packets.SendUnmarkedFrame(ref writer, host); // both nodes have agreed to the join
+    }
+
+    /// <summary>Notifies the host that this node withdraws its request because of a version mismatch, so that the host frees the reserved slot.</summary>
+    private void Withdraw(long token, in NodeEndpoint host)
+    {
+        var writer = context.Packets.BeginDatagram();
+        JoinMessage.Write(
+            ref writer, MessageKind.JoinReply, (ulong)token, JoinStatus.VersionMismatch, 0, context.Versions, context.Options.ApplicationVersion, null);
+        context.Packets.SendFrame(ref writer, host);
+    }
+
+    private MemberStatement CreateOwnStatement() => context.Self.ToStatement(context.Now.Ticks, history: false);
+
+    private void Complete(long token, in NodeEndpoint endpoint, JoinStatus status, NodeInstance host, string? reason = null, ClusterNames? otherNames = null) =>
+        context.Outbox.Events.Add(new EngineEvent(EngineEventKind.JoinSettled)
+        {
+            Token = token,
+            Endpoint = endpoint,
+            Status = status,
+            Subject = host,
+            Reason = reason,
+            OtherNames = otherNames,
+        });
+
+    private readonly record struct Pending(NodeEndpoint Endpoint, long Deadline, bool MayMerge);
+}
