@@ -18,7 +18,12 @@ internal sealed class CompleteSeeds(IReadOnlyList<string> configured, SeedSource
             {
                 var found = await resolver.ResolveWholeAsync(GossipAddress.Parse(seed), cancellationToken).ConfigureAwait(false);
                 var usable = found.Where(node => !node.HasSocket || node.IsIpv4 == self.IsIpv4).ToList();
-                nodes = usable.Count > 0 ? nodes.Union(usable) : throw new LookupException($"'{seed}' has no address of the same IP version as this node");
+                if (usable.Count == 0)
+                {
+                    throw new LookupException($"'{seed}' has no address of the same IP version as this node");
+                }
+
+                nodes = nodes.Union(usable);
             }
             catch (SeedUnresolvableException e)
             {

@@ -16,12 +16,19 @@ internal static class SeedEndpoints
     /// </remarks>
     public static List<NodeEndpoint> SelectUnknown(IReadOnlyList<NodeEndpoint> endpoints, NodeEndpoint self, Func<NodeEndpoint, bool> isKnown)
     {
-        List<NodeEndpoint> known = [.. endpoints.Where(endpoint =>
-            endpoint.SharesAddressWith(self) || (endpoint.Address == DebianHostnameAddress && endpoint.Port == self.Port && !self.IsLoopback)
-                || isKnown(endpoint))];
+        List<NodeEndpoint> known = [.. endpoints.Where(endpoint => IsOwn(endpoint, self) || isKnown(endpoint))];
         return [.. endpoints.Where(endpoint => !known.Contains(endpoint) && !known.Exists(other => AreLoopbackCounterparts(endpoint, other)))];
     }
 
-    private static bool AreLoopbackCounterparts(in NodeEndpoint one, in NodeEndpoint other) =>
-        one.IsLoopback && other.IsLoopback && one.Port == other.Port && one.IsIpv4 != other.IsIpv4;
+    private static bool IsOwn(in NodeEndpoint endpoint, in NodeEndpoint self)
+    {
+        var isOwnHostname = endpoint.Address == DebianHostnameAddress && endpoint.Port == self.Port && !self.IsLoopback;
+        return endpoint.SharesAddressWith(self) || isOwnHostname;
+    }
+
+    private static bool AreLoopbackCounterparts(in NodeEndpoint one, in NodeEndpoint other)
+    {
+        var areLoopback = one.IsLoopback && other.IsLoopback;
+        return areLoopback && one.Port == other.Port && one.IsIpv4 != other.IsIpv4;
+    }
 }

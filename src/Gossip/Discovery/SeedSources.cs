@@ -29,7 +29,7 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
     /// <summary>The largest number of malformed seeds of one provider that are logged individually. A path to the wrong file could produce thousands.</summary>
     public const int MaxLoggedMalformedSeeds = 8;
 
-    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly SemaphoreSlim _queryGate = new(1, 1);
     private readonly Source[] _sources = [.. providers.Select(provider => new Source(provider))];
 
     public bool IsEmpty => _sources.Length == 0;
@@ -57,17 +57,20 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
             return [];
         }
 
-        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _queryGate.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             await Task.WhenAll(_sources.Select(source => QueryAsync(source, cancellationToken))).ConfigureAwait(false);
-            return mustBeWhole && Array.Find(_sources, static source => source.Problem is not null || !source.IsWhole) is { } failed
-                ? throw new LookupException($"{failed.Name} failed: {failed.Problem?.TrimEnd('.') ?? "it gave no seeds, malformed ones, or too many"}")
-                : [.. _sources.SelectMany(static source => source.NextBatch()).Distinct(StringComparer.Ordinal)];
+            if (mustBeWhole && Array.Find(_sources, static source => source.Problem is not null || !source.IsWhole) is { } failed)
+            {
+                throw new LookupException($"{failed.Name} failed: {failed.Problem?.TrimEnd('.') ?? "it gave no seeds, malformed ones, or too many"}");
+            }
+
+            return [.. _sources.SelectMany(static source => source.NextBatch()).Distinct(StringComparer.Ordinal)];
         }
         finally
         {
-            _turn.Release();
+            _queryGate.Release();
         }
     }
 
@@ -132,8 +135,11 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
             if (GossipAddressParser.TryParse(seed, AddressUse.Dial, out var address, out var problem))
             {
                 seeds.TryAdd(address.ToString(), seed!.Trim());
+                continue;
             }
-            else if (++malformedCount <= MaxLoggedMalformedSeeds)
+
+            malformedCount++;
+            if (malformedCount <= MaxLoggedMalformedSeeds)
             {
                 var place = answer is SeedLines lines ? $"line {lines.LineOf(index)} of {source.Name}" : source.Name;
                 DiscoveryLog.SeedRefused(logger, place, GossipAddressParser.FormatError(seed, problem));
@@ -150,7 +156,8 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
             DiscoveryLog.TooManySeeds(logger, source.Name, seeds.Count, MaxSeeds);
         }
 
-        (source.Seeds, source.HasMalformed) = ([.. seeds.Values], malformedCount > 0);
+        source.Seeds = [.. seeds.Values];
+        source.HasMalformed = malformedCount > 0;
     }
 
     private sealed class Source(ISeedProvider provider)
@@ -171,7 +178,10 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
 
         public bool HasMalformed { get; set; }
 
-        public bool IsWhole => !HasMalformed && Seeds.Length <= MaxSeeds && (Seeds.Length > 0 || provider is ConfigurationSeeds { IsAddedByHost: true });
+        public bool IsWhole => !HasMalformed && Seeds.Length <= MaxSeeds && !IsUnexpectedlyEmpty;
+
+        /// <summary>Whether a provider that the user added gave no seeds. The host adds its own provider even if no seeds are configured.</summary>
+        private bool IsUnexpectedlyEmpty => Seeds.Length == 0 && provider is not ConfigurationSeeds { IsAddedByHost: true };
 
         /// <summary>The seeds that the last call to <see cref="NextBatch"/> left out, because the list is longer than <see cref="MaxSeeds"/>.</summary>
         public IEnumerable<string> DeferredSeeds =>

@@ -20,7 +20,8 @@ internal sealed class NodeContext : INodeContext
     {
         var safeLogger = new SafeLogger(logger);
         Hooks = new HookFeed(Views, safeLogger);
-        (Logger, TimeProvider) = (new HookLogger(safeLogger, Hooks), time);
+        Logger = new HookLogger(safeLogger, Hooks);
+        TimeProvider = time;
         ClientDirectory = new(this);
         Meter = new NodeMeter(meterFactory?.Create(new MeterOptions(NodeMeter.Name)) ?? new Meter(NodeMeter.Name));
         Meter.Counter("gossip.hooks.dropped", "{event}", "Events that were dropped because a hook was too slow.", () => Hooks.Dropped);
@@ -95,7 +96,8 @@ internal sealed class NodeContext : INodeContext
 
     public void SetState(GossipNodeState state)
     {
-        (var previous, _state) = (_state, state);
+        var previous = _state;
+        _state = state;
         if (previous != state)
         {
             Hooks.Publish(new NodeStateChanged(previous, state));

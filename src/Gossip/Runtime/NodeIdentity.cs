@@ -22,7 +22,10 @@ internal sealed class NodeIdentity
     public NodeIdentity(NodeId id, NodeEndpoint advertised, ulong clusterHash, ProtocolVersions versions, DateTimeOffset now)
     {
         Instance = new NodeInstance(id, HybridTimestamp.ToMicros(now));
-        (Endpoint, ClusterHash, Versions, _version) = (advertised, clusterHash, versions, versions.Max);
+        Endpoint = advertised;
+        ClusterHash = clusterHash;
+        Versions = versions;
+        _version = versions.Max;
     }
 
     /// <summary>The id and the current generation. The field is boxed, because the struct is too large for an atomic write.</summary>

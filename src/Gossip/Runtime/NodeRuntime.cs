@@ -30,8 +30,14 @@ internal sealed class NodeRuntime : IAsyncDisposable
 
     public NodeRuntime(RuntimeSetup setup, Feed<ClusterView> views, ClientDirectory clients, TimeProvider time, ILogger logger)
     {
-        (_clients, Services) = (clients, [clients]);
-        (_setup, Identity, Views, _time, _logger, Stopped) = (setup, setup.Identity, views, time, logger, _stop.Token);
+        _clients = clients;
+        Services = [clients];
+        _setup = setup;
+        Identity = setup.Identity;
+        Views = views;
+        _time = time;
+        _logger = logger;
+        Stopped = _stop.Token;
         _report = new RuntimeReport(_joins, Identity, setup.Engine.MaxMembers, time, logger);
         var inquiry = new ClusterInquiry(setup.Transport, setup.Keys, setup.Names, () => Identity.Instance, _report.OnOtherCluster, OnOtherNames);
         var scope = new SealScope(setup.Names.ClusterName, setup.Names.ServiceId);
@@ -119,7 +125,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     }
 
     /// <summary>Starts the engine with the node's first tags and metadata, and begins to read the network.</summary>
-    public async Task StartAsync(IReadOnlyList<MetadataEdit> facts, CancellationToken cancellationToken)
+    public async Task StartAsync(IReadOnlyList<MetadataEdit> metadata, CancellationToken cancellationToken)
     {
         await Seeds.PollProvidersAsync(cancellationToken).ConfigureAwait(false);
         Pump.Start();
@@ -128,7 +134,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
             (engine, now) =>
             {
                 engine.Start(now, joining: Seeds.Count > 0);
-                engine.ChangeMetadata(now, facts);
+                engine.ChangeMetadata(now, metadata);
             },
             cancellationToken).ConfigureAwait(false);
     }
@@ -150,11 +156,17 @@ internal sealed class NodeRuntime : IAsyncDisposable
         }
         else
         {
-            var outlook = Seeds.IsConfigured ? "It keeps trying its seeds."
-                : results.Count > 0 ? "It has no seeds, and keeps looking on this machine."
-                : "It has no seeds, and waits for other nodes to join it.";
+            var outlook = (Seeds.IsConfigured, results.Count) switch
+            {
+                (true, _) => "It keeps trying its seeds.",
+                (false, > 0) => "It has no seeds, and keeps looking on this machine.",
+                _ => "It has no seeds, and waits for other nodes to join it.",
+            };
             GossipLog.Alone(_logger, outlook); // logged even without seeds, because the cause may be an unset environment variable
-            await (results.Count > 0 ? BecomeAliveAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
+            if (results.Count > 0)
+            {
+                await BecomeAliveAsync(cancellationToken).ConfigureAwait(false);
+            }
         }
 
         foreach (var service in Services)
@@ -174,7 +186,10 @@ internal sealed class NodeRuntime : IAsyncDisposable
         try
         {
             await BecomeAliveAsync(cancellationToken).ConfigureAwait(false);
-            await (results.Any(static result => result.Succeeded) ? WaitForIntroductionAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
+            if (results.Any(static result => result.Succeeded))
+            {
+                await WaitForIntroductionAsync(cancellationToken).ConfigureAwait(false);
+            }
         }
         catch (GossipStateException)
         {
@@ -198,7 +213,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
         },
         CancellationToken.None);
 
-    /// <summary>Changes the node's own tags, metadata and system facts atomically.</summary>
+    /// <summary>Changes the node's own tags, metadata and system values atomically.</summary>
     public Task ChangeMetadataAsync(IReadOnlyList<MetadataEdit> changes, CancellationToken cancellationToken) =>
         Pump.CallAsync((engine, now) => engine.ChangeMetadata(now, changes), cancellationToken);
 

@@ -34,7 +34,7 @@ internal sealed class PacketSwitch(
         }
         else if (header.Kind == PacketKind.Data) // the other kinds are sent on connections only
         {
-            Pass(header, packet, connection: null);
+            Dispatch(header, packet, connection: null);
         }
     }
 
@@ -60,17 +60,18 @@ internal sealed class PacketSwitch(
         }
         else if (header.Kind == PacketKind.Lifeline)
         {
-            Pass(header, packet.Span, connection); // the connection stays unknown to all other senders
+            Dispatch(header, packet.Span, connection); // the connection is not registered, so no other traffic uses it
         }
         else
         {
-            if (pump.Links.Add(connection, header.Sender) && connection.Peer.IsNone && IsReadable(header) && views.Current.Find(header.Sender.Id) is null)
+            var isFirstPacket = pump.Links.Add(connection, header.Sender);
+            if (isFirstPacket && MayBeClient(header, connection))
             {
-                connection.TrySend(ClientDirectory.CreateQuery(header with { Sender = identity.Instance }, header.Sender)); // it may be a client
+                connection.TrySend(ClientDirectory.CreateQuery(header with { Sender = identity.Instance }, header.Sender));
             }
 
             Bind(header, connection);
-            Pass(header, packet.Span, connection);
+            Dispatch(header, packet.Span, connection);
         }
 
         return ValueTask.CompletedTask;
@@ -80,7 +81,7 @@ internal sealed class PacketSwitch(
     {
         var node = pump.Links.FindNode(connection);
         pump.Links.Remove(connection); // first, so that no service finds a client that is gone
-        Tell(new LinkEvent(LinkEventKind.Closed, connection.IsReplaced ? default : connection.Peer, connection) { Node = node });
+        Notify(new LinkEvent(LinkEventKind.Closed, connection.IsReplaced ? default : connection.Peer, connection) { Node = node });
         if (!connection.IsReplaced)
         {
             pump.OnDisconnected(connection, error);
@@ -107,7 +108,7 @@ internal sealed class PacketSwitch(
             service.OnUndeliverable(to, packet);
         }
 
-        if (kind is not (PacketKind.Data or PacketKind.Stream)) // the fate of users' bytes is no evidence about a member
+        if (kind is not (PacketKind.Data or PacketKind.Stream)) // the failure detector ignores undeliverable user data
         {
             pump.OnFrameUndeliverable(to, packet, error);
         }
@@ -115,13 +116,16 @@ internal sealed class PacketSwitch(
 
     public void OnDatagramSendFailed(in NodeEndpoint to, Exception error) => pump.OnDatagramSendFailed(to, error);
 
-    public void OnSendSpaceAvailable(ITransportConnection connection) => Tell(new LinkEvent(LinkEventKind.HasRoom, connection.Peer, connection));
+    public void OnSendSpaceAvailable(ITransportConnection connection) => Notify(new LinkEvent(LinkEventKind.HasRoom, connection.Peer, connection));
 
     public void OnTlsRefused(in NodeEndpoint dialled, TlsRefusedException reason) => report.OnTlsRefused(dialled, reason);
 
     public void OnAcceptFailed(Exception error) => report.OnAcceptFailed(transport.LocalEndpoint, error);
 
     private static bool IsForPump(PacketKind kind) => kind is not (PacketKind.Data or PacketKind.Agreement or PacketKind.Stream or PacketKind.Lifeline);
+
+    private bool MayBeClient(in PacketHeader header, ITransportConnection connection) =>
+        connection.Peer.IsNone && IsReadable(header) && views.Current.Find(header.Sender.Id) is null;
 
     private bool IsReadable(in PacketHeader header) =>
         header.ClusterHash == identity.ClusterHash && header.KeyId == 0 && identity.Versions.Contains(header.Version);
@@ -140,7 +144,7 @@ internal sealed class PacketSwitch(
         }
     }
 
-    private void Pass(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
+    private void Dispatch(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
     {
         if (!IsReadable(header))
         {
@@ -153,7 +157,7 @@ internal sealed class PacketSwitch(
         }
     }
 
-    private void Tell(LinkEvent linkEvent)
+    private void Notify(LinkEvent linkEvent)
     {
         foreach (var service in _services)
         {

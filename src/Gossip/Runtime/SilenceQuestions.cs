@@ -24,11 +24,12 @@ internal sealed class SilenceQuestions(PumpLinks links, NodeIdentity identity, F
             return null; // a client, which cannot be dialled
         }
 
-        // A client forgets all members while none answers.
+        // The member can be missing from the view, because a client forgets all members while none answers.
         var abilities = member?.Abilities ?? PeerAbilities.Current;
         if (connection.IsLoaded && !abilities.AnswersTrialsEverywhere)
         {
-            return null; // such a node lacks OnBypassFrame, so a slow link would look forgotten, and get more and more copies
+            // An older node does not answer as OnBypassFrame does. A slow connection to it would look dropped, and each replacement would resend its data.
+            return null;
         }
 
         var trialKind = abilities.AnswersOnBypass ? PacketKind.Bypass : PacketKind.Control;
@@ -36,7 +37,8 @@ internal sealed class SilenceQuestions(PumpLinks links, NodeIdentity identity, F
     }
 
     /// <summary>
-    /// Answers a trial on all connections of its sender, too. The sender's first question may wait there behind a large frame or a slow handler.
+    /// Answers a trial (a question that is repeated on a new connection) on the sender's other connections too. The sender's first question may wait there
+    /// behind a large frame or a slow handler.
     /// </summary>
     public void OnBypassFrame(in PacketHeader header, ReadOnlySpan<byte> packet)
     {

@@ -101,6 +101,8 @@ internal static class EndpointFormat
     private static bool HasWebScheme(ReadOnlySpan<byte> url)
     {
         var scheme = url[..Math.Max(0, url.IndexOf((byte)':'))];
-        return scheme.SequenceEqual("ws"u8) || scheme.SequenceEqual("wss"u8) || scheme.SequenceEqual("http"u8) || scheme.SequenceEqual("https"u8);
+        var isWebSocket = scheme.SequenceEqual("ws"u8) || scheme.SequenceEqual("wss"u8);
+        var isHttp = scheme.SequenceEqual("http"u8) || scheme.SequenceEqual("https"u8);
+        return isWebSocket || isHttp;
     }
 }

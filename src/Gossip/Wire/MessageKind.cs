@@ -16,7 +16,7 @@ internal enum MessageKind
 
     // Dissemination.
     Member = 5,
-    Facts = 6,
+    Facts = 6, // changes to tags and metadata; see MetadataDelta
     Broadcast = 7,
 
     // Joining.

@@ -2,7 +2,9 @@ using Gossip.Primitives;
 
 namespace Gossip.Wire;
 
-/// <summary>Reads and writes the fields that name a node. They stand apart, because the cache's package compiles the reader and the writer too.</summary>
+/// <summary>
+/// Reads and writes the fields that name a node. They are extensions, because the cache package compiles the reader and writer without these types.
+/// </summary>
 internal static class NodeFields
 {
     public static void Read(this ref WireReader reader, ref NodeId value)

@@ -40,7 +40,13 @@ internal static class WireEncoding
             var buffer = rented ?? new byte[size];
             var writer = new WireWriter(buffer);
             write(ref writer, item);
-            var encoded = writer.Overflowed ? null : rented is null && writer.Position == size ? buffer : buffer[..writer.Position];
+            byte[]? encoded = null;
+            if (!writer.Overflowed)
+            {
+                var canReturnBuffer = rented is null && writer.Position == size;
+                encoded = canReturnBuffer ? buffer : buffer[..writer.Position];
+            }
+
             if (rented is not null)
             {
                 ArrayPool<byte>.Shared.Return(rented);

@@ -86,7 +86,8 @@ internal ref struct WireReader(ReadOnlySpan<byte> buffer)
                     return Fail();
                 }
 
-                (_bytesStart, _bytesLength) = (_position, (int)length);
+                _bytesStart = _position;
+                _bytesLength = (int)length;
                 _position += (int)length;
                 return true;
             default:

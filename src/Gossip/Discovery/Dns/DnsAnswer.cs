@@ -51,8 +51,11 @@ internal sealed record DnsAnswer(string Owner, IReadOnlyList<DnsRecord> Records)
             {
                 var threshold = nextRandom(rest.Sum(static record => record.Service.Weight) + 1);
                 var index = 0;
-                for (var sum = (int)rest[0].Service.Weight; sum < threshold; sum += rest[++index].Service.Weight)
+                int sum = rest[0].Service.Weight;
+                while (sum < threshold)
                 {
+                    index++;
+                    sum += rest[index].Service.Weight;
                 }
 
                 yield return rest[index];

@@ -43,7 +43,12 @@ internal sealed class DnsExchange
     /// <summary>Processes a received message. Returns false if it does not answer the current attempt, which then remains in progress.</summary>
     public bool OnReply(ReadOnlySpan<byte> bytes)
     {
-        if (Next is not { } attempt || !DnsFormat.TryReadResponse(bytes, out var response) || response.Id != attempt.Id || response.Question != _question)
+        if (Next is not { } attempt || !DnsFormat.TryReadResponse(bytes, out var response))
+        {
+            return false;
+        }
+
+        if (response.Id != attempt.Id || response.Question != _question)
         {
             return false;
         }

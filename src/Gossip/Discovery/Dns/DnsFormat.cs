@@ -60,8 +60,12 @@ internal static class DnsFormat
         }
 
         var position = HeaderSize;
-        if (!DnsName.TryRead(message, ref position, out var name) || name is null || message.Length - position < QuestionTailSize
-            || BinaryPrimitives.ReadUInt16BigEndian(message[(position + 2)..]) != ClassInternet)
+        if (!DnsName.TryRead(message, ref position, out var name) || name is null)
+        {
+            return false;
+        }
+
+        if (message.Length - position < QuestionTailSize || BinaryPrimitives.ReadUInt16BigEndian(message[(position + 2)..]) != ClassInternet)
         {
             return false;
         }
@@ -172,22 +176,23 @@ internal static class DnsFormat
                     return false;
                 }
 
-                record = target is null ? null
-                    : head.Type == DnsType.Cname ? head with { Target = target }
-                    : head with
-                    {
-                        Target = target,
-                        Service = new DnsService(
-                            BinaryPrimitives.ReadUInt16BigEndian(data),
-                            BinaryPrimitives.ReadUInt16BigEndian(data[2..]),
-                            BinaryPrimitives.ReadUInt16BigEndian(data[4..])),
-                    };
+                if (target is not null)
+                {
+                    var service = head.Type == DnsType.Srv ? ReadService(data) : default;
+                    record = head with { Target = target, Service = service };
+                }
+
                 return true;
             default:
                 position = message.Length;
                 return true;
         }
     }
+
+    private static DnsService ReadService(ReadOnlySpan<byte> data) => new(
+        Priority: BinaryPrimitives.ReadUInt16BigEndian(data),
+        Weight: BinaryPrimitives.ReadUInt16BigEndian(data[2..]),
+        Port: BinaryPrimitives.ReadUInt16BigEndian(data[4..]));
 
     private static bool TryReadSoa(ReadOnlySpan<byte> message, ref int position, uint ttl, out uint negativeTtl)
     {

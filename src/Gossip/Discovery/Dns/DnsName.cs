@@ -58,19 +58,20 @@ internal static class DnsName
         Span<char> text = stackalloc char[MaxSize];
         var length = 0;
         var usable = true;
-        var (offset, start, end) = (position, position, -1);
-        while (true)
+        var offset = position;
+        var start = position;
+        int? end = null; // just after the first pointer, if the name has one
+        while (offset < message.Length)
         {
-            if (offset >= message.Length)
-            {
-                return false;
-            }
-
             var size = message[offset];
             if (size == 0)
             {
-                position = end < 0 ? offset + 1 : end;
-                name = !usable ? null : length == 0 ? "" : new string(text[..(length - 1)]);
+                position = end ?? (offset + 1);
+                if (usable)
+                {
+                    name = length == 0 ? "" : new string(text[..(length - 1)]);
+                }
+
                 return true;
             }
 
@@ -87,8 +88,9 @@ internal static class DnsName
                     return false;
                 }
 
-                end = end < 0 ? offset + PointerSize : end;
-                start = offset = target;
+                end ??= offset + PointerSize;
+                start = target;
+                offset = target;
                 continue;
             }
 
@@ -107,5 +109,7 @@ internal static class DnsName
             text[length++] = '.';
             offset += 1 + size;
         }
+
+        return false;
     }
 }

@@ -8,9 +8,9 @@ namespace Gossip.Runtime;
 
 /// <summary>Lists the clients that are connected to this node. Each entry needs an open connection, so the limit of connections bounds the list.</summary>
 /// <remarks>
-/// A client shows itself when it joins, when it polls its contact, and when it answers <see cref="CreateQuery"/>. Clients of all versions do these three
-/// things. Each client that has not shown itself of late is queried. It is removed only if it also owes a poll, or the answer to a message. Otherwise a
-/// paused client would miss messages that can still reach it in time.
+/// This node sees a client when the client joins, polls its contact, or answers <see cref="CreateQuery"/>. Clients of all versions do all three. A client that
+/// has not been seen recently is queried. It is removed only if a poll or the answer to a message is overdue too. Otherwise a paused client would miss messages
+/// that can still reach it in time.
 /// </remarks>
 internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncDisposable
 {
@@ -54,7 +54,7 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
         }
     }
 
-    /// <summary>Gets the clients that have shown themselves in the last 15 to 20 s.</summary>
+    /// <summary>Gets the clients that were seen in the last 15 to 20 s.</summary>
     public ImmutableArray<NodeInstance> ListResponsive()
     {
         lock (_gate)
@@ -98,7 +98,7 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
         }
     }
 
-    /// <summary>Records that a client has shown itself. Does nothing if its connection has closed meanwhile.</summary>
+    /// <summary>Records that a client was seen. Does nothing if its connection has closed meanwhile.</summary>
     public void OnSeen(NodeInstance client, in NodeEndpoint address, bool polls, NodeFeatures features = NodeFeatures.None)
     {
         lock (_gate)
@@ -122,7 +122,8 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
             entry.UnseenPeriods = 0;
             if (polls || entry.SilentPeriods >= PeriodsUntilQuery)
             {
-                (entry.Polls, entry.SilentPeriods) = (polls, polls ? 0 : null);
+                entry.Polls = polls;
+                entry.SilentPeriods = polls ? 0 : null;
             }
         }
     }
@@ -187,7 +188,9 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
         _timer ??= node.TimeProvider.CreateTimer(static directory => ((ClientDirectory)directory!).OnPeriod(), this, Period, Period);
         _feed.Publish(Current.Add(client.Id, client));
         node.Hooks.Publish(new ClientChanged(ClusterChangeKind.Added, client));
-        return _entries[client.Id] = new Entry(client);
+        var entry = new Entry(client);
+        _entries[client.Id] = entry;
+        return entry;
     }
 
     private void RemoveAll(Func<Entry, bool> condition)
@@ -221,7 +224,7 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
         /// <summary>The periods for which a poll or an answer has been expected, or null if nothing is expected.</summary>
         public int? SilentPeriods { get; set; }
 
-        /// <summary>The periods since it has last shown itself, whether or not it owes anything.</summary>
+        /// <summary>The periods since the client was last seen, even if no poll or answer is expected.</summary>
         public int UnseenPeriods { get; set; }
     }
 }

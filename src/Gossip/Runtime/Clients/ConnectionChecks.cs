@@ -3,10 +3,13 @@ using Gossip.Transport;
 
 namespace Gossip.Runtime;
 
-/// <summary>Makes a client check each of its connections to members. A member cannot dial a client, so only the client can replace a forgotten one.</summary>
+/// <summary>
+/// Makes a client check each of its connections to members. A member cannot dial a client, so only the client can replace a connection that a NAT router or
+/// firewall has dropped.
+/// </summary>
 internal sealed class ConnectionChecks(ITransport transport, Feed<ClusterView> views, TimeProvider time) : INodeService, IAsyncDisposable
 {
-    /// <summary>With the replacement, it fits into the 5 s that a message has without Orleans.</summary>
+    /// <summary>Short enough to find and replace a dropped connection within 5 s, the default timeout of a message without Orleans.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
     private ITimer? _timer;
@@ -15,7 +18,7 @@ internal sealed class ConnectionChecks(ITransport transport, Feed<ClusterView> v
 
     public ValueTask DisposeAsync() => _timer?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    /// <summary>It opens no connection.</summary>
+    /// <summary>Checks the connections that exist, and opens none.</summary>
     private void CheckAll()
     {
         foreach (var member in views.Current.Present.Where(static member => !member.IsLocal))

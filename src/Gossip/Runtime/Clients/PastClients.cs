@@ -6,7 +6,7 @@ namespace Gossip.Runtime;
 internal sealed class PastClients(IClientLinks links, Feed<ClusterView> views, TimeProvider time, Action<IReadOnlySet<NodeInstance>> forget)
     : INodeService, IAsyncDisposable
 {
-    /// <summary>Long enough that a returning client hardly waits for an answer any more.</summary>
+    /// <summary>How long the state of an absent client is kept. A client that returns later is unlikely to still wait for an answer.</summary>
     public static readonly TimeSpan Absence = TimeSpan.FromHours(1);
 
     /// <summary>The most absent clients that keep their state, which is about 12 KB each. Beyond that, the earliest are forgotten sooner.</summary>

@@ -19,12 +19,14 @@ internal sealed class BlockedUdp(ILogger logger)
             return view.Local.IsUdpBlocked ? $"UDP is blocked for this node at {view.Local.Address}: members answer only on connections. {Remedy}" : null;
         }
 
-        var (first, count) = (default(ClusterMember), 0);
+        ClusterMember? first = null;
+        var count = 0;
         foreach (var member in view.Members)
         {
             if (member is { IsUdpBlocked: true, IsPresent: true })
             {
-                (first, count) = (first ?? member, count + 1);
+                first ??= member;
+                count++;
             }
         }
 

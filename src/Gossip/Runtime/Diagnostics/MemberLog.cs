@@ -13,7 +13,8 @@ internal sealed class MemberLog(ILogger logger)
 
     public void OnStateChanged(in EngineEvent change, ClusterView view)
     {
-        if (!TryWrite(change, _waiting.Count < MaxWaitingPerMember * view.Members.Length ? view : null))
+        var mayWait = _waiting.Count < MaxWaitingPerMember * view.Members.Length;
+        if (!TryWrite(change, mayWait ? view : null))
         {
             _waiting.Add(change);
         }

@@ -25,7 +25,10 @@ internal sealed class HookEntry : IDisposable
 
     public HookEntry(HookFeed feed, Feed<ClusterView> views, Type eventType, Func<NodeEvent, CancellationToken, ValueTask> hook, ILogger logger)
     {
-        (_feed, EventType, _hook, _logger) = (feed, eventType, hook, logger);
+        _feed = feed;
+        EventType = eventType;
+        _hook = hook;
+        _logger = logger;
         _queue = Channel.CreateBounded<NodeEvent>(
             new BoundedChannelOptions(Capacity) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true }, OnDropped);
         _ = Task.Run(RunAsync);

@@ -19,7 +19,8 @@ internal sealed class PendingJoins
     public async Task<EngineEvent> RequestAsync(NodeEndpoint endpoint, Func<long, Task> send, CancellationToken cancellationToken)
     {
         var token = Interlocked.Increment(ref _lastToken);
-        var waiter = _pending[token] = new Waiter(endpoint);
+        var waiter = new Waiter(endpoint);
+        _pending[token] = waiter;
         try
         {
             await send(token).ConfigureAwait(false);

@@ -114,7 +114,8 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
             ForgetAbsentExcept(missing);
             if (missing.Count == 0)
             {
-                (delay, LastFailure) = (InitialDelay, null);
+                delay = InitialDelay;
+                LastFailure = null;
                 await IdleAsync(current, cancellationToken).ConfigureAwait(false);
                 continue;
             }
@@ -150,8 +151,7 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     /// </summary>
     public void LogResults(IReadOnlyList<JoinResult> results, TimeSpan delay)
     {
-        LastFailure = results.Where(result => !result.Succeeded && result.Failure != JoinFailure.Self && !IsGuess(result.Address))
-            .MinBy(static result => result.Failure is JoinFailure.Unreachable or JoinFailure.TimedOut);
+        LastFailure = results.Where(IsReportableFailure).MinBy(static result => result.Failure is JoinFailure.Unreachable or JoinFailure.TimedOut);
         foreach (var result in results.Where(static result => result.Succeeded))
         {
             GossipLog.Joined(logger, UntrustedText.Clean(result.Address));
@@ -159,9 +159,7 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
 
         var isAlone = !results.Any(static result => result.Succeeded)
             && !views.Current.Members.Any(static member => !member.IsLocal && member.State != MemberState.Dead);
-        foreach (var failure in results
-            .Where(result => !result.Succeeded && result.Failure != JoinFailure.Self && !IsGuess(result.Address))
-            .GroupBy(static result => result.Failure))
+        foreach (var failure in results.Where(IsReportableFailure).GroupBy(static result => result.Failure))
         {
             var isNormal = !isAlone
                 && failure.Key is JoinFailure.Unreachable or JoinFailure.TimedOut or JoinFailure.Unresolvable or JoinFailure.NotReady or JoinFailure.Stopped;
@@ -184,6 +182,8 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
             }
         }
     }
+
+    private bool IsReportableFailure(JoinResult result) => !result.Succeeded && result.Failure != JoinFailure.Self && !IsGuess(result.Address);
 
     private bool IsFirstAbsence(string seed)
     {
@@ -281,8 +281,13 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
         var hasJoinedThrough = _nodesByEndpoint.TryGetValue(endpoint, out var acceptedById);
         foreach (var member in view.Members)
         {
-            if (!member.IsLocal && (onlyAlive ? member.State == MemberState.Alive : member.IsPresent)
-                && (member.Endpoint.SharesAddressWith(endpoint) || (hasJoinedThrough && member.Id == acceptedById)))
+            var hasWantedState = onlyAlive ? member.State == MemberState.Alive : member.IsPresent;
+            if (member.IsLocal || !hasWantedState)
+            {
+                continue;
+            }
+
+            if (member.Endpoint.SharesAddressWith(endpoint) || (hasJoinedThrough && member.Id == acceptedById))
             {
                 return true;
             }

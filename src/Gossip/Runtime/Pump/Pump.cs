@@ -146,7 +146,14 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
 
         if (PacketHeader.TryRead(packet.Span, out var header))
         {
-            _ = header.Kind == PacketKind.Bypass ? Links.Bypasses.Add(connection) : Links.Add(connection, header.Sender);
+            if (header.Kind == PacketKind.Bypass)
+            {
+                Links.Bypasses.Add(connection);
+            }
+            else
+            {
+                Links.Add(connection, header.Sender);
+            }
         }
 
         return EnqueueAsync(connection, packet, cancellationToken);
@@ -227,7 +234,7 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
                 _engine.OnUndeliverable(now, item.Endpoint, refused: item.Kind == PumpItemKind.Refused, Links.IsConnected);
                 break;
             case PumpItemKind.Disconnected:
-                if (item.Error?.GetBaseException() is SocketException) // and not closed by this node at the member's death
+                if (item.Error?.GetBaseException() is SocketException) // excludes a connection that this node closed at the member's death
                 {
                     _engine.Verdicts.OnPortWasOpen(item.Endpoint);
                 }
@@ -277,7 +284,7 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
             {
                 if (engineEvent is { Kind: EngineEventKind.StateChanged, Before: not (MemberState.Joining or MemberState.Left), After: MemberState.Dead })
                 {
-                    if (_engine.Table.TryFind(engineEvent.Subject.Id, out var dead) && dead.Instance == engineEvent.Subject)
+                    if (_engine.Table.FindInstance(engineEvent.Subject) is { } dead)
                     {
                         dead.Signs = dead.Signs with { DiedConnected = Links.IsConnected(dead.Instance) };
                     }

@@ -121,12 +121,13 @@ internal sealed class PumpLinks(ITransport transport) : IClientLinks
     /// <summary>Binds an accepted connection to the member that sent a packet on it. Frames to that member can then use the connection.</summary>
     public void Bind(in PumpItem item, MemberTable table)
     {
-        if (item.ConnectionId != 0
-            && item.Endpoint.IsNone
-            && _connections.TryGetValue(item.ConnectionId, out var known)
-            && PacketHeader.TryRead(item.Buffer, out var header)
-            && table.TryFind(header.Sender.Id, out var member)
-            && member.Instance == header.Sender)
+        var isUnbound = item.ConnectionId != 0 && item.Endpoint.IsNone;
+        if (!isUnbound || !_connections.TryGetValue(item.ConnectionId, out var known))
+        {
+            return;
+        }
+
+        if (PacketHeader.TryRead(item.Buffer, out var header) && table.FindInstance(header.Sender) is { } member)
         {
             transport.BindConnection(known.Connection, member.Endpoint);
         }

@@ -91,7 +91,8 @@ internal abstract class WorkLoop(Scheduler scheduler) : IThreadPoolWorkItem
         catch (Exception e)
         {
             // No input should cause an exception here. If one occurs anyway, the engine's state is unknown, so it must not go on.
-            _isStopping = hasFailed = true;
+            hasFailed = true;
+            _isStopping = true;
             Failed?.Invoke(e);
         }
 

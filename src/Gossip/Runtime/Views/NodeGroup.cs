@@ -38,7 +38,10 @@ public sealed class NodeGroup<TData> : IAsyncDisposable
         Action<ClusterMember, TData>? removed,
         ILogger logger)
     {
-        (_belongs, _added, _removed, _logger) = (belongs, added, removed, logger);
+        _belongs = belongs;
+        _added = added;
+        _removed = removed;
+        _logger = logger;
         ApplyView(views.Current); // so that the group already contains the present members
         _watching = Task.Run(() => WatchAsync(views));
     }

@@ -36,7 +36,12 @@ internal static class ViewChanges
         var oldMembers = before?.Members ?? [];
         while (i < oldMembers.Length || j < after.Members.Length)
         {
-            var order = i == oldMembers.Length ? 1 : j == after.Members.Length ? -1 : oldMembers[i].Id.CompareTo(after.Members[j].Id);
+            var order = (i < oldMembers.Length, j < after.Members.Length) switch
+            {
+                (false, _) => 1, // only added members remain
+                (_, false) => -1, // only removed members remain
+                _ => oldMembers[i].Id.CompareTo(after.Members[j].Id),
+            };
             if (order < 0)
             {
                 yield return new ClusterChange(ClusterChangeKind.Removed, oldMembers[i++], null, after);
@@ -47,7 +52,8 @@ internal static class ViewChanges
             }
             else
             {
-                var (old, current) = (oldMembers[i++], after.Members[j++]);
+                var old = oldMembers[i++];
+                var current = after.Members[j++];
                 if (!ReferenceEquals(old, current) && Classify(old, current) is { } kind)
                 {
                     yield return new ClusterChange(kind, old, current, after);
@@ -56,9 +62,23 @@ internal static class ViewChanges
         }
     }
 
-    private static ClusterChangeKind? Classify(ClusterMember old, ClusterMember current) =>
-        old.Instance != current.Instance ? ClusterChangeKind.Restarted
-        : old.State != current.State ? ClusterChangeKind.StateChanged
-        : !ReferenceEquals(old.Tags, current.Tags) || !ReferenceEquals(old.Metadata, current.Metadata) ? ClusterChangeKind.Updated
-        : null; // only other details changed, such as the incarnation, the address or the library's internal values
+    private static ClusterChangeKind? Classify(ClusterMember old, ClusterMember current)
+    {
+        if (old.Instance != current.Instance)
+        {
+            return ClusterChangeKind.Restarted;
+        }
+
+        if (old.State != current.State)
+        {
+            return ClusterChangeKind.StateChanged;
+        }
+
+        if (!ReferenceEquals(old.Tags, current.Tags) || !ReferenceEquals(old.Metadata, current.Metadata))
+        {
+            return ClusterChangeKind.Updated;
+        }
+
+        return null; // only other details changed, such as the incarnation, the address or the library's internal values
+    }
 }
