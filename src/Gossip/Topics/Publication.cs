@@ -102,7 +102,7 @@ internal readonly record struct Publication(string Topic, int Type, MessagePaylo
         source = source[(head?.Encoded.Length ?? 0)..];
         var topic = head?.Topic ?? "";
         var type = head?.Type ?? 0;
-        var codec = (int)(head?.Kind ?? 0);
+        var codec = (int?)head?.Kind ?? 0;
         var valueType = head?.ValueType ?? 0;
         var groupsOnly = false;
         NodeId origin = default;
