@@ -28,7 +28,15 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
 
     public void Add(Submission submission, bool isUrgent)
     {
-        _ = isUrgent ? _waiting.AddFirst(submission) : _waiting.AddLast(submission);
+        if (isUrgent)
+        {
+            _waiting.AddFirst(submission);
+        }
+        else
+        {
+            _waiting.AddLast(submission);
+        }
+
         NextDeadline = Math.Min(NextDeadline, submission.Deadline);
     }
 
@@ -36,9 +44,13 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
     public void Evaluate(long now, Evaluation evaluation, SessionExpiry sessions, long serial)
     {
         var bytes = 0;
-        while (_waiting.First?.Value is { } submission && _round.Count < MaxRoundChanges
-            && (bytes == 0 || bytes + submission.Change.Body.Length <= MaxRoundBytes))
+        while (_waiting.First?.Value is { } submission && _round.Count < MaxRoundChanges)
         {
+            if (bytes > 0 && bytes + submission.Change.Body.Length > MaxRoundBytes)
+            {
+                break;
+            }
+
             _waiting.RemoveFirst();
             bytes += submission.Change.Body.Length;
             var outcome = evaluation.Run(submission.Change, out var result, submission.After);

@@ -13,7 +13,7 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
     /// </summary>
     private const int MaxDeltaCopies = 4;
 
-    /// <summary>The size of the answers to questions at which the further readers of a round get none, and ask again.</summary>
+    /// <summary>The limit on one round's answers to questions, in bytes. Once it is reached, further readers get no answers, and ask again.</summary>
     private const int MaxRoundAnswerBytes = 16 * 1024 * 1024;
 
     private readonly Dictionary<long, Proposal> _pending = [];
@@ -68,15 +68,13 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
         var decided = outcome.Verdict == Verdict.Decided ? outcome.Value : null;
         if (decided is not null && outcome.Ballot != _answeredRound)
         {
-            (_answeredRound, _answerBytes) = (outcome.Ballot, 0);
+            _answeredRound = outcome.Ballot;
+            _answerBytes = 0;
             _deltaCopies.Clear();
         }
 
         var findings = decided is null ? null : Answer(now, proposal.Questions, decided);
-        var delta = decided is not null && findings is null && (proposal.Change.Body.IsEmpty || TryCountDelta(proposal))
-            ? proposer.DeltaSince(proposal.Known, decided)
-            : null;
-        delta = delta?.Full is null || proposal.Change.Body.IsEmpty ? delta : null; // the whole value is sent only for a read
+        var delta = decided is not null && findings is null ? GetDelta(proposal, decided) : null;
         var serial = proposal.After is not null && outcome.Value is { } chosen ? chosen.Serial : Proposal.NoSerial;
         return new ProposalAnswer(
             proposal.Change.Id, outcome.Verdict, outcome.Result, outcome.Leader, delta, delta is null ? Ballot.None : outcome.Ballot, serial)
@@ -98,6 +96,19 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
         return findings;
     }
 
+    /// <summary>Gets the delta that brings a client up to date. A read always gets one. A write may get batches, but never the whole value.</summary>
+    private ValueDelta? GetDelta(Proposal proposal, RegisterValue decided)
+    {
+        var isRead = proposal.Change.Body.IsEmpty;
+        if (!isRead && !TryCountDelta(proposal))
+        {
+            return null;
+        }
+
+        var delta = proposer.DeltaSince(proposal.Known, decided);
+        return isRead || delta.Full is null ? delta : null;
+    }
+
     private bool TryCountDelta(Proposal proposal)
     {
         if (proposal.Known == Position.None)
@@ -106,6 +117,8 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
         }
 
         var key = (proposal.Change.Id.Session, proposal.Known);
-        return (_deltaCopies[key] = _deltaCopies.GetValueOrDefault(key) + 1) <= MaxDeltaCopies;
+        var copies = _deltaCopies.GetValueOrDefault(key) + 1;
+        _deltaCopies[key] = copies;
+        return copies <= MaxDeltaCopies;
     }
 }

@@ -7,33 +7,42 @@ namespace Gossip.Agreement;
 /// A Paxos proposer. Once a majority of the acceptors has promised its ballot, it is the coordinator, and decides all queued changes in one round trip. Any
 /// other proposer can take over at any time, which affects speed but not correctness.
 /// </summary>
-/// <remarks>Pure (no I/O or clocks). The owner processes the <see cref="ProposerOutbox"/> after each call.</remarks>
+/// <remarks>
+/// This class only takes the owner's calls. Paxos itself is in <see cref="PreparePhase"/> and <see cref="AcceptPhase"/>, and
+/// <see cref="ProposerStateMachine"/> decides which phase runs. Pure (no I/O or clocks). The owner processes the <see cref="ProposerOutbox"/> after each call.
+/// </remarks>
 internal sealed class Proposer
 {
     private readonly ProposerOutbox _outbox;
     private readonly IRegisterMaintenance? _maintenance;
+
+    // Every part has a field here, because the model checker of the tests compares proposers by these fields (see its ProposerFields).
     private readonly ProposerState _state;
     private readonly ChangeQueue _queue;
     private readonly Rivals _rivals;
-    private readonly VoterChange _change;
-    private readonly Preparation _preparation;
-    private readonly Rounds _rounds;
-    private readonly EpochOpening _opening;
-    private readonly HashSet<NodeId> _unreachable = [];
-    private bool _isRoundHeld;
-    private bool _isRoundDue;
+    private readonly VoterChange _voterChange;
+    private readonly BatchBuilder _batches;
+    private readonly AcceptorProgress _progress;
+    private readonly PreparePhase _prepare;
+    private readonly AcceptPhase _accept;
+    private readonly InstallPhase _install;
+    private readonly ProposerStateMachine _machine;
 
     public Proposer(
         NodeInstance self, ProposerTiming timing, SeededRandom random, ProposerOutbox outbox, IRegisterMaintenance? maintenance = null, Acceptor? own = null)
     {
-        (_outbox, _maintenance) = (outbox, maintenance);
+        _outbox = outbox;
+        _maintenance = maintenance;
         _state = new ProposerState(timing, outbox);
         _queue = new ChangeQueue(outbox);
         _rivals = new Rivals(self, timing, random);
-        _change = new VoterChange(_state, timing, outbox);
-        _preparation = new Preparation(_state, own);
-        _rounds = new Rounds(_state, timing, _queue, _change, _rivals, maintenance);
-        _opening = new EpochOpening(_state, outbox, _preparation);
+        _voterChange = new VoterChange(_state, timing, outbox);
+        _batches = new BatchBuilder(_state, timing, _queue, _voterChange, maintenance);
+        _progress = new AcceptorProgress(_state, timing);
+        _prepare = new PreparePhase(_state, own);
+        _accept = new AcceptPhase(_state, _batches, _progress, _queue, _rivals, maintenance);
+        _install = new InstallPhase(_state, outbox, _prepare);
+        _machine = new ProposerStateMachine(_state, _prepare, _accept, _install, _queue, _voterChange, _rivals, maintenance);
     }
 
     public RegisterId Register => _state.Register;
@@ -59,28 +68,34 @@ internal sealed class Proposer
     /// <summary>Tracks which acceptors are not answering this proposer.</summary>
     public AcceptorResponses Responses => _state.Responses;
 
-    public bool IsReconfiguring => !_change.NextVoters.IsEmpty;
+    public bool IsReconfiguring => _voterChange.IsPlanned;
 
     /// <inheritdoc cref="VoterChange.NextVoters"/>
-    public ImmutableArray<AcceptorId> NextVoters => _change.NextVoters;
+    public ImmutableArray<AcceptorId> NextVoters => _voterChange.NextVoters;
 
-    /// <inheritdoc cref="EpochOpening.Value"/>
-    public RegisterValue? OpeningValue => _opening.Value;
+    /// <inheritdoc cref="InstallPhase.Value"/>
+    public RegisterValue? OpeningValue => _install.Value;
 
     public long NextDeadline
     {
         get
         {
-            var next = Math.Min(Math.Min(_state.ResendAt, _queue.NextDeadline), Math.Min(_change.StageDeadline, _change.StageResendAt));
-            next = IsLeading && _maintenance is not null ? Math.Min(next, _maintenance.NextDeadline) : next;
-            return _state.Phase == ProposerPhase.Idle && HasPendingWork ? Math.Min(next, Math.Max(_rivals.NotBefore, _state.Now)) : next;
+            var next = Math.Min(_state.ResendAt, Math.Min(_queue.NextDeadline, _voterChange.NextDeadline));
+            if (IsLeading && _maintenance is not null)
+            {
+                next = Math.Min(next, _maintenance.NextDeadline);
+            }
+
+            if (_machine.NeedsPrepare)
+            {
+                next = Math.Min(next, Math.Max(_rivals.NotBefore, _state.Now));
+            }
+
+            return next;
         }
     }
 
-    /// <summary>Whether there is work that needs the acceptors' promises: queued changes, or a change of the voters.</summary>
-    private bool HasPendingWork => _queue.Waiting.Count > 0 || IsReconfiguring;
-
-    private bool IsSealing => _state.Phase == ProposerPhase.Installing || _rounds.IsSealing;
+    private bool IsSealing => _state.Phase == ProposerPhase.Installing || _accept.IsSealing;
 
     private bool MayStage => IsLeading && !IsSealing;
 
@@ -92,30 +107,7 @@ internal sealed class Proposer
     public void Follow(long now, RegisterId register, Configuration configuration, RegisterValue? opening)
     {
         _state.Now = now;
-        if (_state.Configuration is not null && register.Id == _state.Register.Id && register.Epoch <= _state.Register.Epoch)
-        {
-            return;
-        }
-
-        if (_state.Phase == ProposerPhase.Installing && register == _state.Value!.OpenNextEpoch().GetRegisterId(default))
-        {
-            return; // this proposer is opening the epoch itself, and continues once a majority has entered it
-        }
-
-        _queue.Requeue();
-        if (_state.Register.Epoch > 0 && register.Id != _state.Register.Id)
-        {
-            _queue.RedirectClients(default); // the clients of the queued changes may still be using the previous register
-        }
-
-        (_state.Register, _state.Configuration) = (register, configuration);
-        _state.Chosen = opening is null ? null : (opening, Ballot.None);
-        _state.Value = opening ?? _state.Value;
-        _rounds.OnEpochChanged();
-        _opening.OnEpochChanged();
-        _change.End(succeeded: null);
-        _state.StopProposing();
-        Advance();
+        _machine.Follow(register, configuration, opening);
     }
 
     /// <summary>Submits a change to be decided.</summary>
@@ -145,22 +137,14 @@ internal sealed class Proposer
         {
             _queue.Add(new Submission(ticket, change, deadline, after), isUrgent);
             _maintenance?.OnChangeReceived(now, change);
-            Advance();
+            _machine.Advance();
         }
     }
 
     /// <summary>Lets the changes that are submitted until <see cref="ReleaseRound"/> share a round.</summary>
-    public void HoldRound() => _isRoundHeld = true;
+    public void HoldRound() => _machine.HoldRound();
 
-    public void ReleaseRound()
-    {
-        var isDue = _isRoundDue;
-        (_isRoundHeld, _isRoundDue) = (false, false);
-        if (isDue)
-        {
-            Advance();
-        }
-    }
+    public void ReleaseRound() => _machine.ReleaseRound();
 
     /// <inheritdoc cref="IRegisterMaintenance.IsUrgent"/>
     public bool IsUrgent(Change change) => _maintenance?.IsUrgent(change) == true;
@@ -179,17 +163,17 @@ internal sealed class Proposer
         _state.Now = now;
         if (_state.Configuration is null || _state.Register.Epoch > 0)
         {
-            return; // the register exists
+            return; // there is no bootstrap list yet, or the register exists
         }
 
-        if (_state.Phase == ProposerPhase.Leading && _preparation.Promises.Count < needed)
+        if (_state.Phase == ProposerPhase.Leading && _prepare.Promises.Count < needed)
         {
             _state.StopProposing(); // too few acceptors have promised, so prepare again
         }
 
-        _change.Begin(voters);
-        _change.SetNewRegister(historyId, content, needed);
-        Advance();
+        _voterChange.Begin(voters);
+        _voterChange.SetNewRegister(historyId, content, needed);
+        _machine.Advance();
     }
 
     /// <summary>
@@ -199,14 +183,19 @@ internal sealed class Proposer
     public bool TryReconfigure(long now, ImmutableArray<AcceptorId> voters)
     {
         _state.Now = now;
-        if (!MayStage || NextVoters.AsSpan().SequenceEqual(voters.AsSpan()) || _state.Chosen is null
-            || voters.IsEmpty || voters.Length > Configuration.MaxAcceptors)
+        if (!MayStage || _state.Chosen is null)
         {
             return false;
         }
 
-        _change.Begin(voters);
-        _change.Stage(MayStage);
+        var isAlreadyPlanned = NextVoters.AsSpan().SequenceEqual(voters.AsSpan());
+        if (isAlreadyPlanned || voters.Length is 0 or > Configuration.MaxAcceptors)
+        {
+            return false;
+        }
+
+        _voterChange.Begin(voters);
+        _voterChange.Stage(MayStage);
         return true;
     }
 
@@ -215,11 +204,11 @@ internal sealed class Proposer
     {
         if (_state.Register.Epoch > 0 && !IsSealing)
         {
-            _change.Cancel();
+            _voterChange.Cancel();
         }
     }
 
-    /// <summary>Whether another proposer has lately begun a round.</summary>
+    /// <summary>Whether another proposer has recently begun a round.</summary>
     public bool IsOtherActive(long now) => _rivals.IsOtherActive(now);
 
     /// <summary>Records that another proposer is active. New changes are redirected to it first.</summary>
@@ -233,16 +222,11 @@ internal sealed class Proposer
     public void OnUnreachable(long now, NodeId node)
     {
         _state.Now = now;
-        if (_state.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting)
-        {
-            _unreachable.Add(node);
-            HandleRejection();
-            Advance();
-        }
+        _machine.OnUnreachable(node);
     }
 
     /// <summary>Gets the delta from <paramref name="held"/> to a value that was just decided.</summary>
-    public ValueDelta DeltaSince(Position held, RegisterValue value) => _rounds.DeltaSince(held, value);
+    public ValueDelta DeltaSince(Position held, RegisterValue value) => _progress.DeltaSince(held, value);
 
     /// <summary>Checks whether a silent acceptor still answers. It may seem silent only because one reply was lost.</summary>
     public void Probe(long now, AcceptorId acceptor)
@@ -256,24 +240,26 @@ internal sealed class Proposer
     {
         _state.Now = now;
         _state.Responses.OnReply(acceptor);
-        _change.OnFetching(acceptor);
+        _voterChange.OnFetching(acceptor);
     }
 
     /// <summary>Drops this proposer's values once another has replaced them. A large value would otherwise stay in memory for ever.</summary>
     public void ForgetBefore(RegisterValue accepted)
     {
-        if (_state is { Phase: ProposerPhase.Idle or ProposerPhase.Leading, Value: { } value } && !HasPendingWork && value.HistoryId == accepted.HistoryId
-            && value.Position.Revision < accepted.Position.Revision)
+        var isReplaced = _state.Value is { } value && value.HistoryId == accepted.HistoryId && value.Position.Revision < accepted.Position.Revision;
+        var isBetweenRounds = _state.Phase is ProposerPhase.Idle or ProposerPhase.Leading;
+        if (isReplaced && isBetweenRounds && !_machine.HasPendingWork)
         {
             _state.StopProposing();
-            (_state.Value, _state.Chosen) = (null, null);
-            _rounds.Forget();
+            _state.Value = null;
+            _state.Chosen = null;
+            _accept.Forget();
             _maintenance?.OnReplaced();
         }
 
         if (_state.Phase == ProposerPhase.Idle)
         {
-            _preparation.Forget();
+            _prepare.Forget();
         }
     }
 
@@ -290,26 +276,30 @@ internal sealed class Proposer
         switch (reply)
         {
             case Moved moved:
-                OnMoved(moved);
+                if (IsTrusted(moved))
+                {
+                    _machine.Follow(moved.Register, moved.Configuration, opening: null);
+                }
+
                 break;
             case Absent { IsOtherReplica: true } absent:
                 _outbox.Lost.Add(absent.To);
                 break;
             case Absent absent:
-                _opening.OnAbsent(absent);
+                _install.OnAbsent(absent);
                 break;
-            case Staged or Report { IsLeaving: false } when reply.Tag == _change.StageTag:
-                if (_change.OnStaged(reply.From))
+            case Staged or Report { IsLeaving: false } when reply.Tag == _voterChange.StageTag:
+                if (_voterChange.OnStaged(reply.From))
                 {
-                    Advance();
+                    _machine.Advance();
                 }
 
                 break;
             case NeedsBase needs:
-                _rounds.OnNeedsBase(needs);
+                _accept.OnNeedsBase(needs);
                 break;
             case { } when reply.Tag == _state.Tag:
-                OnPhaseReply(reply);
+                _machine.OnReply(reply);
                 break;
         }
     }
@@ -318,222 +308,43 @@ internal sealed class Proposer
     {
         _state.Now = now;
         _queue.Expire(now);
-        if (now >= _change.StageDeadline)
+        if (now >= _voterChange.StageDeadline)
         {
-            _change.End(succeeded: false);
+            _voterChange.End(VoterChangeResult.Failed);
         }
 
-        if (now >= _change.StageResendAt)
+        if (now >= _voterChange.StageResendAt)
         {
-            _change.Stage(MayStage);
+            _voterChange.Stage(MayStage);
         }
 
         if (now >= _state.ResendAt)
         {
-            Resend();
+            _machine.OnTimeout();
         }
 
         _maintenance?.OnTick(now);
-        Advance();
-    }
-
-    /// <summary>Handles a reply to a request of the current phase.</summary>
-    private void OnPhaseReply(AcceptorReply reply)
-    {
-        switch (reply)
-        {
-            case Promise promise when _state.Phase == ProposerPhase.Preparing:
-                OnPromise(promise);
-                break;
-            case Accepted accepted when _state.Phase == ProposerPhase.Accepting && accepted.Ballot == _state.Ballot:
-                if (_rounds.OnAccepted(reply.From))
-                {
-                    OnChosen();
-                }
-
-                break;
-            case Rejected rejected when _state.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting:
-                OnRejected(rejected);
-                break;
-            case Installed when _state.Phase == ProposerPhase.Installing:
-                if (_opening.OnInstalled(reply.From) is { } opening)
-                {
-                    OnOpened(opening);
-                }
-
-                break;
-            case Installed when _state.Phase == ProposerPhase.Preparing && _state.Votes.Missing.Contains(reply.From):
-                _preparation.Send([reply.From]);
-                break;
-            case Installed when _state.Phase == ProposerPhase.Accepting && _state.Votes.Missing.Contains(reply.From):
-                _rounds.Send([reply.From]);
-                break;
-        }
-    }
-
-    private void Advance()
-    {
-        if (_state.Phase == ProposerPhase.Idle && HasPendingWork && _state.Now >= _rivals.NotBefore)
-        {
-            BeginPrepare();
-        }
-
-        _isRoundDue = _state.Phase == ProposerPhase.Leading && _isRoundHeld;
-        if (_state.Phase == ProposerPhase.Leading && !_isRoundHeld)
-        {
-            _rounds.Begin();
-        }
-    }
-
-    private void BeginPrepare()
-    {
-        _unreachable.Clear();
-        _preparation.Begin(_rivals.TakeBallot(), _change.ReplicasNeeded);
-    }
-
-    private void OnPromise(Promise promise)
-    {
-        if (_preparation.OnPromise(promise) is not var (highest, note))
-        {
-            return;
-        }
-
-        _rivals.OnElected();
-        _rounds.OnPrepared(_preparation);
-        if (_state.Value!.State.IsLarge && _state.Register.Epoch > 0)
-        {
-            _preparation.Forget(); // the promised values would stay in memory for as long as this proposer leads
-        }
-
-        // Restart the maintenance timers, unless this proposer opened the epoch itself and no round has run in it since.
-        if (_maintenance is not null && (highest != Ballot.None || _state.Register != _opening.Opened))
-        {
-            _maintenance.OnBecameCoordinator(_state.Now, note);
-            foreach (var submission in _queue.Waiting)
-            {
-                _maintenance.OnChangeReceived(_state.Now, submission.Change);
-            }
-        }
-
-        _rounds.Begin();
-    }
-
-    private void OnChosen()
-    {
-        if (_state.Value!.NextConfiguration is not null)
-        {
-            _opening.Begin();
-        }
-        else
-        {
-            Advance();
-        }
-    }
-
-    private void OnOpened(RegisterValue opening)
-    {
-        _change.End(succeeded: opening.Configuration.Equals(Configuration.Of(opening.Configuration.Epoch, NextVoters)) ? true : null);
-        _state.StopProposing();
-        Follow(_state.Now, _opening.Opened, opening.Configuration, opening);
-        if (_state.Phase == ProposerPhase.Idle)
-        {
-            BeginPrepare(); // stay the coordinator in the new epoch
-        }
-    }
-
-    private void OnRejected(Rejected rejected)
-    {
-        if (rejected.Ballot != _state.Ballot || rejected.Promised <= _state.Ballot)
-        {
-            return;
-        }
-
-        _rivals.OnOutbid(rejected.Promised);
-        _state.Votes.Refuse(rejected.From);
-        HandleRejection();
+        _machine.Advance();
     }
 
     /// <summary>
-    /// Decides how to react when an acceptor has rejected the ballot. In phase 1, the proposer outbids an unreachable rival at once, because yielding would
-    /// leave no coordinator. Otherwise it yields if its ballot cannot win a majority, or if all acceptors that have not answered are unreachable.
+    /// Whether to believe a reply that says this epoch is over. An epoch that is over stays over, so even a late reply counts, if it comes from a voter of
+    /// this epoch or the next.
     /// </summary>
-    private void HandleRejection()
+    private bool IsTrusted(Moved moved)
     {
-        if (!_state.Votes.HasRejections)
+        // A slot in the bootstrap list does not identify a replica, so only a reply to the latest request counts.
+        if (_state.Register.Epoch == 0)
         {
-            return;
+            return moved.Tag == _state.Tag;
         }
 
-        if (_state.Phase == ProposerPhase.Preparing && _unreachable.Contains(_rivals.Rival.Id))
-        {
-            BeginPrepare();
-        }
-        else if (_state.Votes.IsLost || _state.Votes.Missing.All(acceptor => _unreachable.Contains(acceptor.Node)))
-        {
-            StepDown();
-        }
+        var node = moved.From.Node;
+        return moved.Register.Id == _state.Register.Id && (_state.Configuration!.HasVoterOn(node) || IsNextVoter(node));
     }
 
-    /// <summary>Steps down in favour of the proposer with the higher ballot.</summary>
-    private void StepDown()
-    {
-        _rivals.Yield(_state.Now);
-        _state.StopProposing();
-        _queue.RedirectClients(_rivals.Leader);
-        _change.End(succeeded: null);
-    }
-
-    /// <summary>
-    /// Handles a reply that says this epoch is over. An epoch that is over stays over, so even a late reply counts, if it comes from a voter of this epoch or
-    /// the next. The bootstrap is the exception: only a reply to the latest request counts, because the slots of a bootstrap list do not identify stores.
-    /// </summary>
-    private void OnMoved(Moved moved)
-    {
-        var isTrusted = _state.Register.Epoch == 0
-            ? moved.Tag == _state.Tag
-            : moved.Register.Id == _state.Register.Id
-                && (_state.Configuration!.HasVoterOn(moved.From.Node)
-                    || _change.NextVoters.Any(voter => voter.Node == moved.From.Node)
-                    || (_state.Phase == ProposerPhase.Installing && _state.Value!.NextConfiguration!.HasVoterOn(moved.From.Node)));
-        if (isTrusted)
-        {
-            Follow(_state.Now, moved.Register, moved.Configuration, null);
-        }
-    }
-
-    private void Resend()
-    {
-        switch (_state.Phase)
-        {
-            case ProposerPhase.Preparing when !HasPendingWork:
-            case ProposerPhase.Accepting when _queue.Count == 0 && !IsReconfiguring && _maintenance is null:
-                _state.StopProposing(); // nothing is pending; the next change prepares again, and completes any unfinished round
-                break;
-            case ProposerPhase.Preparing or ProposerPhase.Accepting when _state.Votes.HasRejections:
-                StepDown(); // the other acceptors may be down, so only a higher ballot helps
-                break;
-            case ProposerPhase.Preparing when _opening.TryReturnToSealedEpoch():
-                _rounds.OnEpochChanged();
-                BeginPrepare();
-                break;
-            case ProposerPhase.Preparing:
-                _preparation.Send(_state.Votes.Missing);
-                break;
-            case ProposerPhase.Accepting:
-                _rounds.Send(_state.Votes.Missing);
-                _state.ScheduleResend();
-                break;
-            case ProposerPhase.Installing:
-                _opening.Send(_state.Votes.Missing);
-                break;
-            case ProposerPhase.Leading when !_change.NewHistoryId.IsNone && !_change.IsSealDue:
-                _change.StageFirstVoters();
-                break;
-            default:
-                _state.ResendAt = long.MaxValue;
-                break;
-        }
-    }
+    private bool IsNextVoter(NodeId node) =>
+        NextVoters.Any(voter => voter.Node == node) || (_state.Phase == ProposerPhase.Installing && _state.Value!.NextConfiguration!.HasVoterOn(node));
 
     private void Complete(long ticket, Verdict verdict) => _outbox.Outcomes.Add(new ProposalOutcome(ticket, verdict));
 }

@@ -8,7 +8,7 @@ internal sealed class ProposerState(ProposerTiming timing, ProposerOutbox outbox
     /// <summary>The time of the current call to the proposer.</summary>
     public long Now { get; set; }
 
-    public ProposerPhase Phase { get; set; }
+    public ProposerPhase Phase { get; private set; }
 
     /// <summary>The tag of the current phase's requests.</summary>
     public ulong Tag { get; private set; }
@@ -34,7 +34,18 @@ internal sealed class ProposerState(ProposerTiming timing, ProposerOutbox outbox
     public ulong TakeTag() => ++_lastTag;
 
     /// <summary>Starts a phase. Replies to requests of earlier phases are ignored from then on.</summary>
-    public void Enter(ProposerPhase phase) => (Phase, Tag) = (phase, TakeTag());
+    public void Enter(ProposerPhase phase)
+    {
+        Phase = phase;
+        Tag = TakeTag();
+    }
+
+    /// <summary>Ends a phase that has won its majority. The proposer is the coordinator, and has nothing to resend.</summary>
+    public void Lead()
+    {
+        Phase = ProposerPhase.Leading;
+        ResendAt = long.MaxValue;
+    }
 
     /// <summary>Stops proposing. A running round may still be decided.</summary>
     public void StopProposing()

@@ -29,11 +29,17 @@ internal sealed class Rivals(NodeInstance self, ProposerTiming timing, SeededRan
     {
         if (promised.Round > _highestRound)
         {
-            (_highestRound, Leader, LeaderSeenAt) = (promised.Round, promised.Proposer, now);
+            _highestRound = promised.Round;
+            Leader = promised.Proposer;
+            LeaderSeenAt = now;
         }
     }
 
-    public void OnOutbid(Ballot promised) => (_highestRound, Rival) = (Math.Max(_highestRound, promised.Round), promised.Proposer);
+    public void OnOutbid(Ballot promised)
+    {
+        _highestRound = Math.Max(_highestRound, promised.Round);
+        Rival = promised.Proposer;
+    }
 
     public void OnElected() => Leader = self;
 
@@ -42,7 +48,9 @@ internal sealed class Rivals(NodeInstance self, ProposerTiming timing, SeededRan
     /// <summary>Accepts the rival as the coordinator, and backs off for a random time.</summary>
     public void Yield(long now)
     {
-        (Leader, LeaderSeenAt, NotBefore) = (Rival, now, now + random.NextTicks(_backoff.Ticks) + 1);
+        Leader = Rival;
+        LeaderSeenAt = now;
+        NotBefore = now + random.NextTicks(_backoff.Ticks) + 1;
         _backoff = TimeSpan.FromTicks(Math.Min(_backoff.Ticks * 2, timing.BackoffMax.Ticks));
     }
 }

@@ -15,6 +15,8 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
     /// <summary>The voters of the next epoch. Empty when no change is planned.</summary>
     public ImmutableArray<AcceptorId> NextVoters { get; private set; } = [];
 
+    public bool IsPlanned => !NextVoters.IsEmpty;
+
     /// <summary>The identity of the register that the change creates, if any.</summary>
     public HistoryId NewHistoryId { get; private set; }
 
@@ -28,25 +30,33 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
 
     public long StageResendAt { get; private set; } = long.MaxValue;
 
-    /// <summary>The next voters that have not answered yet.</summary>
-    private IEnumerable<AcceptorId> Unstaged => NextVoters.Where(voter => !_staged.Contains(voter));
-
-    public void Begin(ImmutableArray<AcceptorId> voters)
-    {
-        (NextVoters, StageTag, StageDeadline) = (voters, state.TakeTag(), state.Now + timing.StageTimeout.Ticks);
-        _staged.Clear();
-    }
-
-    public void SetNewRegister(HistoryId historyId, SuccessorContent? content, int needed) =>
-        (NewHistoryId, _successorContent, ReplicasNeeded) = (historyId, content, needed);
+    public long NextDeadline => Math.Min(StageDeadline, StageResendAt);
 
     /// <summary>
     /// Whether the epoch can be sealed: all new acceptors have the value, and a majority of the next voters is present. When the register is being created,
     /// its value is empty, so only the majority is required.
     /// </summary>
-    public bool IsSealDue => !NextVoters.IsEmpty
-        && (!NewHistoryId.IsNone || NextVoters.All(voter => _staged.Contains(voter) || state.Configuration!.Contains(voter)))
-        && NextVoters.Count(_staged.Contains) > NextVoters.Length / 2;
+    public bool IsSealDue => IsPlanned && AreNewVotersReady && NextVoters.Count(_staged.Contains) > NextVoters.Length / 2;
+
+    private bool AreNewVotersReady => !NewHistoryId.IsNone || NextVoters.All(voter => _staged.Contains(voter) || state.Configuration!.Contains(voter));
+
+    /// <summary>The next voters that have not answered yet.</summary>
+    private IEnumerable<AcceptorId> Unstaged => NextVoters.Where(voter => !_staged.Contains(voter));
+
+    public void Begin(ImmutableArray<AcceptorId> voters)
+    {
+        NextVoters = voters;
+        StageTag = state.TakeTag();
+        StageDeadline = state.Now + timing.StageTimeout.Ticks;
+        _staged.Clear();
+    }
+
+    public void SetNewRegister(HistoryId historyId, SuccessorContent? content, int needed)
+    {
+        NewHistoryId = historyId;
+        _successorContent = content;
+        ReplicasNeeded = needed;
+    }
 
     /// <summary>Handles the answer of a next voter. Returns true if the epoch can be sealed.</summary>
     public bool OnStaged(AcceptorId from)
@@ -66,12 +76,17 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
     }
 
     /// <summary>Gives a next voter that is fetching a large state the time to do so.</summary>
-    public void OnFetching(AcceptorId voter) =>
-        StageDeadline = Unstaged.Contains(voter) ? Math.Max(StageDeadline, state.Now + timing.StageTimeout.Ticks) : StageDeadline;
+    public void OnFetching(AcceptorId voter)
+    {
+        if (Unstaged.Contains(voter))
+        {
+            StageDeadline = Math.Max(StageDeadline, state.Now + timing.StageTimeout.Ticks);
+        }
+    }
 
     /// <summary>
-    /// Checks that the stores of the first voters exist. They are known only from gossip, and may belong to processes that have ended. A register with such
-    /// voters would be lost at once, so a majority of the stores must answer first.
+    /// Checks that the first voters exist. They are known only from gossip, and may belong to processes that have ended. A register with such
+    /// voters would be lost at once, so a majority of them must answer first.
     /// </summary>
     public void StageFirstVoters()
     {
@@ -124,18 +139,32 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
         EndStaging();
     }
 
-    /// <summary>Ends the change.</summary>
-    /// <param name="succeeded">Whether the change succeeded. Null if another proposer has taken over the decision, which is not a failure.</param>
-    public void End(bool? succeeded)
+    public void End(VoterChangeResult result)
     {
-        if (!NextVoters.IsEmpty && succeeded is { } result)
+        if (IsPlanned && result != VoterChangeResult.Superseded)
         {
-            outbox.Reconfigured.Add((NextVoters, result));
+            outbox.Reconfigured.Add((NextVoters, result == VoterChangeResult.Succeeded));
         }
 
         SetNewRegister(default, null, 0);
         Cancel();
     }
 
-    private void EndStaging() => (StageDeadline, StageResendAt) = (long.MaxValue, long.MaxValue);
+    private void EndStaging()
+    {
+        StageDeadline = long.MaxValue;
+        StageResendAt = long.MaxValue;
+    }
+}
+
+internal enum VoterChangeResult
+{
+    /// <summary>The planned voters have taken over.</summary>
+    Succeeded,
+
+    /// <summary>The next voters did not answer in time, or a successor could not take over the lost register's content.</summary>
+    Failed,
+
+    /// <summary>Another proposer has taken over the decision. That is no failure, and is not reported.</summary>
+    Superseded,
 }

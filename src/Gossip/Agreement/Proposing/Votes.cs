@@ -29,7 +29,19 @@ internal sealed class Votes
         _against.Clear();
     }
 
-    public void Agree(AcceptorId acceptor) => _ = _configuration.Contains(acceptor) && _for.Add(acceptor);
+    public void Agree(AcceptorId acceptor)
+    {
+        if (_configuration.Contains(acceptor))
+        {
+            _for.Add(acceptor);
+        }
+    }
 
-    public void Refuse(AcceptorId acceptor) => _ = _configuration.Contains(acceptor) && _against.Add(acceptor);
+    public void Refuse(AcceptorId acceptor)
+    {
+        if (_configuration.Contains(acceptor))
+        {
+            _against.Add(acceptor);
+        }
+    }
 }

@@ -24,6 +24,9 @@ internal sealed partial class RegisterValue
     [Field(3)]
     public Configuration? NextConfiguration { get; init; }
 
+    /// <summary>Whether this is the last value of its epoch.</summary>
+    public bool IsSealed => NextConfiguration is not null;
+
     [Field(4)]
     public required Position Position { get; init; }
 
@@ -46,7 +49,18 @@ internal sealed partial class RegisterValue
     public ReadOnlyMemory<byte> Unknown { get; init; }
 
     /// <summary>The encoded value. It is created on first use and cached.</summary>
-    public ReadOnlyMemory<byte> Encoded => field.IsEmpty ? field = ValueFormat.Encode(this) : field;
+    public ReadOnlyMemory<byte> Encoded
+    {
+        get
+        {
+            if (field.IsEmpty)
+            {
+                field = ValueFormat.Encode(this);
+            }
+
+            return field;
+        }
+    }
 
     [Field(5)]
     private IEnumerable<KeyValuePair<NodeInstance, Session>> AllSessions { get => Sessions.All; init => Sessions = Sessions.Of(value); }
@@ -123,6 +137,6 @@ internal sealed partial class RegisterValue
 
     private static bool TryReadState(ReadOnlySpan<byte> bytes, IRegisterFormat states, out IRegisterState state) => states.TryRead(bytes, out state);
 
-    /// <summary>Writes the state that the caller has saved, in order to know the size of the value.</summary>
+    /// <summary>Writes the state from the bytes that the caller has already encoded to size its buffer.</summary>
     private static void WriteState(ref WireWriter writer, int field, IRegisterState _, ReadOnlyMemory<byte> saved) => writer.Bytes(field, saved.Span);
 }

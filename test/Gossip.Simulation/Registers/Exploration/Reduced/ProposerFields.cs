@@ -8,20 +8,23 @@ internal static class ProposerFields
 {
     /// <summary>The types that a proposer consists of.</summary>
     public static readonly HashSet<Type> Parts =
-        [typeof(ProposerState), typeof(ChangeQueue), typeof(Rivals), typeof(VoterChange), typeof(Preparation), typeof(Rounds), typeof(EpochOpening)];
+    [
+        typeof(ProposerState), typeof(ChangeQueue), typeof(Rivals), typeof(VoterChange), typeof(BatchBuilder), typeof(AcceptorProgress),
+        typeof(PreparePhase), typeof(AcceptPhase), typeof(InstallPhase), typeof(ProposerStateMachine),
+    ];
 
     private static readonly FieldInfo StateField = StateKey.FieldOf(typeof(Proposer), "_state");
-    private static readonly FieldInfo ChangeField = StateKey.FieldOf(typeof(Proposer), "_change");
+    private static readonly FieldInfo ChangeField = StateKey.FieldOf(typeof(Proposer), "_voterChange");
     private static readonly FieldInfo RivalsField = StateKey.FieldOf(typeof(Proposer), "_rivals");
-    private static readonly FieldInfo RoundsField = StateKey.FieldOf(typeof(Proposer), "_rounds");
+    private static readonly FieldInfo AcceptField = StateKey.FieldOf(typeof(Proposer), "_accept");
     private static readonly FieldInfo SelfField = StateKey.FieldOf(typeof(Rivals), "<self>P");
     private static readonly FieldInfo HighestRoundField = StateKey.FieldOf(typeof(Rivals), "_highestRound");
-    private static readonly FieldInfo ProposedField = StateKey.FieldOf(typeof(Rounds), "_proposed");
-    private static readonly FieldInfo NextBallotField = StateKey.FieldOf(typeof(Rounds), "_nextBallot");
+    private static readonly FieldInfo ProposedField = StateKey.FieldOf(typeof(AcceptPhase), "_proposed");
+    private static readonly FieldInfo NextBallotField = StateKey.FieldOf(typeof(AcceptPhase), "_nextBallot");
 
     public static NodeInstance Self(Proposer proposer) => (NodeInstance)SelfField.GetValue(RivalsField.GetValue(proposer))!;
 
-    public static Ballot NextBallot(Proposer proposer) => (Ballot)NextBallotField.GetValue(RoundsField.GetValue(proposer))!;
+    public static Ballot NextBallot(Proposer proposer) => (Ballot)NextBallotField.GetValue(AcceptField.GetValue(proposer))!;
 
     /// <summary>Gets the lowest ballot that the proposer can still choose.</summary>
     public static Ballot FirstFutureBallot(Proposer proposer) => new((ulong)HighestRoundField.GetValue(RivalsField.GetValue(proposer))! + 1, Self(proposer));
@@ -36,7 +39,7 @@ internal static class ProposerFields
 
     public static Ballot Ballot(Proposer proposer) => State(proposer).Ballot;
 
-    public static RegisterValue? Proposed(Proposer proposer) => (RegisterValue?)ProposedField.GetValue(RoundsField.GetValue(proposer));
+    public static RegisterValue? Proposed(Proposer proposer) => (RegisterValue?)ProposedField.GetValue(AcceptField.GetValue(proposer));
 
     public static RegisterValue? Value(Proposer proposer) => State(proposer).Value;
 

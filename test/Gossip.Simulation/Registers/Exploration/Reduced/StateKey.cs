@@ -28,11 +28,11 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
     /// </summary>
     private static readonly Dictionary<FieldInfo, string[]> LivePhases = new()
     {
-        [Field<Preparation>("_promises")] = ["Preparing"],
-        [Field<Preparation>("_base")] = [],
+        [Field<PreparePhase>("_promises")] = ["Preparing"],
+        [Field<PreparePhase>("_base")] = [],
         [Field<ProposerState>("Votes")] = ["Preparing", "Accepting", "Installing"],
-        [Field<Rounds>("_proposed")] = ["Accepting"],
-        [Field<Rounds>("_nextBallot")] = ["Accepting"],
+        [Field<AcceptPhase>("_proposed")] = ["Accepting"],
+        [Field<AcceptPhase>("_nextBallot")] = ["Accepting"],
         [Field<ProposerState>("Ballot")] = ["Preparing", "Leading", "Accepting"],
         [Field<ProposerState>("Value")] = ["Leading", "Accepting", "Installing"],
     };
@@ -41,7 +41,7 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
     /// Fields of a proposer that influence no message and no answer in an exploration. The known coordinator matters only to clients that do not insist.
     /// Sessions and pauses end after times that do not pass here.
     /// </summary>
-    private static readonly HashSet<FieldInfo> DeadInProposers = [.. Existing<Rounds>("_sessions"), .. Existing<Rivals>("Leader", "Rival", "LeaderSeenAt", "NotBefore", "_backoff")];
+    private static readonly HashSet<FieldInfo> DeadInProposers = [.. Existing<BatchBuilder>("_sessions"), .. Existing<Rivals>("Leader", "Rival", "LeaderSeenAt", "NotBefore", "_backoff")];
 
     /// <summary>Tags are only compared, and <see cref="Belonging"/> replaces them.</summary>
     private static readonly HashSet<FieldInfo> Tags = [.. Existing<ProposerState>("Tag", "_lastTag", "Now"), .. Existing<VoterChange>("StageTag")];

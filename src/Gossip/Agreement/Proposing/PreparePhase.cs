@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>Phase 1 of Paxos: collects the acceptors' promises for a ballot, and finds the value to build on. Pure (no I/O or clocks).</summary>
-internal sealed class Preparation(ProposerState state, Acceptor? own)
+internal sealed class PreparePhase(ProposerState state, Acceptor? own)
 {
     private readonly Dictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundNote? Note)> _promises = [];
 
@@ -16,7 +16,7 @@ internal sealed class Preparation(ProposerState state, Acceptor? own)
         state.Ballot = ballot;
         _promises.Clear();
 
-        // The proposer's own value is as old as its last round. Replaying the changes since then can take longer than a lease has left.
+        // Prefer the value of this node's acceptor. The proposer's value is as old as its last round, and leases could expire while it catches up.
         _base = state.Register.Epoch > 0 && own?.Register == state.Register ? own.Value : state.Value;
         state.Votes.Begin(state.Configuration!, needed);
         Send(state.Votes.Missing);
@@ -61,7 +61,8 @@ internal sealed class Preparation(ProposerState state, Acceptor? own)
 
         // Only the value with the highest ballot can have been chosen already, so all further changes must build on it.
         var highest = _promises.Values.Max(static other => other.Accepted);
-        (state.Value, _base) = (_promises.Values.Last(other => other.Accepted == highest).Value, null);
+        state.Value = _promises.Values.Last(other => other.Accepted == highest).Value;
+        _base = null;
         return (highest, _promises.Values.FirstOrDefault(other => other.Accepted == highest && other.Note is not null).Note);
     }
 }

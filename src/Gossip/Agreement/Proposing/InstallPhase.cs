@@ -3,8 +3,9 @@ namespace Gossip.Agreement;
 /// <summary>
 /// Opens epochs on their voters: the last step of a <see cref="VoterChange"/>, and its repair for voters that missed it. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class EpochOpening(ProposerState state, ProposerOutbox outbox, Preparation preparation)
+internal sealed class InstallPhase(ProposerState state, ProposerOutbox outbox, PreparePhase prepare)
 {
+    /// <summary>The latest of the earlier epochs in which voters of the current one still are, or null.</summary>
     private (RegisterId Register, Configuration Configuration)? _earlierEpoch;
     private Guid _bootstrapList;
 
@@ -17,7 +18,10 @@ internal sealed class EpochOpening(ProposerState state, ProposerOutbox outbox, P
     public void OnEpochChanged()
     {
         _earlierEpoch = null;
-        _bootstrapList = state.Register.Epoch == 0 ? state.Register.Id : _bootstrapList;
+        if (state.Register.Epoch == 0)
+        {
+            _bootstrapList = state.Register.Id;
+        }
     }
 
     public void Begin()
@@ -60,8 +64,13 @@ internal sealed class EpochOpening(ProposerState state, ProposerOutbox outbox, P
     /// </summary>
     public void OnAbsent(Absent absent)
     {
-        if (state.Phase == ProposerPhase.Installing || state.Register.Epoch == 0 || !state.Configuration!.Contains(absent.To)
-            || absent.From.Node != absent.To.Node)
+        if (state.Phase == ProposerPhase.Installing || state.Register.Epoch == 0)
+        {
+            return;
+        }
+
+        var isFromVoter = state.Configuration!.Contains(absent.To) && absent.From.Node == absent.To.Node;
+        if (!isFromVoter)
         {
             return;
         }
@@ -70,12 +79,12 @@ internal sealed class EpochOpening(ProposerState state, ProposerOutbox outbox, P
         {
             state.Send(absent.To, new Install(chosen.Ballot, chosen.Value));
         }
-        else if (state.Phase == ProposerPhase.Preparing && preparation.Promises.Count > 0)
+        else if (state.Phase == ProposerPhase.Preparing && prepare.Promises.Count > 0)
         {
-            var (accepted, value, _) = preparation.Promises.First().Value;
+            var (accepted, value, _) = prepare.Promises.First().Value;
             state.Send(absent.To, new Install(accepted, value));
         }
-        else if (IsEarlier(absent.Register) && absent.Configuration is { } earlier && !(earlier.Epoch < _earlierEpoch?.Configuration.Epoch))
+        else if (IsEarlier(absent.Register) && absent.Configuration is { } earlier && IsLatestReported(earlier))
         {
             _earlierEpoch = (absent.Register, earlier);
         }
@@ -87,16 +96,22 @@ internal sealed class EpochOpening(ProposerState state, ProposerOutbox outbox, P
     /// </summary>
     public bool TryReturnToSealedEpoch()
     {
-        if (preparation.Promises.Count > 0 || _earlierEpoch is not { } earlier)
+        if (prepare.Promises.Count > 0 || _earlierEpoch is not { } earlier)
         {
             return false;
         }
 
         (state.Register, state.Configuration) = earlier;
-        (_earlierEpoch, state.Chosen) = (null, null);
+        _earlierEpoch = null;
+        state.Chosen = null;
         return true;
     }
 
-    private bool IsEarlier(RegisterId register) =>
-        (register.Id == state.Register.Id && register.Epoch < state.Register.Epoch) || (register.Epoch == 0 && register.Id == _bootstrapList);
+    private bool IsEarlier(RegisterId register)
+    {
+        var isOwnBootstrap = register.Epoch == 0 && register.Id == _bootstrapList;
+        return isOwnBootstrap || (register.Id == state.Register.Id && register.Epoch < state.Register.Epoch);
+    }
+
+    private bool IsLatestReported(Configuration earlier) => _earlierEpoch is not { } known || earlier.Epoch >= known.Configuration.Epoch;
 }

@@ -1,0 +1,274 @@
+namespace Gossip.Agreement;
+
+/// <summary>
+/// Moves a proposer from one <see cref="ProposerPhase"/> to the next: on new work, on a majority, on a rejection and on a timeout. docs/internals/agreement.md
+/// has the table of transitions. Pure (no I/O or clocks).
+/// </summary>
+internal sealed class ProposerStateMachine(
+    ProposerState state,
+    PreparePhase prepare,
+    AcceptPhase accept,
+    InstallPhase install,
+    ChangeQueue queue,
+    VoterChange voterChange,
+    Rivals rivals,
+    IRegisterMaintenance? maintenance)
+{
+    /// <summary>The nodes that were reported unreachable since the last prepare began.</summary>
+    private readonly HashSet<NodeId> _unreachable = [];
+    private bool _isRoundHeld;
+    private bool _isRoundDue;
+
+    /// <summary>Whether there is work that needs the acceptors' promises: queued changes, or a change of the voters.</summary>
+    public bool HasPendingWork => queue.Waiting.Count > 0 || voterChange.IsPlanned;
+
+    public bool NeedsPrepare => state.Phase == ProposerPhase.Idle && HasPendingWork;
+
+    /// <summary>Starts the phase that is due: prepare if the proposer has no promises, and accept if it is the coordinator.</summary>
+    public void Advance()
+    {
+        if (NeedsPrepare && state.Now >= rivals.NotBefore)
+        {
+            BeginPrepare();
+        }
+
+        _isRoundDue = state.Phase == ProposerPhase.Leading && _isRoundHeld;
+        if (state.Phase == ProposerPhase.Leading && !_isRoundHeld)
+        {
+            BeginAccept();
+        }
+    }
+
+    /// <summary>Handles a reply to a request of the current phase.</summary>
+    public void OnReply(AcceptorReply reply)
+    {
+        switch (reply)
+        {
+            case Promise promise when state.Phase == ProposerPhase.Preparing:
+                if (prepare.OnPromise(promise) is var (highestAccepted, note))
+                {
+                    OnPrepared(highestAccepted, note);
+                }
+
+                break;
+            case Accepted accepted when state.Phase == ProposerPhase.Accepting && accepted.Ballot == state.Ballot:
+                if (accept.OnAccepted(reply.From))
+                {
+                    OnChosen();
+                }
+
+                break;
+            case Rejected rejected when state.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting:
+                OnRejected(rejected);
+                break;
+            case Installed when state.Phase == ProposerPhase.Installing:
+                if (install.OnInstalled(reply.From) is { } opening)
+                {
+                    OnOpened(opening);
+                }
+
+                break;
+
+            // A voter that had missed the start of the epoch has entered it, and can vote now.
+            case Installed when state.Phase == ProposerPhase.Preparing && state.Votes.Missing.Contains(reply.From):
+                prepare.Send([reply.From]);
+                break;
+            case Installed when state.Phase == ProposerPhase.Accepting && state.Votes.Missing.Contains(reply.From):
+                accept.Send([reply.From]);
+                break;
+        }
+    }
+
+    /// <summary>Handles requests that were not answered in time: resends them, or gives the ballot up.</summary>
+    public void OnTimeout()
+    {
+        switch (state.Phase)
+        {
+            case ProposerPhase.Preparing when !HasPendingWork:
+            case ProposerPhase.Accepting when queue.Count == 0 && !voterChange.IsPlanned && maintenance is null:
+                state.StopProposing(); // nothing is pending; the next change prepares again, and completes any unfinished round
+                break;
+            case ProposerPhase.Preparing or ProposerPhase.Accepting when state.Votes.HasRejections:
+                StepDown(); // the other acceptors may be down, so only a higher ballot helps
+                break;
+            case ProposerPhase.Preparing when install.TryReturnToSealedEpoch():
+                accept.OnEpochChanged();
+                BeginPrepare();
+                break;
+            case ProposerPhase.Preparing:
+                prepare.Send(state.Votes.Missing);
+                break;
+            case ProposerPhase.Accepting:
+                accept.Send(state.Votes.Missing);
+                state.ScheduleResend();
+                break;
+            case ProposerPhase.Installing:
+                install.Send(state.Votes.Missing);
+                break;
+            case ProposerPhase.Leading when !voterChange.NewHistoryId.IsNone && !voterChange.IsSealDue:
+                voterChange.StageFirstVoters();
+                break;
+            default:
+                state.ResendAt = long.MaxValue;
+                break;
+        }
+    }
+
+    public void OnUnreachable(NodeId node)
+    {
+        if (state.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting)
+        {
+            _unreachable.Add(node);
+            HandleRejection();
+            Advance();
+        }
+    }
+
+    /// <summary>Abandons the current ballot for a later epoch, or for a different register.</summary>
+    public void Follow(RegisterId register, Configuration configuration, RegisterValue? opening)
+    {
+        if (state.Configuration is not null && register.Id == state.Register.Id && register.Epoch <= state.Register.Epoch)
+        {
+            return;
+        }
+
+        if (state.Phase == ProposerPhase.Installing && register == state.Value!.OpenNextEpoch().GetRegisterId(default))
+        {
+            return; // this proposer is opening the epoch itself, and continues once a majority has entered it
+        }
+
+        queue.Requeue();
+        if (state.Register.Epoch > 0 && register.Id != state.Register.Id)
+        {
+            queue.RedirectClients(default); // the clients of the queued changes may still be using the previous register
+        }
+
+        state.Register = register;
+        state.Configuration = configuration;
+        state.Chosen = null;
+        if (opening is not null)
+        {
+            state.Chosen = (opening, Ballot.None);
+            state.Value = opening;
+        }
+
+        accept.OnEpochChanged();
+        install.OnEpochChanged();
+        voterChange.End(VoterChangeResult.Superseded);
+        state.StopProposing();
+        Advance();
+    }
+
+    public void HoldRound() => _isRoundHeld = true;
+
+    public void ReleaseRound()
+    {
+        _isRoundHeld = false;
+        if (_isRoundDue)
+        {
+            _isRoundDue = false;
+            Advance();
+        }
+    }
+
+    private void BeginPrepare()
+    {
+        _unreachable.Clear();
+        prepare.Begin(rivals.TakeBallot(), voterChange.ReplicasNeeded);
+    }
+
+    /// <summary>Makes this proposer the coordinator, after enough acceptors have promised.</summary>
+    private void OnPrepared(Ballot highestAccepted, RoundNote? note)
+    {
+        rivals.OnElected();
+        accept.OnPrepared(prepare);
+        state.Lead();
+        if (state.Value!.State.IsLarge && state.Register.Epoch > 0)
+        {
+            prepare.Forget(); // the promised values would stay in memory for as long as this proposer leads
+        }
+
+        // The maintenance timers keep running if this proposer opened the epoch itself, and no round has run in it since.
+        var stayedCoordinator = highestAccepted == Ballot.None && state.Register == install.Opened;
+        if (maintenance is not null && !stayedCoordinator)
+        {
+            maintenance.OnBecameCoordinator(state.Now, note);
+            foreach (var submission in queue.Waiting)
+            {
+                maintenance.OnChangeReceived(state.Now, submission.Change);
+            }
+        }
+
+        BeginAccept();
+    }
+
+    private void BeginAccept() => accept.Begin(voterChange.ReplicasNeeded);
+
+    private void OnChosen()
+    {
+        accept.Commit();
+        state.Lead();
+        if (state.Value!.IsSealed)
+        {
+            install.Begin();
+        }
+        else
+        {
+            Advance();
+        }
+    }
+
+    private void OnOpened(RegisterValue opening)
+    {
+        var hasPlannedVoters = opening.Configuration.Equals(Configuration.Of(opening.Configuration.Epoch, voterChange.NextVoters));
+        voterChange.End(hasPlannedVoters ? VoterChangeResult.Succeeded : VoterChangeResult.Superseded);
+        state.StopProposing();
+        Follow(install.Opened, opening.Configuration, opening);
+        if (state.Phase == ProposerPhase.Idle)
+        {
+            BeginPrepare(); // stay the coordinator in the new epoch
+        }
+    }
+
+    private void OnRejected(Rejected rejected)
+    {
+        if (rejected.Ballot != state.Ballot || rejected.Promised <= state.Ballot)
+        {
+            return;
+        }
+
+        rivals.OnOutbid(rejected.Promised);
+        state.Votes.Refuse(rejected.From);
+        HandleRejection();
+    }
+
+    /// <summary>
+    /// Decides how to react when an acceptor has rejected the ballot. In phase 1, the proposer outbids an unreachable rival at once, because yielding would
+    /// leave no coordinator. Otherwise it yields if its ballot cannot win a majority, or if all acceptors that have not answered are unreachable.
+    /// </summary>
+    private void HandleRejection()
+    {
+        if (!state.Votes.HasRejections)
+        {
+            return;
+        }
+
+        if (state.Phase == ProposerPhase.Preparing && _unreachable.Contains(rivals.Rival.Id))
+        {
+            BeginPrepare();
+        }
+        else if (state.Votes.IsLost || state.Votes.Missing.All(acceptor => _unreachable.Contains(acceptor.Node)))
+        {
+            StepDown();
+        }
+    }
+
+    /// <summary>Steps down in favour of the proposer with the higher ballot.</summary>
+    private void StepDown()
+    {
+        rivals.Yield(state.Now);
+        state.StopProposing();
+        queue.RedirectClients(rivals.Leader);
+        voterChange.End(VoterChangeResult.Superseded);
+    }
+}
