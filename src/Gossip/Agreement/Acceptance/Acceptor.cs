@@ -2,7 +2,7 @@ namespace Gossip.Agreement;
 
 /// <summary>
 /// A Paxos acceptor of one register (Lamport 2001; Rystsov 2018, "CASPaxos"). It votes in one epoch at a time. An epoch is the period in which one list of
-/// voters applies, and epoch 0 is the bootstrap, which creates the register. The acceptor's state is kept in its store, on disk or in memory.
+/// voters applies, and epoch 0 is the bootstrap, which creates the register. The acceptor's state is kept in its storage, on disk or in memory.
 /// </summary>
 /// <remarks>
 /// Pure (no I/O or clocks): a request produces a reply, and a record if the state changed. The caller must make the record durable before it sends that reply
@@ -50,12 +50,12 @@ internal sealed class Acceptor(AcceptorId self)
     /// <summary>The register and epoch that the acceptor is in, whether or not it votes there.</summary>
     public RegisterId Register => Value?.GetRegisterId(_bootstrapList) ?? default;
 
-    /// <summary>Whether the store names a register that exists or has existed.</summary>
+    /// <summary>Whether the durable state names a register that exists or has existed.</summary>
     public bool KnowsRegister => !CreateCheckpoint().HistoryId.IsNone;
 
     /// <summary>
     /// The identity of the acceptor in its epoch. During the bootstrap, the acceptor is identified by its slot in the list of bootstrap nodes, not by its
-    /// store.
+    /// replica id.
     /// </summary>
     public AcceptorId VoterId => Value?.Configuration.Epoch == 0 ? _bootstrapVoterId : Self;
 
@@ -68,7 +68,7 @@ internal sealed class Acceptor(AcceptorId self)
     /// </summary>
     private bool MatchesAnyVoter => Value?.Configuration.Epoch == 0 && _bootstrapVoterId == Self;
 
-    /// <summary>Restores the acceptor from the records in its store.</summary>
+    /// <summary>Restores the acceptor from the records in its log.</summary>
     /// <exception cref="InvalidDataException">A record does not follow from the previous ones.</exception>
     public static Acceptor Restore(AcceptorId self, IEnumerable<AcceptorRecord> records)
     {
@@ -82,13 +82,11 @@ internal sealed class Acceptor(AcceptorId self)
     }
 
     /// <summary>
-    /// Takes a slot in a list of bootstrap nodes. A store that already belongs to a register can do so only if that register is lost and the list creates its
-    /// successor. The store then never returns to the lost register. A store that has a slot in another list can switch to this list if it has made no
-    /// promise there.
+    /// Takes a slot in a list of bootstrap nodes. An acceptor that leaves a lost register for this never returns to that register.
     /// </summary>
     /// <remarks>
-    /// A slot is not tied to a store. The caller must therefore not let a node that has lost its store take the slot again, because the lost store may have
-    /// voted.
+    /// A slot is not tied to a replica id. The caller must therefore not let a node that has lost its storage take the slot again, because the node may have
+    /// voted already.
     /// </remarks>
     /// <param name="bootstrapList">The identity of the list.</param>
     /// <param name="voter">
@@ -96,14 +94,11 @@ internal sealed class Acceptor(AcceptorId self)
     /// </param>
     /// <param name="value">The empty register of that list.</param>
     /// <param name="lost">The register that this node considers lost. None for a first register.</param>
-    /// <returns>The record to make durable. Null if the store is committed to another register or list, or already has a slot in this list.</returns>
+    /// <returns>The record to make durable. Null if the acceptor is committed to another register or list, or already has a slot in this list.</returns>
     public AcceptorRecord? Bind(Guid bootstrapList, AcceptorId voter, RegisterValue value, HistoryId lost = default)
     {
-        var mayLeave = Value is not null && _bootstrapList != bootstrapList
-            && ((Value.Configuration.Epoch == 0 && PromisedBallot == Ballot.None)
-                || (!lost.IsNone
-                    && (Value.Configuration.Epoch == 0 || Value.HistoryId.Incarnation == lost.Incarnation || Value.HistoryId.Ordinal < lost.Ordinal)));
-        return Value is null || mayLeave ? Record(new BindRecord(bootstrapList, voter, value)) : null;
+        var mayBind = Value is null || (_bootstrapList != bootstrapList && MayLeaveForBootstrap(Value, lost));
+        return mayBind ? Record(new BindRecord(bootstrapList, voter, value)) : null;
     }
 
     /// <summary>
@@ -133,15 +128,23 @@ internal sealed class Acceptor(AcceptorId self)
     /// <returns>The record to make durable. Null if the delta does not lead to a later value of that epoch.</returns>
     public AcceptorRecord? Copy(RegisterId register, Ballot ballot, ValueDelta delta)
     {
-        if (delta.ApplyTo(Value) is not { } value || value.GetRegisterId(default) != register || value.Configuration.Contains(Self) || !IsSameOrLater(value))
+        if (delta.ApplyTo(Value) is not { } value || value.GetRegisterId(default) != register)
         {
             return null;
         }
 
-        return Register != register ? Record(new InstallRecord(ballot, value))
-            : value.Position != Value!.Position && (ballot, value.Position.Revision).CompareTo((AcceptedBallot, Value.Position.Revision)) > 0
-                ? Record(new AcceptRecord(ballot, ballot, delta) { Value = value })
-            : null;
+        if (value.Configuration.Contains(Self) || !IsSameOrLater(value))
+        {
+            return null;
+        }
+
+        if (Register != register)
+        {
+            return Record(new InstallRecord(ballot, value));
+        }
+
+        var isLater = value.Position != Value!.Position && (ballot, value.Position.Revision).CompareTo((AcceptedBallot, Value.Position.Revision)) > 0;
+        return isLater ? Record(new AcceptRecord(ballot, ballot, delta) { Value = value }) : null;
     }
 
     /// <summary>Handles a request.</summary>
@@ -154,7 +157,11 @@ internal sealed class Acceptor(AcceptorId self)
     }
 
     /// <summary>Drops the value of a change of the voters that did not happen.</summary>
-    public void DropStaged() => (Staged, StagedBallot) = (null, Ballot.None);
+    public void DropStaged()
+    {
+        Staged = null;
+        StagedBallot = Ballot.None;
+    }
 
     /// <summary>Creates one record with the whole durable state.</summary>
     public CheckpointRecord CreateCheckpoint() =>
@@ -169,38 +176,35 @@ internal sealed class Acceptor(AcceptorId self)
                 PromisedBallot = promise.Ballot;
                 break;
             case AcceptRecord accept:
-                SetValue(
-                    accept.Value ?? accept.Delta.ApplyTo(Value)
-                        ?? throw new InvalidDataException("A record in the acceptor's log does not apply to the value before it."), accept.Ballot);
+                var value = accept.Value ?? accept.Delta.ApplyTo(Value)
+                    ?? throw new InvalidDataException("A record in the acceptor's log does not apply to the value before it.");
+                SetValue(value, accept.Ballot);
                 PromisedBallot = accept.NextBallot > accept.Ballot ? accept.NextBallot : accept.Ballot;
-                _history.Add(accept.Delta, Value!.State);
+                _history.Add(accept.Delta, value.State);
                 break;
             case InstallRecord install:
                 SetValue(install.Value, install.Accepted);
                 PromisedBallot = install.Accepted;
-                (Staged, PreviousValue, PreviousBallot, FollowedRegister) = (null, null, Ballot.None, null);
+                Staged = null;
+                PreviousValue = null;
+                PreviousBallot = Ballot.None;
+                FollowedRegister = null;
                 break;
             case LeaveRecord leave:
-                FollowedRegister = leave;
-                if (Value?.Configuration.Epoch > 0) // a vote in epoch 0 is kept: the node that completes the successor may still request it
-                {
-                    (PreviousValue, PreviousBallot) = (Value, AcceptedBallot);
-                    (Value, AcceptedBallot, PromisedBallot) = (null, Ballot.None, Ballot.None);
-                }
-
+                ApplyLeave(leave);
                 break;
             case BindRecord bind:
-                (_bootstrapList, _bootstrapVoterId) = (bind.BootstrapList, bind.VoterId);
-                (PreviousValue, PreviousBallot) = Value?.Configuration.Epoch > 0 ? (Value, AcceptedBallot) : (PreviousValue, PreviousBallot);
-
-                // Keep the promise made for the previous list. Without a promise, the store could switch lists again and return to the previous one.
-                PromisedBallot = Value?.Configuration.Epoch == 0 ? PromisedBallot : Ballot.None;
-                SetValue(bind.Value, Ballot.None);
+                ApplyBind(bind);
                 break;
             case CheckpointRecord checkpoint:
-                (_bootstrapList, _bootstrapVoterId) = (checkpoint.BootstrapList, checkpoint.VoterId);
-                (Value, AcceptedBallot, PromisedBallot) = (checkpoint.Value, checkpoint.Accepted, checkpoint.Promised);
-                (PreviousValue, PreviousBallot, FollowedRegister) = (checkpoint.PreviousValue, checkpoint.PreviousBallot, checkpoint.FollowedRegister);
+                _bootstrapList = checkpoint.BootstrapList;
+                _bootstrapVoterId = checkpoint.VoterId;
+                Value = checkpoint.Value;
+                AcceptedBallot = checkpoint.Accepted;
+                PromisedBallot = checkpoint.Promised;
+                PreviousValue = checkpoint.PreviousValue;
+                PreviousBallot = checkpoint.PreviousBallot;
+                FollowedRegister = checkpoint.FollowedRegister;
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(record), record, "Unknown type of acceptor record.");
@@ -214,12 +218,13 @@ internal sealed class Acceptor(AcceptorId self)
             case Install install when install.To == Self:
                 return OnInstall(install, out reply);
             case Stage stage when stage.To == Self && (stage.Value.HistoryId.IsNone || IsSameOrLater(stage.Value)):
-                (Staged, StagedBallot) = (stage.Value, stage.Chosen);
+                Staged = stage.Value;
+                StagedBallot = stage.Chosen;
                 reply = new Staged(stage.Value.Position);
                 return null;
         }
 
-        if (Value is null || request.Register != Register || request.To != VoterIdFor(request) || !IsVoter)
+        if (Value is null || !MayVoteOn(request))
         {
             reply = CreateMovedOrAbsent(request);
             return null;
@@ -235,13 +240,16 @@ internal sealed class Acceptor(AcceptorId self)
                 reply = new Report(AcceptedBallot, Value.Position, query.WantsDelta ? _history.Since(query.Known, Value) : null);
                 return null;
             default:
-                reply = CreateMovedOrAbsent(request); // stage and install requests must name a store, not a slot in the bootstrap list
+                reply = CreateMovedOrAbsent(request); // stage and install requests must name a replica, not a slot in the bootstrap list
                 return null;
         }
     }
 
+    private bool MayVoteOn(AcceptorRequest request) => request.Register == Register && request.To == VoterIdFor(request) && IsVoter;
+
     private AcceptorId VoterIdFor(AcceptorRequest request) => MatchesAnyVoter && Value!.Configuration.Contains(request.To) ? request.To : VoterId;
 
+    /// <summary>Phase 1 of Paxos: promises the ballot and reports the accepted value, unless a higher ballot was promised.</summary>
     private PromiseRecord? OnPrepare(Prepare prepare, RegisterValue held, out AcceptorReply reply)
     {
         if (prepare.Ballot < PromisedBallot)
@@ -254,6 +262,7 @@ internal sealed class Acceptor(AcceptorId self)
         return prepare.Ballot > PromisedBallot ? Record(new PromiseRecord(prepare.Ballot)) : null;
     }
 
+    /// <summary>Phase 2 of Paxos: accepts the value, unless a higher ballot was promised.</summary>
     private AcceptRecord? OnAccept(Accept accept, RegisterValue held, out AcceptorReply reply)
     {
         if (accept.Ballot == AcceptedBallot && accept.Delta.After == held.Position)
@@ -282,8 +291,9 @@ internal sealed class Acceptor(AcceptorId self)
 
     private InstallRecord? OnInstall(Install install, out AcceptorReply reply)
     {
-        var target = install.Value.Configuration;
-        if (target.Epoch == 0 || install.Value.HistoryId.IsNone || install.Register != install.Value.GetRegisterId(default) || !IsSameOrLater(install.Value))
+        var value = install.Value;
+        var isValid = value.Configuration.Epoch != 0 && !value.HistoryId.IsNone && install.Register == value.GetRegisterId(default);
+        if (!isValid || !IsSameOrLater(value))
         {
             reply = CreateMovedOrAbsent(install);
             return null;
@@ -292,34 +302,84 @@ internal sealed class Acceptor(AcceptorId self)
         reply = new Installed(install.Register);
 
         // A duplicate must not undo later votes.
-        return install.Register == Register ? null : Record(new InstallRecord(install.Accepted, install.Value));
+        return install.Register == Register ? null : Record(new InstallRecord(install.Accepted, value));
     }
 
     /// <summary>Whether a value belongs to the same or a later epoch of this acceptor's register, or to a successor of that register.</summary>
     private bool IsSameOrLater(RegisterValue value)
     {
-        if (Value is not { Configuration.Epoch: > 0 })
+        var offered = value.HistoryId;
+        if (Value is { Configuration.Epoch: > 0 } held)
         {
-            // A bootstrap node abandons its own attempt if other nodes have created the register without it. An acceptor never returns to a register that it
-            // has left, because it has forgotten the promises that it made there.
-            return value.HistoryId.Incarnation != PreviousValue?.HistoryId.Incarnation
-                && (FollowedRegister is not { HistoryId: var followed }
-                    || value.HistoryId.Incarnation == followed.Incarnation || value.HistoryId.Succeeds(followed));
+            return offered.Incarnation == held.HistoryId.Incarnation ? value.Configuration.Epoch >= held.Configuration.Epoch : offered.Succeeds(held.HistoryId);
         }
 
-        return value.HistoryId.Incarnation == Value.HistoryId.Incarnation
-            ? value.Configuration.Epoch >= Value.Configuration.Epoch
-            : value.HistoryId.Succeeds(Value.HistoryId);
+        // An acceptor never returns to a register that it has left, because it has forgotten the promises that it made there.
+        if (offered.Incarnation == PreviousValue?.HistoryId.Incarnation)
+        {
+            return false;
+        }
+
+        // A bootstrap node abandons its own attempt if other nodes have created the register without it.
+        return FollowedRegister is not { HistoryId: var followed } || offered.Incarnation == followed.Incarnation || offered.Succeeds(followed);
     }
 
     private AcceptorReply CreateMovedOrAbsent(AcceptorRequest request)
     {
-        var isEpochOver = Value is not null
-            && Register.Epoch > 0
-            && (request.Register.Id == _bootstrapList || (request.Register.Id == Register.Id && request.Register.Epoch < Register.Epoch));
+        var isForOwnBootstrap = request.Register.Id == _bootstrapList;
+        var isForEarlierEpoch = request.Register.Id == Register.Id && request.Register.Epoch < Register.Epoch;
+        var isEpochOver = Register.Epoch > 0 && (isForOwnBootstrap || isForEarlierEpoch);
         return isEpochOver
             ? new Moved(Register, Value!.Configuration)
             : new Absent(request.To, Register, Value?.Configuration);
+    }
+
+    /// <summary>Whether the acceptor may give up what it holds, in order to vote in another list of bootstrap nodes.</summary>
+    private bool MayLeaveForBootstrap(RegisterValue held, HistoryId lost)
+    {
+        var createsSuccessor = !lost.IsNone;
+        if (held.Configuration.Epoch == 0)
+        {
+            return createsSuccessor || PromisedBallot == Ballot.None;
+        }
+
+        var holdsLostOrOlder = held.HistoryId.Incarnation == lost.Incarnation || held.HistoryId.Ordinal < lost.Ordinal;
+        return createsSuccessor && holdsLostOrOlder;
+    }
+
+    private void ApplyLeave(LeaveRecord leave)
+    {
+        FollowedRegister = leave;
+
+        // A vote in epoch 0 is kept, because the node that completes the successor may still request it.
+        if (Value?.Configuration.Epoch > 0)
+        {
+            PreviousValue = Value;
+            PreviousBallot = AcceptedBallot;
+            Value = null;
+            AcceptedBallot = Ballot.None;
+            PromisedBallot = Ballot.None;
+        }
+    }
+
+    private void ApplyBind(BindRecord bind)
+    {
+        _bootstrapList = bind.BootstrapList;
+        _bootstrapVoterId = bind.VoterId;
+        if (Value?.Configuration.Epoch > 0)
+        {
+            PreviousValue = Value;
+            PreviousBallot = AcceptedBallot;
+        }
+
+        // A promise made for the previous list is kept. Without a promise, the acceptor could switch lists again and return to the previous one.
+        var wasInBootstrap = Value?.Configuration.Epoch == 0;
+        if (!wasInBootstrap)
+        {
+            PromisedBallot = Ballot.None;
+        }
+
+        SetValue(bind.Value, Ballot.None);
     }
 
     private T Record<T>(T record)

@@ -8,39 +8,18 @@ internal sealed class AcceptorGate(AgreementContext context, EpochFollower follo
     /// <summary>Passes a request to the acceptor. Returns false if the request was dropped.</summary>
     public bool TryHandle(long now, NodeInstance from, AcceptorRequest request)
     {
-        if (context.HasStorageFailed || context.IsBarred)
-        {
-            return false; // the acceptor cannot record a vote, or the other nodes may have given it up
-        }
-
-        if (!context.HistoryId.IsNone && request switch
-        {
-            Install install => !follower.MayInstall(install.Value, from.Id),
-
-            // Otherwise this node would be named a voter of an epoch that it never enters.
-            Stage { Value.HistoryId: { IsNone: false } historyId } => !follower.MayStage(historyId),
-            _ => false,
-        })
+        if (!IsAdmitted(from, request))
         {
             return false;
         }
 
-        if (request is Stage && handover.HasBegun)
-        {
-            return false; // this node is stopping, so it would be gone before the next epoch opens
-        }
-
-        var questions = context.Setup.Answerer is null ? null : (request as Query)?.Questions;
-        var record = handle(questions is null ? request : (Query)request with { WantsDelta = false }, out var reply);
-        if (questions is not null && reply is Report bare && context.Acceptor.Value is { HistoryId.IsNone: false } held)
-        {
-            reply = bare with { Findings = questions.Answer(now, context.Setup.Answerer!, held) };
-        }
-
+        var record = AskAcceptor(now, request, out var reply);
         reply = _notes.OnReply(now, request, reply);
-        reply = reply is Report report && (handover.HasBegun || transfer.IsFetching)
-            ? report with { IsLeaving = handover.HasBegun, IsCatchingUp = transfer.IsFetching }
-            : reply;
+        if (reply is Report report && (handover.HasBegun || transfer.IsFetching))
+        {
+            reply = report with { IsLeaving = handover.HasBegun, IsCatchingUp = transfer.IsFetching };
+        }
+
         if (reply is Staged && request is Stage stage)
         {
             handover.OnStaged(now, stage.Value.Configuration.Epoch);
@@ -48,7 +27,8 @@ internal sealed class AcceptorGate(AgreementContext context, EpochFollower follo
 
         // A refused install gets no reply, because the proposer would react to Absent by sending another install at once.
         var isRefused = request is Install && reply is Absent;
-        context.Outbox.Replies.Add(new GatedReply(from, isRefused ? null : reply, record, record is null ? null : context.Acceptor.CreateCheckpoint()));
+        var checkpoint = record is null ? null : context.Acceptor.CreateCheckpoint();
+        context.Outbox.Replies.Add(new GatedReply(from, isRefused ? null : reply, record, checkpoint)); // sent only once the record is durable
         if (record is InstallRecord)
         {
             follower.FollowAcceptor(now);
@@ -59,6 +39,44 @@ internal sealed class AcceptorGate(AgreementContext context, EpochFollower follo
         }
 
         return true;
+    }
+
+    private bool IsAdmitted(NodeInstance from, AcceptorRequest request)
+    {
+        if (context.HasStorageFailed || context.IsBarred)
+        {
+            return false; // the acceptor cannot record a vote, or the other nodes may already count it as lost
+        }
+
+        var knowsRegister = !context.HistoryId.IsNone;
+        switch (request)
+        {
+            case Install install when knowsRegister:
+                return follower.MayInstall(install.Value, from.Id);
+            case Stage { Value.HistoryId: { IsNone: false } historyId } when knowsRegister && !follower.MayStage(historyId):
+                return false; // this node would be named a voter of an epoch that it never enters
+            case Stage when handover.HasBegun:
+                return false; // this node is stopping, so it would be gone before the next epoch opens
+            default:
+                return true;
+        }
+    }
+
+    /// <summary>Gets the acceptor's reply. A query with questions gets their answers in place of the value.</summary>
+    private AcceptorRecord? AskAcceptor(long now, AcceptorRequest request, out AcceptorReply reply)
+    {
+        if (context.Setup.Answerer is not { } answerer || request is not Query { Questions: { } questions } query)
+        {
+            return handle(request, out reply);
+        }
+
+        var record = handle(query with { WantsDelta = false }, out reply);
+        if (reply is Report report && context.Acceptor.Value is { HistoryId.IsNone: false } held)
+        {
+            reply = report with { Findings = questions.Answer(now, answerer, held) };
+        }
+
+        return record;
     }
 }
 

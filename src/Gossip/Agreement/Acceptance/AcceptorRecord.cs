@@ -56,6 +56,6 @@ internal sealed record CheckpointRecord(
     /// <summary>The last value of a register that the acceptor was in, or null. A vote in a bootstrap is no such value.</summary>
     public RegisterValue? Copy => Value is { Configuration.Epoch: > 0 } ? Value : PreviousValue;
 
-    /// <summary>The latest register that the store knows, or none.</summary>
+    /// <summary>The latest register that the acceptor knows, or none.</summary>
     public HistoryId HistoryId => FollowedRegister?.HistoryId ?? Copy?.HistoryId ?? default;
 }

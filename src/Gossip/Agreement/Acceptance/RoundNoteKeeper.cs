@@ -12,7 +12,9 @@ internal sealed class RoundNoteKeeper
     {
         if (request is Accept accept && reply is Accepted && _round != (accept.Register, accept.Ballot))
         {
-            (_round, _note, _receivedAt) = ((accept.Register, accept.Ballot), accept.Note, now);
+            _round = (accept.Register, accept.Ballot);
+            _note = accept.Note;
+            _receivedAt = now;
         }
 
         return reply is Promise promise && !_note.IsEmpty && _round == (request.Register, promise.Accepted)

@@ -31,5 +31,5 @@ internal sealed class ChangeBacklog
     }
 }
 
-/// <summary>A change that waits until its client has room for it.</summary>
+/// <summary>A change that waits until its client has capacity for it.</summary>
 internal sealed record BackloggedChange(long Ticket, ReadOnlyMemory<byte> Body, long RequestedAt, long Deadline);

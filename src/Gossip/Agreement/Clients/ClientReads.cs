@@ -4,9 +4,7 @@ namespace Gossip.Agreement;
 /// Runs the reads of one node. One query of the acceptors serves all reads that were requested before the query started. Later reads wait for the next query,
 /// because a query only guarantees the value that was current when it started. Pure (no I/O or clocks).
 /// </summary>
-/// <remarks>
-/// With <paramref name="own"/>, the node's acceptor, reads ask <see cref="Questions"/>. A voter first tries its own value, and other nodes get answers.
-/// </remarks>
+/// <remarks>See <see cref="RegisterClient"/> for the meaning of <paramref name="own"/>.</remarks>
 internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox outbox, Acceptor? own = null)
 {
     /// <summary>A deadline that is always in the past.</summary>
@@ -27,12 +25,12 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     private long _inFlightDeadline = long.MaxValue;
     private QuorumRead? _query;
     private ulong _tag = FirstTag;
-    private uint _nextDataSource = own is null ? 0u : self.Prefix[^1]; // readers that keep their source are spread over the voters
-    private bool _hasMissed;
+    private uint _nextDataSource = own is null ? 0u : self.Prefix[^1]; // spreads the nodes that ask questions over the voters
+    private bool _wasValueMissing;
     private long _queriedAt;
     private long _retryAt = long.MaxValue;
     private TimeSpan _timeout = timing.Timeout;
-    private bool _confirming;
+    private bool _isConfirming;
     private HashSet<AcceptorId> _silent = [];
     private readonly HashSet<AcceptorId> _unreachable = [];
 
@@ -67,7 +65,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     {
         var hasTimedOut = _query is not null && now >= _retryAt;
         var isInProgress = _query is not null && _query.Register == register && !hasTimedOut;
-        if (_confirming || isInProgress || WaitingCount == 0)
+        if (_isConfirming || isInProgress || WaitingCount == 0)
         {
             return;
         }
@@ -78,7 +76,8 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
             _timeout = TimeSpan.FromTicks(Math.Min(_timeout.Ticks * 2, timing.TimeoutMax.Ticks));
         }
 
-        (_inFlightDeadline, _queuedDeadline) = (Math.Min(_inFlightDeadline, _queuedDeadline), long.MaxValue);
+        _inFlightDeadline = Math.Min(_inFlightDeadline, _queuedDeadline);
+        _queuedDeadline = long.MaxValue;
         _inFlight.AddRange(_queued);
         _queued.Clear();
         var dataSource = ChooseDataSource(register, configuration);
@@ -87,7 +86,8 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         _unreachable.Clear();
         _query = new QuorumRead(register, configuration, readsOwn ? own!.Value : Known.Value, dataSource, ++_tag, own);
         _query.Begin(readsOwn ? null : CollectQuestions(), outbox.Requests);
-        (_queriedAt, _retryAt) = (now, now + _timeout.Ticks);
+        _queriedAt = now;
+        _retryAt = now + _timeout.Ticks;
     }
 
     /// <summary>Encodes the questions of the reads that the current query serves. Returns null if one of them needs the whole value.</summary>
@@ -124,12 +124,13 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
                 Known.Set(now, value, ((Report)reply).Accepted, wasSent: _query.DataSource != own?.Self && _query.HasDelta);
                 CompleteReads(value);
                 return false;
-            case ReadStatus.ValueMissing when _hasMissed: // writes keep overtaking the query, but a round cannot miss
+            case ReadStatus.ValueMissing when _wasValueMissing: // writes keep overtaking the query, but a round always returns its value
             case ReadStatus.Undecided:
             case ReadStatus.Moved: // the epoch has ended, and a proposer may still have to open the next one
                 return true;
             case ReadStatus.ValueMissing:
-                (_retryAt, _hasMissed) = (Immediately, own is not null); // asks another acceptor for the value at once
+                _retryAt = Immediately; // to ask another acceptor for the value
+                _wasValueMissing = own is not null;
                 return false;
             default:
                 return IsContestedAmongReachable();
@@ -154,7 +155,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     /// </summary>
     public void AwaitConfirmation()
     {
-        _confirming = true;
+        _isConfirming = true;
         _query = null;
         _retryAt = long.MaxValue;
     }
@@ -165,7 +166,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     /// </summary>
     public RegisterValue? OnConfirmed(long now, NodeId from, ProposalAnswer answer, RegisterId register)
     {
-        _confirming = false;
+        _isConfirming = false;
         if (answer.Findings is { } findings && findings.Register == register.Id)
         {
             CompleteReads(findings, from);
@@ -197,8 +198,16 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     public void Expire(long now)
     {
         Known.Expire(now);
-        _queuedDeadline = _queuedDeadline <= now ? Expire(_queued, now) : _queuedDeadline;
-        _inFlightDeadline = _inFlightDeadline <= now ? Expire(_inFlight, now) : _inFlightDeadline;
+        if (_queuedDeadline <= now)
+        {
+            _queuedDeadline = Expire(_queued, now);
+        }
+
+        if (_inFlightDeadline <= now)
+        {
+            _inFlightDeadline = Expire(_inFlight, now);
+        }
+
         if (_inFlight.Count == 0)
         {
             ResetQuery();
@@ -214,7 +223,8 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
 
         _queued.Clear();
         _inFlight.Clear();
-        (_queuedDeadline, _inFlightDeadline) = (long.MaxValue, long.MaxValue);
+        _queuedDeadline = long.MaxValue;
+        _inFlightDeadline = long.MaxValue;
         ResetQuery();
     }
 
@@ -229,8 +239,13 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
             return false;
         }
 
-        _retryAt = query.IsContested ? _retryAt : Immediately;
-        return query.IsContested;
+        if (query.IsContested)
+        {
+            return true;
+        }
+
+        _retryAt = Immediately;
+        return false;
     }
 
     /// <summary>
@@ -241,13 +256,26 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     {
         var voters = configuration.Acceptors;
         var local = voters.FirstOrDefault(acceptor => acceptor.Node == self);
-        if (local != default && _query is null && (own is null || (own.Self == local && own.Register == register)))
+        var isRetry = _query is not null;
+        var isLocalUsable = own is null || (own.Self == local && own.Register == register);
+        if (local != default && !isRetry && isLocalUsable)
         {
             return local;
         }
 
-        var index = own is null ? _nextDataSource++ : _query is null ? _nextDataSource : ++_nextDataSource;
-        return voters[(int)(index % (uint)voters.Length)];
+        var keepsSource = own is not null;
+        if (keepsSource && isRetry)
+        {
+            _nextDataSource++;
+        }
+
+        var source = voters[(int)(_nextDataSource % (uint)voters.Length)];
+        if (!keepsSource)
+        {
+            _nextDataSource++;
+        }
+
+        return source;
     }
 
     /// <summary>Completes the reads that have answers. The next query serves the others.</summary>
@@ -259,12 +287,18 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         {
             if (_inFlight[answered].Ticket == _asked[i]) // otherwise the read has timed out
             {
-                outbox.Results.Add(new ClientResult(_inFlight[answered++].Ticket, ClientStatus.Done, findings.Answers[i].Body) { Source = source });
+                outbox.Results.Add(new ClientResult(_asked[i], ClientStatus.Done, findings.Answers[i].Body) { Source = source });
+                answered++;
             }
         }
 
         _inFlight.RemoveRange(0, answered);
-        (_inFlightDeadline, _timeout) = (_inFlight.Count == 0 ? long.MaxValue : _inFlightDeadline, timing.Timeout);
+        if (_inFlight.Count == 0)
+        {
+            _inFlightDeadline = long.MaxValue;
+        }
+
+        _timeout = timing.Timeout;
         ResetQuery();
     }
 
@@ -276,14 +310,16 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         }
 
         _inFlight.Clear();
-        (_inFlightDeadline, _timeout) = (long.MaxValue, timing.Timeout);
+        _inFlightDeadline = long.MaxValue;
+        _timeout = timing.Timeout;
         ResetQuery();
     }
 
     private void ResetQuery()
     {
         _query = null;
-        (_confirming, _hasMissed) = (false, false);
+        _isConfirming = false;
+        _wasValueMissing = false;
         _retryAt = long.MaxValue;
     }
 

@@ -34,23 +34,43 @@ internal sealed class CoordinatorGuess(ClientTiming timing)
 
     public bool MayProbe(long now) => now - AnsweredAt >= RoundsBetweenProbes * _averageDuration;
 
-    public void OnAnswer(long now, NodeId from) => (Node, AnsweredAt) = (from, now);
+    public void OnAnswer(long now, NodeId from)
+    {
+        Node = from;
+        AnsweredAt = now;
+    }
 
     /// <summary>Adds the duration of a change to a moving average, as for the round-trip time in RFC 6298.</summary>
     public void OnCompleted(long duration) => _averageDuration += (duration - _averageDuration) / 8;
 
-    public void Forget(NodeId node) => Node = Node == node ? default : Node;
+    public void Forget(NodeId node)
+    {
+        if (Node == node)
+        {
+            Node = default;
+        }
+    }
 
     /// <summary>
     /// Whether the target of an unanswered change is probably still working: it has decided other changes since, or has just received a burst. It is then
     /// overloaded, or a message was lost, and a takeover would only add to the voters' load. An urgent change passes all others, so only a recent answer
     /// excuses its silence.
     /// </summary>
-    public bool IsOnlySlow(long now, PendingChange pending, int pendingCount, Configuration? configuration) =>
-        pending.Target == (Node.IsNone && configuration is not null ? configuration.Acceptors[0].Node : Node)
-        && (pending.IsUrgent
-            ? AnsweredAt + pending.AttemptTimeout.Ticks > now
-            : AnsweredAt > pending.SentAt || now - pending.SentAt < pendingCount * SilenceTicksPerChange);
+    public bool IsOnlySlow(long now, PendingChange pending, int pendingCount, Configuration? configuration)
+    {
+        var coordinator = Node.IsNone && configuration is not null ? configuration.Acceptors[0].Node : Node;
+        if (pending.Target != coordinator)
+        {
+            return false;
+        }
+
+        if (pending.IsUrgent)
+        {
+            return AnsweredAt + pending.AttemptTimeout.Ticks > now;
+        }
+
+        return AnsweredAt > pending.SentAt || now - pending.SentAt < pendingCount * SilenceTicksPerChange;
+    }
 
     /// <summary>
     /// Chooses the node to send a change to: normally the presumed coordinator. With <paramref name="takeOver"/>, chooses the voter after the one that was
@@ -59,7 +79,12 @@ internal sealed class CoordinatorGuess(ClientTiming timing)
     public NodeId ChooseTarget(Configuration configuration, NodeId askedLast, bool takeOver)
     {
         var voters = configuration.Acceptors;
-        for (var i = 0; takeOver && i < voters.Length; i++)
+        if (!takeOver)
+        {
+            return Node.IsNone ? voters[0].Node : Node;
+        }
+
+        for (var i = 0; i < voters.Length; i++)
         {
             if (voters[i].Node == askedLast)
             {
@@ -67,6 +92,6 @@ internal sealed class CoordinatorGuess(ClientTiming timing)
             }
         }
 
-        return takeOver || Node.IsNone ? voters[0].Node : Node;
+        return voters[0].Node;
     }
 }

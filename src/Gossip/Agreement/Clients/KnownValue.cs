@@ -24,11 +24,21 @@ internal sealed class KnownValue(Acceptor? own)
 
     public void Set(long now, RegisterValue value, Ballot ballot, bool wasSent)
     {
-        (Value, Ballot) = (value, ballot);
-        KeptUntil = wasSent && own is not null ? now + Retention : KeptUntil;
+        Value = value;
+        Ballot = ballot;
+        if (wasSent && own is not null)
+        {
+            KeptUntil = now + Retention;
+        }
     }
 
-    public void Expire(long now) => KeptUntil = KeptUntil <= now ? long.MaxValue : KeptUntil;
+    public void Expire(long now)
+    {
+        if (KeptUntil <= now)
+        {
+            KeptUntil = long.MaxValue;
+        }
+    }
 
     /// <summary>Drops a value that is not needed, and replaces one that the acceptor has too, so that the node does not hold the state twice.</summary>
     public void Trim(RegisterId register, bool isStandby)
@@ -46,10 +56,14 @@ internal sealed class KnownValue(Acceptor? own)
         {
             Value = held;
         }
-        else if (isStandby && own.Register == register
-            && (Value?.HistoryId.Incarnation != register.Id || Value.Position.Revision < own.Value!.Position.Revision))
+        else if (isStandby && own.Register == register && IsBehind(own))
         {
-            (Value, Ballot) = (own.Value, own.AcceptedBallot); // a standby copies only chosen values
+            // A standby copies only chosen values, so its acceptor's value is chosen.
+            Value = own.Value;
+            Ballot = own.AcceptedBallot;
         }
     }
+
+    private bool IsBehind(Acceptor acceptor) =>
+        Value?.HistoryId.Incarnation != acceptor.Register.Id || Value.Position.Revision < acceptor.Value!.Position.Revision;
 }

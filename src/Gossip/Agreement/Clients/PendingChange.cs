@@ -1,8 +1,16 @@
 namespace Gossip.Agreement;
 
-/// <summary>A change that has not been answered yet. Ticket 0 marks the empty change that the client itself sends after an inconclusive read.</summary>
+/// <summary>A change that has not been answered yet.</summary>
 internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long ticket, long deadline)
 {
+    /// <summary>The ticket of the empty change that the client itself sends after an inconclusive read.</summary>
+    public const long ConfirmationTicket = 0;
+
+    /// <summary>
+    /// The maximum number of redirects before the client pauses. It prevents a busy loop among nodes that redirect to each other, or that are all down.
+    /// </summary>
+    private const int MaxRedirects = 3;
+
     public ChangeId Id { get; } = id;
 
     public ReadOnlyMemory<byte> Body { get; } = body;
@@ -21,7 +29,7 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
 
     public NodeId Target { get; set; }
 
-    /// <summary>Whether the change goes ahead of all others, as a renewal does.</summary>
+    /// <summary>Whether the change goes ahead of all others, as the renewal of a lease does.</summary>
     public bool IsUrgent { get; init; }
 
     public bool IsSent { get; set; }
@@ -42,7 +50,9 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
     public TimeSpan AttemptTimeout { get; set; }
 
     /// <summary>The number of redirects since the last pause or timeout.</summary>
-    public int Hops { get; set; }
+    public int Redirects { get; set; }
+
+    public bool MayRedirect => Redirects < MaxRedirects;
 
     /// <summary>The last other node that did not answer this change.</summary>
     public NodeId Silent { get; set; }

@@ -21,7 +21,7 @@ internal interface IAnswerer
 [WireMessage]
 internal sealed partial record Questions([Field(1, MaxCount = Questions.MaxCount)] ImmutableArray<EncodedItem> Items)
 {
-    /// <summary>The greatest number of questions. Answering them takes some milliseconds at most, for which votes can wait.</summary>
+    /// <summary>The greatest number of questions. Votes wait while a voter answers them, and this many take a few milliseconds at most.</summary>
     public const int MaxCount = 256;
 
     /// <summary>The greatest size of a question, which has room for two keys.</summary>
@@ -39,12 +39,15 @@ internal sealed partial record Questions([Field(1, MaxCount = Questions.MaxCount
     public Findings Answer(long now, IAnswerer answerer, RegisterValue value)
     {
         var answers = ImmutableArray.CreateBuilder<EncodedItem>();
-        for (var bytes = 0; answers.Count < Items.Length && bytes < UsualAnswerBytes; bytes += answers[^1].Body.Length)
+        var bytes = 0;
+        while (answers.Count < Items.Length && bytes < UsualAnswerBytes)
         {
-            answers.Add(new EncodedItem(answerer.Answer(now, value, Items[answers.Count].Body.Span)));
+            var answer = new EncodedItem(answerer.Answer(now, value, Items[answers.Count].Body.Span));
+            answers.Add(answer);
+            bytes += answer.Body.Length;
         }
 
-        return new Findings(answers.DrainToImmutable(), value.HistoryId.Incarnation, value.Serial, value.State.Height, value.NextConfiguration is not null);
+        return new Findings(answers.DrainToImmutable(), value.HistoryId.Incarnation, value.Serial, value.State.Height, value.IsSealed);
     }
 
     private bool IsWellFormed() => Items.All(static item => item.Body.Length <= MaxQuestionBytes);
@@ -67,7 +70,7 @@ internal sealed partial record Findings(
     public int SizeHint => EncodedItem.SizeOf(Answers);
 }
 
-/// <summary>A question or an answer, which only the owner of the register interprets.</summary>
+/// <summary>A question or an answer, which only the feature that uses the register can decode.</summary>
 [WireMessage]
 internal readonly partial record struct EncodedItem([Field(1)] ReadOnlyMemory<byte> Body)
 {

@@ -77,23 +77,26 @@ internal sealed class QuorumRead(RegisterId register, Configuration configuratio
         _absent.Remove(report.From);
         _reports[report.From] = report;
         var same = _reports.Values.Count(other => other.Accepted == report.Accepted && other.Position == report.Position);
-        if (same >= Configuration.Majority)
+        var haveAllReported = _reports.Count == Configuration.Acceptors.Length;
+        if (same < Configuration.Majority)
         {
-            value = Find(report.Position);
-            if (value is null && _reports.GetValueOrDefault(dataSource) is { Findings: { } findings } source && source.Position == report.Position)
-            {
-                Findings = findings;
-                return findings.IsSealed ? ReadStatus.Moved : ReadStatus.Current;
-            }
-
-            return value is null ? MissingOrPending() : value.NextConfiguration is null ? ReadStatus.Current : ReadStatus.Moved;
+            return haveAllReported ? ReadStatus.Undecided : ReadStatus.Pending;
         }
 
-        return _reports.Count == Configuration.Acceptors.Length ? ReadStatus.Undecided : ReadStatus.Pending;
-    }
+        value = Find(report.Position);
+        if (value is not null)
+        {
+            return value.IsSealed ? ReadStatus.Moved : ReadStatus.Current;
+        }
 
-    private ReadStatus MissingOrPending() =>
-        _reports.ContainsKey(dataSource) || _reports.Count == Configuration.Acceptors.Length ? ReadStatus.ValueMissing : ReadStatus.Pending;
+        if (_reports.GetValueOrDefault(dataSource) is { Findings: { } findings } source && source.Position == report.Position)
+        {
+            Findings = findings;
+            return findings.IsSealed ? ReadStatus.Moved : ReadStatus.Current;
+        }
+
+        return _reports.ContainsKey(dataSource) || haveAllReported ? ReadStatus.ValueMissing : ReadStatus.Pending;
+    }
 
     private RegisterValue? Find(Position position)
     {

@@ -15,5 +15,9 @@ internal sealed class RecentSerial
     /// <summary>Gets the serial, or <see cref="Proposal.NoSerial"/> if there is no recent one.</summary>
     public long Get(long now) => now - _learnedAt < Lifetime ? _serial : Proposal.NoSerial;
 
-    public void Set(long now, long serial) => (_learnedAt, _serial) = (now, serial);
+    public void Set(long now, long serial)
+    {
+        _learnedAt = now;
+        _serial = serial;
+    }
 }

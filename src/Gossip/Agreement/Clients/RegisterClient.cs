@@ -6,7 +6,10 @@ namespace Gossip.Agreement;
 /// Submits the changes and reads of one node, whether or not the node is a voter. A change keeps its identity across retries, so it is applied at most once.
 /// It is sent to the presumed coordinator, and to the next voter if the coordinator does not answer. Pure (no I/O or clocks).
 /// </summary>
-/// <remarks>With <paramref name="own"/>, the node's acceptor, reads ask <see cref="Questions"/>, and the client keeps no value of its own.</remarks>
+/// <remarks>
+/// The lock store passes <paramref name="own"/>, the node's acceptor, because its value is too large to keep on every node. A voter then reads from that
+/// acceptor, and other nodes send <see cref="Questions"/>.
+/// </remarks>
 internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, SeededRandom random, ClientOutbox outbox, Acceptor? own = null)
 {
     /// <summary>
@@ -23,11 +26,6 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// changes.
     /// </summary>
     private const int MaxSequenceSpan = Sessions.MaxOutstanding * 3 / 4;
-
-    /// <summary>
-    /// The maximum number of redirects before the client pauses. It prevents a busy loop among nodes that redirect to each other, or that are all down.
-    /// </summary>
-    private const int MaxHops = 3;
 
     /// <summary>
     /// The deadline of a <see cref="Probe"/>, as a multiple of <see cref="ClientTiming.TimeoutMax"/>. It gives a takeover time to finish even on slow disks.
@@ -72,14 +70,12 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
 
     private ulong FirstOutstanding => _pending.Count == 0 ? _sequence + 1 : _pending.Keys.First();
 
-    private bool HasRoom => _pending.Count < MaxInFlight && _pendingBytes < MaxInFlightBytes && _sequence + 1 - FirstOutstanding < MaxSequenceSpan;
+    private bool HasCapacity => _pending.Count < MaxInFlight && _pendingBytes < MaxInFlightBytes && _sequence + 1 - FirstOutstanding < MaxSequenceSpan;
 
     /// <summary>Switches to an epoch (a list of voters), and resends all pending requests to its voters.</summary>
     public void Follow(long now, RegisterId register, Configuration configuration)
     {
-        // Ignore old epochs. That includes epoch 0 (the bootstrap) once a register exists, because a register is never created twice.
-        var isOld = Configuration is not null && (register.Id == Register.Id ? register.Epoch <= Register.Epoch : register.Epoch == 0 && Register.Epoch > 0);
-        if (isOld)
+        if (Configuration is not null && !IsNewEpoch(register))
         {
             return;
         }
@@ -89,7 +85,8 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
             _reads.Serial.Set(now, Proposal.NoSerial); // the serials of unrelated registers cannot be compared
         }
 
-        (Register, Configuration) = (register, configuration);
+        Register = register;
+        Configuration = configuration;
         _coordinator.Node = default;
         foreach (var pending in _pending.Values)
         {
@@ -99,22 +96,10 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         UpdateReads(now);
     }
 
-    /// <summary>
-    /// Switches to a later epoch that an answer names, but never to a different register. A late answer may come from a register that has been replaced, and
-    /// only the engine decides which register to use.
-    /// </summary>
-    private void FollowEpoch(long now, RegisterId register, Configuration configuration)
-    {
-        if (Register.Epoch == 0 || register.Id == Register.Id)
-        {
-            Follow(now, register, configuration);
-        }
-    }
-
-    /// <summary>Requests a change. While many changes are unanswered, it waits for its turn, unless it is urgent or empty.</summary>
+    /// <summary>Requests a change. While many changes are unanswered, it waits in the backlog, unless it is urgent or empty.</summary>
     public void Change(long now, long ticket, ReadOnlyMemory<byte> body, long deadline, bool isUrgent = false)
     {
-        if (isUrgent || body.IsEmpty || (_backlog.Count == 0 && HasRoom))
+        if (isUrgent || body.IsEmpty || (_backlog.Count == 0 && HasCapacity))
         {
             Begin(now, ticket, body, deadline, isUrgent: isUrgent);
         }
@@ -188,18 +173,11 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
                 break;
             case var _ when from != pending.Target:
                 break; // the change has since been sent to another node
-            case Verdict.NotLeader when from == self.Id && answer.Leader.Id == pending.Silent && !pending.Silent.IsNone && pending.Hops++ < MaxHops:
-                // The coordinator is running, but is probably cut off from this node. This node sees none of its ballots, and so cannot outbid it. Another
-                // voter can, and may reach both.
-                Send(now, pending, takeOver: true);
+            case Verdict.NotLeader:
+                OnNotLeader(now, from, pending, answer.Leader.Id);
                 break;
-            case Verdict.NotLeader when !answer.Leader.Id.IsNone && answer.Leader.Id != from && pending.Hops++ < MaxHops:
-                _coordinator.Node = answer.Leader.Id;
-                Send(now, pending, takeOver: false);
-                break;
-            case Verdict.NotLeader or Verdict.NoRegister:
-                _coordinator.Forget(from);
-                Pause(now, pending, takeOverOnRetry: true); // there is no coordinator, so the next voter should take over
+            case Verdict.NoRegister:
+                PauseBeforeTakeover(now, from, pending);
                 break;
             case Verdict.Busy:
                 Pause(now, pending, takeOverOnRetry: false);
@@ -237,8 +215,9 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         _coordinator.Forget(node);
         foreach (var pending in _pending.Values)
         {
-            if (pending.Target == node && pending.Hops++ < MaxHops)
+            if (pending.Target == node && pending.MayRedirect)
             {
+                pending.Redirects++;
                 pending.Silent = node;
                 Send(now, pending, takeOver: true);
             }
@@ -302,17 +281,65 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         _reads.Stop();
     }
 
-    /// <summary>Ends the waiting changes whose deadline has passed, and sends those for which there is room.</summary>
+    private bool IsNewEpoch(RegisterId register)
+    {
+        if (register.Id == Register.Id)
+        {
+            return register.Epoch > Register.Epoch;
+        }
+
+        // A register is never created twice, so a client that knows one does not return to a bootstrap.
+        var returnsToBootstrap = register.Epoch == 0 && Register.Epoch > 0;
+        return !returnsToBootstrap;
+    }
+
+    /// <summary>
+    /// Switches to a later epoch that an answer names, but never to a different register. A late answer may come from a register that has been replaced, and
+    /// only the engine decides which register to use.
+    /// </summary>
+    private void FollowEpoch(long now, RegisterId register, Configuration configuration)
+    {
+        if (Register.Epoch == 0 || register.Id == Register.Id)
+        {
+            Follow(now, register, configuration);
+        }
+    }
+
+    private void OnNotLeader(long now, NodeId from, PendingChange pending, NodeId leader)
+    {
+        var mayRedirect = !leader.IsNone && pending.MayRedirect;
+        if (mayRedirect && from == self.Id && leader == pending.Silent)
+        {
+            // The coordinator is running, but is probably cut off from this node. This node sees none of its ballots, and so cannot outbid it. Another voter
+            // can, and may reach both.
+            pending.Redirects++;
+            Send(now, pending, takeOver: true);
+        }
+        else if (mayRedirect && leader != from)
+        {
+            pending.Redirects++;
+            _coordinator.Node = leader;
+            Send(now, pending, takeOver: false);
+        }
+        else
+        {
+            PauseBeforeTakeover(now, from, pending);
+        }
+    }
+
+    /// <summary>Ends the waiting changes whose deadline has passed, and sends those for which there is capacity.</summary>
     private void SendBacklog(long now)
     {
         while (_backlog.NextDeadline <= now)
         {
             var late = _backlog.TakeNextDue();
+
+            // A coordinator that still answered other changes in the second half of the wait was overloaded, and not down.
             var wasBusy = _coordinator.AnsweredAt > late.RequestedAt + ((now - late.RequestedAt) / 2);
             outbox.Results.Add(new ClientResult(late.Ticket, ClientStatus.NotSent, WasBusy: wasBusy));
         }
 
-        while (_backlog.Count > 0 && HasRoom)
+        while (_backlog.Count > 0 && HasCapacity)
         {
             var next = _backlog.TakeOldest();
             Begin(now, next.Ticket, next.Body, next.Deadline);
@@ -330,7 +357,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// <summary>Requests an empty round after an inconclusive read, because only a round can settle whether a change in progress takes effect.</summary>
     private void RequestConfirmation(long now)
     {
-        Begin(now, ticket: 0, default, _reads.LastDeadline);
+        Begin(now, PendingChange.ConfirmationTicket, default, _reads.LastDeadline);
         _reads.AwaitConfirmation();
     }
 
@@ -340,7 +367,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         {
             BeganAt = now,
             IsUrgent = isUrgent,
-            Questions = ticket == 0 ? _reads.CollectQuestions() : body.IsEmpty && own is not null ? Questions.None : null,
+            Questions = GetQuestions(ticket, body),
             AttemptTimeout = TimeSpan.FromTicks(Math.Max(_coordinator.InitialTimeout.Ticks, minTimeout.Ticks)),
         };
         _pending.Add(pending.Id.Sequence, pending);
@@ -348,11 +375,22 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         Send(now, pending, takeOver: false);
     }
 
+    private Questions? GetQuestions(long ticket, ReadOnlyMemory<byte> body)
+    {
+        if (ticket == PendingChange.ConfirmationTicket)
+        {
+            return _reads.CollectQuestions();
+        }
+
+        // An empty change without questions is answered with the value, which a client that asks questions does not want.
+        return body.IsEmpty && own is not null ? Questions.None : null;
+    }
+
     private void CompleteWithAnswer(long now, NodeId from, PendingChange pending, ClientStatus status, ProposalAnswer answer)
     {
         _coordinator.OnCompleted(now - pending.BeganAt);
         Complete(pending, status, answer.Result);
-        if (pending.Ticket == 0)
+        if (pending.Ticket == PendingChange.ConfirmationTicket)
         {
             if (_reads.OnConfirmed(now, from, answer, Register) is { Configuration: { Epoch: > 0 } configuration } value)
             {
@@ -371,7 +409,7 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     {
         _pending.Remove(pending.Id.Sequence);
         _pendingBytes -= pending.Body.Length;
-        if (pending.Ticket != 0)
+        if (pending.Ticket != PendingChange.ConfirmationTicket)
         {
             outbox.Results.Add(new ClientResult(pending.Ticket, status, result, WasBusy: pending is { IsPausing: true, TakeOverOnRetry: false }));
         }
@@ -380,8 +418,14 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// <summary>Resends a change after its timeout has expired, or after a pause.</summary>
     private void Retry(long now, PendingChange pending)
     {
-        pending.Hops = 0;
-        var isSlow = !pending.IsPausing && _coordinator.IsOnlySlow(now, pending, _pending.Count, Configuration);
+        pending.Redirects = 0;
+        if (pending.IsPausing)
+        {
+            Send(now, pending, pending.TakeOverOnRetry);
+            return;
+        }
+
+        var isSlow = _coordinator.IsOnlySlow(now, pending, _pending.Count, Configuration);
         if (isSlow && pending.IsUrgent)
         {
             Send(now, pending, takeOver: false);
@@ -389,18 +433,24 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
             return;
         }
 
-        if (!pending.IsPausing)
-        {
-            pending.AttemptTimeout = TimeSpan.FromTicks(Math.Min(pending.AttemptTimeout.Ticks * 2, timing.TimeoutMax.Ticks));
-        }
-
-        if (!pending.IsPausing && !isSlow)
+        pending.AttemptTimeout = TimeSpan.FromTicks(Math.Min(pending.AttemptTimeout.Ticks * 2, timing.TimeoutMax.Ticks));
+        if (!isSlow)
         {
             _coordinator.Forget(pending.Target);
-            pending.Silent = pending.Target == self.Id ? pending.Silent : pending.Target;
+            if (pending.Target != self.Id)
+            {
+                pending.Silent = pending.Target;
+            }
         }
 
         Send(now, pending, pending.TakeOverOnRetry && !isSlow);
+    }
+
+    /// <summary>Handles an answer that leads to no coordinator. After a pause, the next voter is asked to take over.</summary>
+    private void PauseBeforeTakeover(long now, NodeId from, PendingChange pending)
+    {
+        _coordinator.Forget(from);
+        Pause(now, pending, takeOverOnRetry: true);
     }
 
     private void Pause(long now, PendingChange pending, bool takeOverOnRetry)
@@ -419,11 +469,16 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         }
 
         pending.Target = _coordinator.ChooseTarget(Configuration, pending.Target, takeOver);
-        (pending.IsSent, pending.SentAt) = (true, now);
+        pending.IsSent = true;
+        pending.SentAt = now;
         pending.IsPausing = false;
         pending.TakeOverOnRetry = true;
         pending.RetryAt = now + pending.AttemptTimeout.Ticks + random.NextTicks(pending.AttemptTimeout.Ticks / 2);
-        pending.After = pending.After == Proposal.NoSerial ? _reads.Serial.Get(now) : pending.After;
+        if (pending.After == Proposal.NoSerial)
+        {
+            pending.After = _reads.Serial.Get(now);
+        }
+
         var change = new Change(pending.Id, FirstOutstanding, pending.Body);
         var remaining = TimeSpan.FromTicks(pending.Deadline - now);
         var registerId = Register.Epoch > 0 ? Register.Id : Guid.Empty;

@@ -55,7 +55,7 @@ internal sealed record Report([Field(6)] Ballot Accepted, [Field(8)] Position Po
     [Field(11)]
     public bool IsLeaving { get; init; }
 
-    /// <summary>Whether the acceptor's node is fetching a large state, and cannot vote until it has that.</summary>
+    /// <summary>Whether the acceptor's node is fetching a large state, and cannot vote until that state has arrived.</summary>
     [Field(40)]
     public bool IsCatchingUp { get; init; }
 
@@ -72,7 +72,7 @@ internal sealed record Moved([Inline] RegisterId Register, [Field(12)] Configura
 
 /// <summary>
 /// The node does not have the requested acceptor: the acceptor has not entered that epoch, it belongs to a different register, or the node has a different
-/// store. <see cref="AcceptorReply.From"/> names the acceptor that the node does have.
+/// replica id. <see cref="AcceptorReply.From"/> names the acceptor that the node does have.
 /// </summary>
 /// <param name="To">The acceptor that the request was addressed to.</param>
 /// <param name="Register">The register and epoch that the node's acceptor is in, if any.</param>
@@ -80,7 +80,7 @@ internal sealed record Moved([Inline] RegisterId Register, [Field(12)] Configura
 [WireKind(22, Order = [2, 3, 13, 12])]
 internal sealed record Absent([Field(13)] AcceptorId To, [Inline] RegisterId Register, [Field(12)] Configuration? Configuration) : AcceptorReply
 {
-    /// <summary>Whether the node has a different store, so that the requested one counts as lost.</summary>
+    /// <summary>Whether the node has a different replica id, so that the requested acceptor counts as lost.</summary>
     public bool IsOtherReplica => From.Node == To.Node && From.ReplicaId != To.ReplicaId;
 }
 

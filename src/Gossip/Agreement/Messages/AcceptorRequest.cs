@@ -1,18 +1,17 @@
-using System.Collections.Immutable;
 using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
 /// <summary>A request to one Paxos acceptor in one epoch. An epoch is the period in which one list of voters applies.</summary>
 [WireMessage, KindField(1, typeof(ulong))]
-[IgnoredField(12, typeof(Configuration)), IgnoredField(14, typeof(long)), IgnoredField(15, typeof(TimeSpan))] // those of a reply
+[IgnoredField(12, typeof(Configuration)), IgnoredField(14, typeof(long)), IgnoredField(15, typeof(TimeSpan))] // fields of replies
 internal abstract partial record AcceptorRequest
 {
     /// <summary>The register and epoch. The request is not valid in any other epoch.</summary>
     [Inline]
     public RegisterId Register { get; init; }
 
-    /// <summary>The addressed acceptor. A different store on the same node must not answer in its name.</summary>
+    /// <summary>The addressed acceptor. A different replica on the same node must not answer in its name.</summary>
     [Field(4)]
     public AcceptorId To { get; init; }
 
@@ -68,39 +67,9 @@ internal sealed record Stage([Field(6)] Ballot Chosen, [Field(10)] RegisterValue
 internal sealed record Install([Field(6)] Ballot Accepted, [Field(10)] RegisterValue Value) : AcceptorRequest;
 
 /// <summary>
-/// Tells a voter that an operator has given up another voter, which then loses its seat even without a replacement. There is no reply: the sender waits for
+/// Tells a voter that an operator has removed another voter, which then stops voting even without a replacement. There is no reply: the sender waits for
 /// the next epoch.
 /// </summary>
 /// <param name="Voter">The voter to remove.</param>
 [WireKind(7)]
 internal sealed record RemoveVoter([Field(13)] AcceptorId Voter) : AcceptorRequest;
-
-/// <summary>A register value in transit: either the batches of changes that produce it from an earlier value, or the whole value.</summary>
-/// <param name="Base">The position of the earlier value that the batches apply to.</param>
-/// <param name="Batches">The batches in order.</param>
-/// <param name="Full">The whole value, or null if batches are sent instead.</param>
-/// <param name="After">The position of the resulting value.</param>
-[WireMessage]
-internal sealed partial record ValueDelta(
-    [Field(1)] Position Base, [Field(2)] ImmutableArray<Batch> Batches, [Field(3)] RegisterValue? Full, [Field(4)] Position After)
-{
-    private const int Overhead = 256;
-
-    /// <summary>
-    /// The resulting value, in a delta that has not left its node. It saves the proposer, the acceptor and the client of one node from each applying the
-    /// batches, and from each holding a copy of what those write.
-    /// </summary>
-    public RegisterValue? Result { get; init; }
-
-    /// <summary>An upper bound of the encoded size.</summary>
-    internal int SizeHint => Overhead + (Full?.Encoded.Length ?? 0) + Batches.Sum(static batch => batch.Encoded.Length + Overhead);
-
-    public static ValueDelta Of(RegisterValue full) => new(Position.None, [], full, full.Position);
-
-    /// <summary>Applies the delta to <paramref name="held"/>. Returns null if that does not produce the value at <see cref="After"/>.</summary>
-    public RegisterValue? ApplyTo(RegisterValue? held)
-    {
-        var value = Full ?? (held?.Position == Base ? Result ?? held.Apply(Batches) : null);
-        return value?.Position == After ? value : null;
-    }
-}

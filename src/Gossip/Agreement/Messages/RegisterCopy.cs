@@ -29,7 +29,10 @@ internal sealed record RegisterCopy(
     [Field(45, IsOptional = true)]
     public Guid Consent { get; init; }
 
-    /// <summary>For an ancestor's copy, which names no <see cref="Register"/>: how many registers came between. Version 0.4 offers only the parent's.</summary>
+    /// <summary>
+    /// For a copy of an earlier register, which names no <see cref="Register"/>: the number of registers between that one and the lost one. Version 0.4 offers
+    /// only a copy of the direct predecessor.
+    /// </summary>
     [Field(46)]
     public int Remoteness { get; init; }
 

@@ -46,10 +46,21 @@ internal sealed partial class Batch
     [Field(4, MaxCount = Configuration.MaxAcceptors)]
     public ImmutableArray<AcceptorId> Seal { get; init; } = [];
 
-    public bool IsIdentity => NewHistoryId.IsNone && Maintenance.IsEmpty && Changes.IsEmpty && Expired.IsEmpty && Seal.IsEmpty;
+    public bool IsIdentity => this is { NewHistoryId.IsNone: true, Maintenance.IsEmpty: true, Changes: [], Expired: [], Seal: [] };
 
     /// <summary>The encoded batch. It is cached, because a batch is hashed, written to the log and sent several times.</summary>
-    public ReadOnlyMemory<byte> Encoded => field.IsEmpty ? field = WireEncoding.Encode(this, Write) : field;
+    public ReadOnlyMemory<byte> Encoded
+    {
+        get
+        {
+            if (field.IsEmpty)
+            {
+                field = WireEncoding.Encode(this, Write);
+            }
+
+            return field;
+        }
+    }
 
     [Field(5)]
     private IEnumerable<KeyValuePair<NodeInstance, Session>> InheritedSessions
@@ -71,7 +82,11 @@ internal sealed partial class Batch
             Expired = value.RemoveAll(static session => session.Id.IsNone);
             foreach (var session in value)
             {
-                Forgotten = session.Id.IsNone && Forgotten >= 0 ? (long)session.Generation : Forgotten; // a serial out of range stays, and is refused
+                // A serial that is out of range turns negative. It is not overwritten, so that IsWellFormed refuses the batch.
+                if (session.Id.IsNone && Forgotten >= 0)
+                {
+                    Forgotten = (long)session.Generation;
+                }
             }
         }
     }

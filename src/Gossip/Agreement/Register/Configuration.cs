@@ -35,7 +35,7 @@ internal sealed partial record Configuration([Field(1)] long Epoch, [Field(2, Ma
 
     public bool Contains(AcceptorId acceptor) => Acceptors.Contains(acceptor);
 
-    /// <summary>Whether a node is a voter, regardless of which store it has.</summary>
+    /// <summary>Whether a node is a voter, regardless of its replica id.</summary>
     public bool HasVoterOn(NodeId node) => Acceptors.Any(acceptor => acceptor.Node == node);
 
     public bool Equals(Configuration? other) => other is not null && Epoch == other.Epoch && Acceptors.AsSpan().SequenceEqual(other.Acceptors.AsSpan());

@@ -37,7 +37,8 @@ internal sealed class Evaluation(RegisterValue start, IRegisterMaintenance? main
     {
         var after = _state.Apply(maintenanceChange.Span, out _);
         var isChanged = !ReferenceEquals(after, _state);
-        (_state, _maintenanceChange) = (after, isChanged ? maintenanceChange : default);
+        _state = after;
+        _maintenanceChange = isChanged ? maintenanceChange : default;
         return isChanged;
     }
 
@@ -47,7 +48,7 @@ internal sealed class Evaluation(RegisterValue start, IRegisterMaintenance? main
     /// <param name="chosenBefore">The <see cref="Proposal.After"/> of the change. Null in a replay, because only the proposer checks it.</param>
     public ChangeOutcome Run(Change change, out ReadOnlyMemory<byte> result, long? chosenBefore = null)
     {
-        if (start.NextConfiguration is not null)
+        if (start.IsSealed)
         {
             result = default;
             return ChangeOutcome.Sealed;
@@ -89,14 +90,15 @@ internal sealed class Evaluation(RegisterValue start, IRegisterMaintenance? main
             return ChangeOutcome.Done;
         }
 
-        // Only a change that stores a result needs room. So the renewal of a lease succeeds even if its session is full.
+        // Only a change that stores a result needs capacity. So the renewal of a lease succeeds even if its session is full.
         if (known == KnownResult.TooMany || !_sessions.TryAddResult(change, result, out var sessions))
         {
             result = default;
             return ChangeOutcome.TooMany;
         }
 
-        (_state, _sessions) = (after, sessions);
+        _state = after;
+        _sessions = sessions;
         _appliedChanges.Add(change);
         return ChangeOutcome.Applied;
     }
@@ -133,8 +135,10 @@ internal sealed class Evaluation(RegisterValue start, IRegisterMaintenance? main
             return true;
         }
 
-        if (start.NextConfiguration is not null || (!batch.NewHistoryId.IsNone && !start.HistoryId.IsNone)
-            || (batch.Inherited is not null && batch.NewHistoryId.IsNone) || batch.Seal.Length > Configuration.MaxAcceptors)
+        // Only the batch that creates a register may inherit results, and a register is created only once.
+        var createsRegister = !batch.NewHistoryId.IsNone;
+        var fitsValue = createsRegister ? start.HistoryId.IsNone : batch.Inherited is null;
+        if (start.IsSealed || !fitsValue || batch.Seal.Length > Configuration.MaxAcceptors)
         {
             return false;
         }

@@ -36,17 +36,23 @@ internal sealed class History
         Batch? previous = null;
         foreach (var batch in delta.Batches)
         {
-            if (!batch.IsIdentity)
+            if (batch.IsIdentity)
             {
-                position = previous is null ? position : position.After(previous); // computed late, so that the last batch is not hashed
-                previous = batch;
-                _batches.AddLast((position, batch));
-                _bytes += batch.Encoded.Length;
-                while (_batches.Count > state.HistoryCapacity || (_bytes > MaxBytes && _batches.Count > 1))
-                {
-                    _bytes -= _batches.First!.Value.Batch.Encoded.Length;
-                    _batches.RemoveFirst();
-                }
+                continue;
+            }
+
+            if (previous is not null)
+            {
+                position = position.After(previous); // computed late, so that the last batch is not hashed
+            }
+
+            previous = batch;
+            _batches.AddLast((position, batch));
+            _bytes += batch.Encoded.Length;
+            while (_batches.Count > state.HistoryCapacity || (_bytes > MaxBytes && _batches.Count > 1))
+            {
+                _bytes -= _batches.First!.Value.Batch.Encoded.Length;
+                _batches.RemoveFirst();
             }
         }
 
@@ -65,14 +71,18 @@ internal sealed class History
 
         // The search runs backwards, because nearly all callers lack only the last batch.
         var last = _batches.Last;
-        for (var after = _end; last is not null && after != value.Position; last = last.Previous)
+        var afterLast = _end;
+        while (last is not null && afterLast != value.Position)
         {
-            after = last.Value.Before;
+            afterLast = last.Value.Before;
+            last = last.Previous;
         }
 
-        var (first, count) = (last, 1);
-        for (; first is not null && first.Value.Before != held; first = first.Previous)
+        var first = last;
+        var count = 1;
+        while (first is not null && first.Value.Before != held)
         {
+            first = first.Previous;
             count++;
         }
 
@@ -82,9 +92,9 @@ internal sealed class History
         }
 
         var batches = ImmutableArray.CreateBuilder<Batch>(count);
-        for (; batches.Count < count; first = first.Next)
+        for (var node = first; batches.Count < count; node = node.Next)
         {
-            batches.Add(first!.Value.Batch);
+            batches.Add(node!.Value.Batch);
         }
 
         return new ValueDelta(held, batches.MoveToImmutable(), null, value.Position) { Result = value };

@@ -34,7 +34,11 @@ internal sealed class Sessions
 
     private readonly ImmutableSortedDictionary<NodeInstance, Session> _sessions;
 
-    private Sessions(ImmutableSortedDictionary<NodeInstance, Session> sessions, int bytes) => (_sessions, Bytes) = (sessions, bytes);
+    private Sessions(ImmutableSortedDictionary<NodeInstance, Session> sessions, int bytes)
+    {
+        _sessions = sessions;
+        Bytes = bytes;
+    }
 
     public static Sessions None { get; } = new(ImmutableSortedDictionary.Create<NodeInstance, Session>(Order), 0);
 
@@ -53,7 +57,8 @@ internal sealed class Sessions
             return None;
         }
 
-        var (all, bytes) = (None._sessions.ToBuilder(), 0);
+        var all = None._sessions.ToBuilder();
+        var bytes = 0;
         foreach (var (id, session) in sessions)
         {
             bytes += session.Bytes - (all.GetValueOrDefault(id)?.Bytes ?? 0);
@@ -84,9 +89,13 @@ internal sealed class Sessions
             return KnownResult.Stale;
         }
 
-        return session.Results.TryGetValue(change.Id.Sequence, out result)
-            ? KnownResult.Found
-            : Math.Max(session.FirstOutstanding, change.FirstOutstanding) + MaxOutstanding <= change.Id.Sequence ? KnownResult.TooMany : KnownResult.None;
+        if (session.Results.TryGetValue(change.Id.Sequence, out result))
+        {
+            return KnownResult.Found;
+        }
+
+        var firstOutstanding = Math.Max(session.FirstOutstanding, change.FirstOutstanding);
+        return change.Id.Sequence >= firstOutstanding + MaxOutstanding ? KnownResult.TooMany : KnownResult.None;
     }
 
     /// <summary>
@@ -131,7 +140,9 @@ internal sealed partial record Session(
     /// <summary>Adds the result of a change that has none yet, and removes the results that the client has stopped waiting for.</summary>
     public Session Add(Change change, ReadOnlyMemory<byte> result)
     {
-        var (first, results, bytes) = (Math.Max(FirstOutstanding, change.FirstOutstanding), Results, Bytes);
+        var first = Math.Max(FirstOutstanding, change.FirstOutstanding);
+        var results = Results;
+        var bytes = Bytes;
         if (first > FirstOutstanding)
         {
             var ended = Results.TakeWhile(old => old.Key < first).ToList();

@@ -6,15 +6,15 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class LastVotes(TimeSpan retention)
 {
-    /// <summary>A voter may have stored a few more values than it has confirmed.</summary>
+    /// <summary>The number of states kept for each voter. A voter may have stored a few more values than it has confirmed.</summary>
     private const int MaxStates = 8;
 
-    private readonly Dictionary<AcceptorId, Trail> _trails = [];
+    private readonly Dictionary<AcceptorId, VoterStates> _voters = [];
 
     /// <summary>The states that this node accepted last from other coordinators. The previous coordinator, if it is gone, has one of them.</summary>
-    private readonly Queue<Vote> _followed = [];
+    private readonly Queue<Vote> _fromOtherCoordinators = [];
 
-    public bool HasUnconfirmed => _trails.Values.Any(static trail => trail.Until != long.MaxValue);
+    public bool HasUnconfirmed => _voters.Values.Any(static states => states.Until != long.MaxValue);
 
     /// <summary>Handles a value that this node's acceptor has accepted.</summary>
     /// <param name="now">The time.</param>
@@ -26,56 +26,64 @@ internal sealed class LastVotes(TimeSpan retention)
         var vote = new Vote(ballot, value.Position, value.State);
         if (!isOwn)
         {
-            _trails.Clear();
-            _followed.Enqueue(vote);
-            _ = _followed.Count > MaxStates / 2 && _followed.TryDequeue(out _);
+            _voters.Clear();
+            _fromOtherCoordinators.Enqueue(vote);
+            if (_fromOtherCoordinators.Count > MaxStates / 2)
+            {
+                _fromOtherCoordinators.Dequeue();
+            }
+
             return;
         }
 
         foreach (var voter in value.Configuration.Acceptors)
         {
-            if (!_trails.TryGetValue(voter, out var trail))
+            if (!_voters.TryGetValue(voter, out var states))
             {
-                trail = _trails[voter] = new Trail([.. _followed]);
+                states = new VoterStates([.. _fromOtherCoordinators]);
+                _voters[voter] = states;
             }
 
-            trail.Until = Math.Min(trail.Until, now + retention.Ticks);
-            if (trail.Votes.Count < MaxStates)
+            states.Until = Math.Min(states.Until, now + retention.Ticks);
+            if (states.Votes.Count < MaxStates)
             {
-                trail.Votes.Add(vote);
+                states.Votes.Add(vote);
             }
         }
 
-        _followed.Clear();
-        foreach (var replaced in _trails.Count > value.Configuration.Acceptors.Length ? _trails.Keys.Except(value.Configuration.Acceptors).ToArray() : [])
+        _fromOtherCoordinators.Clear();
+        if (_voters.Count > value.Configuration.Acceptors.Length)
         {
-            _trails.Remove(replaced);
+            foreach (var replaced in _voters.Keys.Except(value.Configuration.Acceptors).ToArray())
+            {
+                _voters.Remove(replaced);
+            }
         }
     }
 
     public void OnVote(long now, Accepted vote)
     {
-        if (_trails.TryGetValue(vote.From, out var trail))
+        if (_voters.TryGetValue(vote.From, out var states))
         {
-            trail.Until = trail.Votes.Exists(later => later.Ballot > vote.Ballot) ? now + retention.Ticks : long.MaxValue;
-            trail.Votes.RemoveAll(earlier => earlier.Ballot < vote.Ballot);
+            states.Until = states.Votes.Exists(later => later.Ballot > vote.Ballot) ? now + retention.Ticks : long.MaxValue;
+            states.Votes.RemoveAll(earlier => earlier.Ballot < vote.Ballot);
         }
     }
 
     public void Expire(long now)
     {
-        foreach (var (voter, _) in _trails.Where(trail => trail.Value.Until <= now))
+        foreach (var (voter, _) in _voters.Where(states => states.Value.Until <= now))
         {
-            _trails.Remove(voter);
+            _voters.Remove(voter);
         }
     }
 
     public IRegisterState? Find(Position position) =>
-        _trails.Values.SelectMany(static trail => trail.Votes).FirstOrDefault(vote => vote.Position == position).State;
+        _voters.Values.SelectMany(static states => states.Votes).FirstOrDefault(vote => vote.Position == position).State;
 
     private readonly record struct Vote(Ballot Ballot, Position Position, IRegisterState State);
 
-    private sealed record Trail(List<Vote> Votes)
+    private sealed record VoterStates(List<Vote> Votes)
     {
         /// <summary>The time at which the states are dropped. There is none while the voter has confirmed them all.</summary>
         public long Until { get; set; } = long.MaxValue;

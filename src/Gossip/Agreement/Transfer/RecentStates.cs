@@ -13,9 +13,14 @@ internal sealed class RecentStates(int capacity)
 
     public void Add(Position position, IRegisterState state, long until)
     {
-        if (_states.FindIndex(recent => recent.Position == position) is var index && (index >= 0 || _states.Count == capacity))
+        var index = _states.FindIndex(recent => recent.Position == position);
+        if (index >= 0)
         {
-            _states.RemoveAt(Math.Max(index, 0));
+            _states.RemoveAt(index);
+        }
+        else if (_states.Count == capacity)
+        {
+            _states.RemoveAt(0);
         }
 
         _states.Add((position, state, until));

@@ -32,7 +32,7 @@ internal sealed class StateDownload(
     /// <summary>The time of the last chunk.</summary>
     public long ProgressAt { get; private set; } = startedAt;
 
-    /// <summary>Whether the sender knew none of this node's states, and so sends all of its own.</summary>
+    /// <summary>Whether the sender knew none of this node's states, and so sends the whole state and not a difference.</summary>
     public bool IsWhole { get; private set; }
 
     public long Bytes { get; private set; }
@@ -42,25 +42,30 @@ internal sealed class StateDownload(
 
     public FetchChunk CreateRequest() => new(Target, _index == 0 ? [.. bases.Select(static basis => basis.Position)] : [], _index) { Tag = tag };
 
-    /// <summary>Whether a chunk is the next one, or a refusal, and not a late copy.</summary>
+    /// <summary>Whether a chunk is the next one, or a refusal, and not a late duplicate.</summary>
     public bool Awaits(StateChunk chunk) => chunk.Tag == tag && (chunk.Index == _index || chunk.Target == Position.None);
 
     /// <summary>Adds the next chunk. Returns false if the transfer has failed.</summary>
     public bool TryAdd(long now, StateChunk chunk)
     {
-        if (_index++ == 0)
+        if (_index == 0)
         {
-            (Target, IsWhole) = (chunk.Target, chunk.Base == Position.None);
+            Target = chunk.Target;
+            IsWhole = chunk.Base == Position.None;
             _state = IsWhole ? empty : bases.FirstOrDefault(basis => basis.Position == chunk.Base).State;
         }
 
-        (ProgressAt, Bytes) = (now, Bytes + chunk.Bytes.Length);
-        if (_state is null || chunk.Target == Position.None || chunk.Target != Target || Bytes > MaxBytes
-            || _piece.WrittenCount + chunk.Bytes.Length > IRegisterState.MaxPieceBytes)
+        _index++;
+        ProgressAt = now;
+        Bytes += chunk.Bytes.Length;
+        var isOfTarget = chunk.Target != Position.None && chunk.Target == Target;
+        var isTooLarge = Bytes > MaxBytes || _piece.WrittenCount + chunk.Bytes.Length > IRegisterState.MaxPieceBytes;
+        if (_state is null || !isOfTarget || isTooLarge)
         {
             return false;
         }
 
+        // An empty chunk ends the transfer.
         if (chunk.Bytes.IsEmpty)
         {
             Result = _state.IsLarge && _piece.WrittenCount == 0 ? _state : null;

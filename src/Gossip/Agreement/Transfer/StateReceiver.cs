@@ -11,7 +11,7 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
     private const int SlowChunkFactor = 3;
 
     private readonly TransferTiming _timing = context.Setup.TransferTiming;
-    private readonly List<(NodeInstance From, object Message, Position Position, long Since)> _waiting = [];
+    private readonly List<HeldMessage> _waiting = [];
     private StateDownload? _download;
     private ulong _lastTag;
     private long _resendTicks;
@@ -23,16 +23,18 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
     /// <summary>The last state that was fetched. It is the basis of the next transfer from the same sender.</summary>
     public RecentStates Fetched { get; } = new(1);
 
-    /// <summary>Keeps a message in place of the sender's last one of that kind, unless the state of that one is being fetched.</summary>
+    /// <summary>Holds a message back. It replaces the sender's earlier messages of the same type, except those whose states may be arriving.</summary>
     public void Hold(long now, NodeInstance from, object message, Position position)
     {
         // Until its first chunk, the sender may still choose the state of any of its latest messages.
-        var isOpen = _download is { Bytes: 0 } && _download.Sender == from.Id && _waiting.Count < MaxWaiting / 2;
-        _waiting.RemoveAll(held => held.From.Id == from.Id && held.Message.GetType() == message.GetType()
-            && (held.Position == position || (held.Position != _download?.Target && !isOpen)));
+        var isTargetUndecided = _download is { Bytes: 0 } && _download.Sender == from.Id && _waiting.Count < MaxWaiting / 2;
+        bool MayBeArriving(HeldMessage held) => isTargetUndecided || held.Position == _download?.Target;
+        bool IsSameKind(HeldMessage held) => held.From.Id == from.Id && held.Message.GetType() == message.GetType();
+
+        _waiting.RemoveAll(held => IsSameKind(held) && (held.Position == position || !MayBeArriving(held)));
         if (_waiting.Count < MaxWaiting)
         {
-            _waiting.Add((from, message, position, now));
+            _waiting.Add(new HeldMessage(from, message, position, now));
         }
     }
 
@@ -44,11 +46,11 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
             return null;
         }
 
-        _resendTicks = Math.Clamp(SlowChunkFactor * (now - download.ProgressAt), _timing.ResendInterval.Ticks, _timing.Patience.Ticks);
+        _resendTicks = Math.Clamp(SlowChunkFactor * (now - download.ProgressAt), _timing.ResendInterval.Ticks, _timing.StallTimeout.Ticks);
         NextDeadline = now;
         if (!download.TryAdd(now, chunk))
         {
-            GiveUp();
+            Abort();
             return null;
         }
 
@@ -70,23 +72,23 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
 
     private void Continue(long now)
     {
-        if (_download is { } stalled && now - stalled.ProgressAt
-            >= (_waiting.Exists(held => held.From.Id != stalled.Sender) ? _timing.Patience : _timing.Retention).Ticks)
+        if (_download is not null && HasStalled(now, _download))
         {
-            GiveUp();
+            Abort();
         }
 
         if (_download is null)
         {
-            // This node repeats a question that it still has. A request to this node may not come again.
-            _waiting.RemoveAll(held => held.Message is not AcceptorRequest && now - held.Since >= _timing.Patience.Ticks);
+            // Only replies expire: this node asks again if it still needs one. A request from another node may not be repeated.
+            _waiting.RemoveAll(held => held.Message is not AcceptorRequest && now - held.Since >= _timing.StallTimeout.Ticks);
         }
 
         if (_download is null && _waiting.Count > 0)
         {
             var (from, _, position, _) = _waiting[^1];
             _download = new StateDownload(from.Id, ++_lastTag, position, [.. getOwnStates().Take(FetchChunk.MaxBases)], context.Setup.Format.Empty, now);
-            (NextDeadline, _resendTicks) = (now, _timing.ResendInterval.Ticks);
+            NextDeadline = now;
+            _resendTicks = _timing.ResendInterval.Ticks;
         }
 
         if (_download is null)
@@ -97,8 +99,15 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
         {
             context.Outbox.Requests.Add((_download.Sender, _download.CreateRequest()));
             NextDeadline = now + _resendTicks;
-            _resendTicks = Math.Min(_resendTicks * 2, _timing.Patience.Ticks);
+            _resendTicks = Math.Min(_resendTicks * 2, _timing.StallTimeout.Ticks);
         }
+    }
+
+    private bool HasStalled(long now, StateDownload download)
+    {
+        var blocksOtherSender = _waiting.Exists(held => held.From.Id != download.Sender);
+        var timeout = blocksOtherSender ? _timing.StallTimeout : _timing.Retention;
+        return now - download.ProgressAt >= timeout.Ticks;
     }
 
     private List<(NodeInstance From, object Message)> Complete(long now, StateDownload download, IRegisterState state)
@@ -114,15 +123,20 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
         _download = null;
         Fetched.Add(download.Target, state, now + _timing.Retention.Ticks);
         var ready = _waiting.FindAll(held => held.Position == download.Target);
-        _waiting.RemoveAll(held => held.Position == download.Target || held.Position == download.Requested
-            || ready.Exists(later => later.From == held.From && later.Since > held.Since && later.Message.GetType() == held.Message.GetType()));
+        _waiting.RemoveAll(held => held.Position == download.Target || held.Position == download.Requested || ready.Exists(later => later.Supersedes(held)));
         return ready.ConvertAll(held => (held.From, WholeValue.WithState(held.Message, state)));
     }
 
     /// <summary>Drops the sender's messages, as the network might have. The protocol repeats what it still needs.</summary>
-    private void GiveUp()
+    private void Abort()
     {
         _waiting.RemoveAll(held => held.From.Id == _download!.Sender);
         _download = null;
+    }
+
+    /// <summary>A message that waits for the state at a position.</summary>
+    private readonly record struct HeldMessage(NodeInstance From, object Message, Position Position, long Since)
+    {
+        public bool Supersedes(HeldMessage other) => From == other.From && Since > other.Since && Message.GetType() == other.Message.GetType();
     }
 }

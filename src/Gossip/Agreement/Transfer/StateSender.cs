@@ -3,7 +3,7 @@ namespace Gossip.Agreement;
 /// <summary>Keeps the large states that messages to one node have named, and sends that node the chunks that it asks for. Pure (no I/O or clocks).</summary>
 internal sealed class StateSender(TransferTiming timing, IRegisterState empty)
 {
-    /// <summary>The states of messages that are on their way at the same time, such as a promise, a report and an accept request.</summary>
+    /// <summary>The number of offered states that are kept. Several messages can be in flight, such as a promise, a report and an accept request.</summary>
     private const int MaxOffers = 4;
 
     private static readonly StateChunk Refusal = new(Position.None, Position.None, 0, default, EndsPiece: false);
@@ -29,7 +29,7 @@ internal sealed class StateSender(TransferTiming timing, IRegisterState empty)
 
     public IRegisterState? FindOffer(Position position) => _offers.Find(position);
 
-    /// <summary>Answers a request. Returns null for a late copy of an earlier one.</summary>
+    /// <summary>Answers a request. Returns null for a late duplicate of an earlier one.</summary>
     /// <param name="now">The time.</param>
     /// <param name="receiver">The node that asks.</param>
     /// <param name="request">The request.</param>
@@ -39,7 +39,12 @@ internal sealed class StateSender(TransferTiming timing, IRegisterState empty)
         Until = now + timing.Retention.Ticks;
         if ((receiver, request.Tag) == _transfer)
         {
-            return request.Index == _chunk.Index ? _chunk : request.Index == _chunk.Index + 1 ? Next(_chunk with { Index = request.Index }) : null;
+            if (request.Index == _chunk.Index)
+            {
+                return _chunk; // the first reply may have been lost
+            }
+
+            return request.Index == _chunk.Index + 1 ? Next(_chunk with { Index = request.Index }) : null;
         }
 
         if (receiver == _transfer.Receiver && request.Tag < _transfer.Tag)
@@ -47,6 +52,7 @@ internal sealed class StateSender(TransferTiming timing, IRegisterState empty)
             return null;
         }
 
+        // If the requested state has been dropped, the latest offer takes its place.
         var (position, state) = _offers.Find(request.Target) is { } offer ? (request.Target, offer) : _offers.All.FirstOrDefault();
         if (request.Index > 0 || state is null)
         {
@@ -56,7 +62,9 @@ internal sealed class StateSender(TransferTiming timing, IRegisterState empty)
         var (from, basis) = request.Bases.Select(held => (Position: held, State: _targets.Find(held) ?? _offers.Find(held) ?? findOwn(held)))
             .FirstOrDefault(held => held.State is not null);
         _pieces?.Dispose();
-        (_transfer, _pieces, _restOfPiece) = ((receiver, request.Tag), state.PiecesSince(basis ?? empty).GetEnumerator(), default);
+        _transfer = (receiver, request.Tag);
+        _pieces = state.PiecesSince(basis ?? empty).GetEnumerator();
+        _restOfPiece = default;
         _targets.Add(position, state, Until);
         return Next(Refusal with { Target = position, Base = from });
     }
@@ -64,9 +72,14 @@ internal sealed class StateSender(TransferTiming timing, IRegisterState empty)
     /// <summary>Fills in the next bytes. After the last piece there are none, which tells the receiver that its state is complete.</summary>
     private StateChunk Next(StateChunk chunk)
     {
-        _restOfPiece = _restOfPiece.IsEmpty && _pieces!.MoveNext() ? _pieces.Current : _restOfPiece;
+        if (_restOfPiece.IsEmpty && _pieces!.MoveNext())
+        {
+            _restOfPiece = _pieces.Current;
+        }
+
         var bytes = _restOfPiece[..Math.Min(_restOfPiece.Length, timing.ChunkBytes)];
         _restOfPiece = _restOfPiece[bytes.Length..];
-        return _chunk = chunk with { Bytes = bytes, EndsPiece = _restOfPiece.IsEmpty };
+        _chunk = chunk with { Bytes = bytes, EndsPiece = _restOfPiece.IsEmpty };
+        return _chunk;
     }
 }

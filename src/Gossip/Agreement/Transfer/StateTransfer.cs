@@ -27,8 +27,10 @@ internal sealed class StateTransfer
 
     public StateTransfer(AgreementContext context)
     {
-        (_context, _timing) = (context, context.Setup.TransferTiming);
-        (_receiver, _votes) = (new StateReceiver(context, GetOwnStates), new LastVotes(_timing.VoterRetention));
+        _context = context;
+        _timing = context.Setup.TransferTiming;
+        _receiver = new StateReceiver(context, GetOwnStates);
+        _votes = new LastVotes(_timing.VoterRetention);
     }
 
     public long NextDeadline => Math.Min(_receiver.NextDeadline, _cleanUpAt);
@@ -55,17 +57,9 @@ internal sealed class StateTransfer
             return WholeValue.WithState(message, state);
         }
 
-        var (own, ownBallot) = (_context.Acceptor.Value, _context.Acceptor.AcceptedBallot);
-        var isOwnEpoch = own is { Configuration.Epoch: > 0 } && own.GetRegisterId(default) == value.GetRegisterId(default);
-        if (message is Promise promise && isOwnEpoch && promise.Accepted < ownBallot && ownBallot < promise.Ballot)
+        if (WithoutOutdatedValue(message, value) is T reply)
         {
-            // A proposer may build on any earlier proposal that is at least as high as all that its majority reports. So the old value is not needed.
-            return (T)(object)(promise with { Accepted = ownBallot, Delta = ValueDelta.Of(own!), Note = null });
-        }
-
-        if (message is Report report && isOwnEpoch && report.Accepted < ownBallot)
-        {
-            return (T)(object)(report with { Delta = null }); // a reader has no use for the value of a voter that is behind its own
+            return reply;
         }
 
         _receiver.Hold(now, from, message, value.Position);
@@ -100,26 +94,56 @@ internal sealed class StateTransfer
 
         _accepted = _context.Acceptor.Value;
         _receiver.Update(now);
-        var outbox = _context.Outbox;
-        for (; outbox.Sendable.Requests < outbox.Requests.Count; outbox.Sendable.Requests++)
-        {
-            var (to, request) = outbox.Requests[outbox.Sendable.Requests];
-            outbox.Requests[outbox.Sendable.Requests] = (to, Offer(now, to, request));
-        }
-
-        for (; outbox.Sendable.Replies < outbox.Replies.Count; outbox.Sendable.Replies++)
-        {
-            var gated = outbox.Replies[outbox.Sendable.Replies];
-            outbox.Replies[outbox.Sendable.Replies] = gated.Reply is null ? gated : gated with { Reply = Offer(now, gated.To.Id, gated.Reply) };
-        }
-
-        for (; outbox.Sendable.Answers < outbox.Answers.Count; outbox.Sendable.Answers++)
-        {
-            var answer = outbox.Answers[outbox.Sendable.Answers];
-            outbox.Answers[outbox.Sendable.Answers] = Offer(now, answer.Id.Session.Id, answer);
-        }
-
+        OfferOutgoingStates(now);
         CleanUp(now);
+    }
+
+    /// <summary>
+    /// Rewrites the reply of a voter that is behind this node's acceptor, so that its state need not be fetched. Returns null for other messages.
+    /// </summary>
+    private AcceptorReply? WithoutOutdatedValue(object message, RegisterValue value)
+    {
+        if (_context.Acceptor.Value is not { Configuration.Epoch: > 0 } own || own.GetRegisterId(default) != value.GetRegisterId(default))
+        {
+            return null;
+        }
+
+        var ownBallot = _context.Acceptor.AcceptedBallot;
+        return message switch
+        {
+            // Paxos lets a proposer build on any earlier proposal whose ballot is at least as high as all that its majority reports.
+            Promise promise when promise.Accepted < ownBallot && ownBallot < promise.Ballot =>
+                promise with { Accepted = ownBallot, Delta = ValueDelta.Of(own), Note = null },
+            Report report when report.Accepted < ownBallot => report with { Delta = null },
+            _ => null,
+        };
+    }
+
+    /// <summary>Replaces the large states in the new messages of the outbox with placeholders, and keeps the states for their receivers to fetch.</summary>
+    private void OfferOutgoingStates(long now)
+    {
+        var outbox = _context.Outbox;
+        ref var sendable = ref outbox.Sendable;
+        for (; sendable.Requests < outbox.Requests.Count; sendable.Requests++)
+        {
+            var (to, request) = outbox.Requests[sendable.Requests];
+            outbox.Requests[sendable.Requests] = (to, Offer(now, to, request));
+        }
+
+        for (; sendable.Replies < outbox.Replies.Count; sendable.Replies++)
+        {
+            var gated = outbox.Replies[sendable.Replies];
+            if (gated.Reply is not null)
+            {
+                outbox.Replies[sendable.Replies] = gated with { Reply = Offer(now, gated.To.Id, gated.Reply) };
+            }
+        }
+
+        for (; sendable.Answers < outbox.Answers.Count; sendable.Answers++)
+        {
+            var answer = outbox.Answers[sendable.Answers];
+            outbox.Answers[sendable.Answers] = Offer(now, answer.Id.Session.Id, answer);
+        }
     }
 
     private T Offer<T>(long now, NodeId to, T message)
@@ -137,7 +161,8 @@ internal sealed class StateTransfer
                 _senders.Remove(_senders.MinBy(static other => other.Value.Until).Key);
             }
 
-            sender = _senders[to] = new StateSender(_timing, _context.Setup.Format.Empty);
+            sender = new StateSender(_timing, _context.Setup.Format.Empty);
+            _senders[to] = sender;
         }
 
         sender.Offer(now, value);
@@ -164,7 +189,11 @@ internal sealed class StateTransfer
     private void CleanUp(long now)
     {
         var staged = _context.Acceptor.Staged is { State.IsLarge: true } large ? large : null;
-        _staged = ReferenceEquals(staged, _staged.Value) ? _staged : (staged, now + _timing.VoterRetention.Ticks);
+        if (!ReferenceEquals(staged, _staged.Value))
+        {
+            _staged = (staged, now + _timing.VoterRetention.Ticks);
+        }
+
         if (now >= _cleanUpAt)
         {
             if (staged is not null && now >= _staged.Until)
@@ -183,10 +212,20 @@ internal sealed class StateTransfer
             _cleanUpAt = long.MaxValue;
         }
 
-        if (_cleanUpAt == long.MaxValue && (_senders.Count > 0 || !_recent.IsEmpty || !_receiver.Fetched.IsEmpty || staged is not null
-            || (_accepted is { State.IsLarge: true } && _votes.HasUnconfirmed)))
+        if (_cleanUpAt == long.MaxValue && HasStatesToExpire())
         {
-            _cleanUpAt = now + _timing.Patience.Ticks;
+            _cleanUpAt = now + _timing.StallTimeout.Ticks;
         }
+    }
+
+    private bool HasStatesToExpire()
+    {
+        var hasTransferStates = _senders.Count > 0 || !_recent.IsEmpty || !_receiver.Fetched.IsEmpty;
+        if (hasTransferStates || _staged.Value is not null)
+        {
+            return true;
+        }
+
+        return _accepted is { State.IsLarge: true } && _votes.HasUnconfirmed;
     }
 }

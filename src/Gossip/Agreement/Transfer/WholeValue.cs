@@ -1,0 +1,34 @@
+namespace Gossip.Agreement;
+
+/// <summary>Finds and replaces the whole value in any message that can have one.</summary>
+internal static class WholeValue
+{
+    public static RegisterValue? In(object? message) => message switch
+    {
+        Accept accept => accept.Delta.Full,
+        Promise promise => promise.Delta.Full,
+        Report report => report.Delta?.Full,
+        ProposalAnswer answer => answer.Delta?.Full,
+        Stage stage => stage.Value,
+        Install install => install.Value,
+        RegisterCopy copy => copy.Value,
+        _ => null,
+    };
+
+    public static T WithState<T>(T message, IRegisterState state)
+        where T : class
+    {
+        var value = In(message)!.WithState(state);
+        return (T)(object)(message switch
+        {
+            Accept accept => accept with { Delta = accept.Delta with { Full = value } },
+            Promise promise => promise with { Delta = promise.Delta with { Full = value } },
+            Report report => report with { Delta = report.Delta! with { Full = value } },
+            ProposalAnswer answer => answer with { Delta = answer.Delta! with { Full = value } },
+            Stage stage => stage with { Value = value },
+            Install install => install with { Value = value },
+            RegisterCopy copy => (object)(copy with { Value = value }),
+            _ => throw new ArgumentException("The message has no whole value.", nameof(message)),
+        });
+    }
+}
