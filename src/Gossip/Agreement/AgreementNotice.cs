@@ -4,7 +4,7 @@ using Gossip.Wire;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// The information that a node announces by gossip about its store (where its acceptor keeps its state), its vote and its register. The notice changes when
+/// The information that a node announces by gossip about its storage (where its acceptor keeps its state), its vote and its register. The notice changes when
 /// the voters change, not with every commit.
 /// </summary>
 [WireMessage(Order = [1, 2, 3, 4, 5, 6, 7, 11, 12, 8, 9, 10, 13])]
@@ -12,11 +12,11 @@ internal sealed partial record AgreementNotice
 {
     private const int MaxZoneBytes = 256;
 
-    /// <summary>The identity of the node's store.</summary>
+    /// <summary>The identity of the node's storage.</summary>
     [Field(1, IsRequired = true)]
     public required Guid ReplicaId { get; init; }
 
-    /// <summary>Whether the store outlives the process.</summary>
+    /// <summary>Whether the storage outlives the process.</summary>
     [Field(2)]
     public bool IsDurable { get; init; }
 
@@ -25,12 +25,13 @@ internal sealed partial record AgreementNotice
     public bool OffersVote { get; init; }
 
     /// <summary>
-    /// Whether the node is stopping, and so accepts no new seat. Unlike a withdrawn offer, this neither takes its seat, nor lets a succession ignore its copy.
+    /// Whether the node is stopping, and so does not become a voter. Unlike a withdrawn offer, this neither removes a voter, nor lets a succession ignore its
+    /// copy.
     /// </summary>
     [Field(43)]
     public bool IsStopping { get; init; }
 
-    /// <summary>Whether a failure is the only reason why the node offers no vote. Such a voter keeps its seat until there is a replacement.</summary>
+    /// <summary>Whether a failure is the only reason why the node offers no vote. Such a voter stays on the list until there is a replacement.</summary>
     [Field(17)]
     public bool HasFailed { get; init; }
 
@@ -75,10 +76,10 @@ internal sealed partial record AgreementNotice
     [Field(9)]
     public Configuration? Configuration { get; init; }
 
-    /// <summary>The current epoch, if its voters still include a store that this node has lost, and 0 otherwise. That store will never vote again.</summary>
+    /// <summary>The current epoch, if its voters still include an earlier replica id of this node, and 0 otherwise. That voter will never vote again.</summary>
     public long LostStorageEpoch { get; init; }
 
-    /// <summary>Whether the voters include a store of this node that is damaged. See <see cref="AgreementSetup.ReplacesDamagedStorage"/>.</summary>
+    /// <summary>Whether this node is a voter whose storage was damaged. See <see cref="AgreementSetup.ReplacesDamagedStorage"/>.</summary>
     [Field(40)]
     public bool IsDamaged { get; init; }
 
@@ -90,14 +91,14 @@ internal sealed partial record AgreementNotice
     [Field(42, MaxCount = EarlierDeaths.MaxAnnounced)]
     public ImmutableArray<AcceptorId> GoneEarlier { get; init; } = [];
 
-    /// <summary>The number of times that the store has been opened. If there are two copies of a store, the one with the lower count is outdated.</summary>
+    /// <summary>The number of times that the storage has been opened. If there are two copies of it, the one with the lower count is outdated.</summary>
     public long OpenCount { get; init; }
 
-    /// <summary>The generation of the process that opened the store. It distinguishes two copies with the same <see cref="OpenCount"/> count.</summary>
+    /// <summary>The generation of the process that opened the storage. It distinguishes two copies with the same <see cref="OpenCount"/>.</summary>
     [Field(13)]
     public ulong Generation { get; init; }
 
-    /// <summary>What the node has seen of the voters' stores. This lets a voter find out if its own store is an outdated copy.</summary>
+    /// <summary>What the node has seen of the voters' storage. This lets a voter find out if its own storage is an outdated copy.</summary>
     [Field(14, MaxCount = Configuration.MaxAcceptors)]
     public ImmutableArray<ReplicaObservation> ReplicaObservations { get; init; } = [];
 

@@ -35,7 +35,7 @@ internal sealed class AgreementOutbox
     /// <summary>Events for the log.</summary>
     public List<AgreementEvent> Events { get; } = [];
 
-    /// <summary>How many messages at the start of each list the <see cref="StateTransfer"/> has freed of large states.</summary>
+    /// <summary>The number of messages in each list whose large states the <see cref="StateTransfer"/> has already replaced with placeholders.</summary>
     public ref (int Requests, int Replies, int Answers) Sendable => ref _sendable;
 
     public void Clear()
@@ -82,7 +82,7 @@ internal enum AgreementEventKind
     /// <summary>A member belongs to another cluster.</summary>
     ForeignCluster,
 
-    /// <summary>Another copy of this node's store has been in use. The node stops voting, and must mark its store as outdated.</summary>
+    /// <summary>Another copy of this node's storage has been in use. The node stops voting, and must mark its storage as outdated.</summary>
     StoreSuperseded,
 
     /// <summary>The voters are changing.</summary>

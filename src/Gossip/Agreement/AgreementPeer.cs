@@ -6,13 +6,16 @@ namespace Gossip.Agreement;
 /// <param name="Id">The member's identity.</param>
 /// <param name="Address">The member's address.</param>
 /// <param name="Presence">Whether the member is present, dead or has left.</param>
-/// <param name="Notice">What the member announces about its store, its vote and its register. Null if this node has received no notice.</param>
+/// <param name="Notice">What the member announces about its storage, its vote and its register. Null if this node has received no notice.</param>
 /// <param name="Height">The greatest height (version number) of the state that the member has reported. See <see cref="IRegisterState.Height"/>.</param>
 internal sealed record AgreementPeer(NodeId Id, NodeEndpoint Address, PeerPresence Presence, AgreementNotice? Notice, long Height = 0)
 {
     public bool IsPresent => Presence == PeerPresence.Present;
 
-    /// <summary>Whether its verdict says that its host refuses connections. A firewall can cause that, so it never suffices for a succession.</summary>
+    /// <summary>Whether the member has stopped cleanly, and its votes were only in the memory of its process.</summary>
+    public bool HasLeftWithoutStorage => Presence == PeerPresence.Left && Notice is { IsDurable: false };
+
+    /// <summary>Whether the report of its death says that its host refuses connections. A firewall can cause that, so it proves no loss.</summary>
     public bool IsRefusing { get; init; }
 
     /// <summary>
@@ -27,34 +30,55 @@ internal sealed record AgreementPeer(NodeId Id, NodeEndpoint Address, PeerPresen
     public override string ToString() => Describe(Id, Address);
 
     /// <summary>
-    /// Whether the member has not opened its store yet, and may have a copy of the register in it. Any used data directory counts, because the known voters
+    /// Whether the member has not opened its storage yet, and may have a copy of the register in it. Any used data directory counts, because the known voters
     /// may be those of an old epoch.
     /// </summary>
-    public bool MayHaveUnopenedCopy(Configuration voters) => Notice is null && (TableNotice is { } table
-        ? table is { OpenCount: > 1, IsObserver: false } || voters.Contains(new AcceptorId(Id, table.ReplicaId))
-        : voters.HasVoterOn(Id));
+    public bool MayHaveUnopenedCopy(Configuration voters)
+    {
+        if (Notice is not null)
+        {
+            return false;
+        }
+
+        if (TableNotice is not { } table)
+        {
+            return voters.HasVoterOn(Id);
+        }
+
+        return table is { OpenCount: > 1, IsObserver: false } || voters.Contains(new AcceptorId(Id, table.ReplicaId));
+    }
 
     /// <summary>
-    /// Whether an acceptor (a store) of this member is provably lost. Either the member has left and its store was not durable, or the member itself reports
-    /// that it has lost a store that was a voter.
+    /// Whether an acceptor of this member is provably lost. Either the member has left and its storage was not durable, or the member itself reports
+    /// that it has lost the storage with which it voted.
     /// </summary>
     /// <remarks>
-    /// If other members have seen this member with a different store, that proves no loss, because that store may be older than the acceptor's. An
+    /// If other members have seen this member with a different replica id, that proves no loss, because that id may be older than the acceptor's. An
     /// unreachable member proves no loss either.
     /// </remarks>
     /// <param name="acceptor">The acceptor.</param>
     /// <param name="incarnation">The register.</param>
     /// <param name="epoch">The epoch in which the acceptor is a voter.</param>
-    public bool HasLost(AcceptorId acceptor, Guid incarnation, long epoch) => Notice is { } notice && (notice.ReplicaId == acceptor.ReplicaId
-        ? Presence == PeerPresence.Left && !notice.IsDurable
-        : notice.HistoryId.Incarnation == incarnation && notice.LostStorageEpoch >= epoch);
+    public bool HasLost(AcceptorId acceptor, Guid incarnation, long epoch)
+    {
+        if (Notice is not { } notice)
+        {
+            return false;
+        }
+
+        if (notice.ReplicaId == acceptor.ReplicaId)
+        {
+            return HasLeftWithoutStorage;
+        }
+
+        return notice.HistoryId.Incarnation == incarnation && notice.LostStorageEpoch >= epoch;
+    }
 
     /// <summary>
-    /// Whether an acceptor of this member may be lost, even if that is not proven yet. A node with a new store can report the loss only after it has learned
-    /// that its previous store was a voter.
+    /// Whether an acceptor of this member may be lost, even if that is not proven yet. A node with new storage can report the loss only after it has learned
+    /// that its previous replica id was a voter.
     /// </summary>
-    public bool MayHaveLost(AcceptorId acceptor) =>
-        Notice is { } notice && (notice.ReplicaId != acceptor.ReplicaId || (Presence == PeerPresence.Left && !notice.IsDurable));
+    public bool MayHaveLost(AcceptorId acceptor) => Notice is { } notice && (notice.ReplicaId != acceptor.ReplicaId || HasLeftWithoutStorage);
 }
 
 /// <summary>The presence of a member.</summary>

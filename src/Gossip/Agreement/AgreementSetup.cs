@@ -2,13 +2,13 @@ using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
-/// <summary>The settings of a node's <see cref="AgreementEngine"/>, taken from the node's options and its store.</summary>
+/// <summary>The settings of a node's <see cref="AgreementEngine"/>, taken from the node's options and its storage.</summary>
 internal sealed record AgreementSetup
 {
     /// <summary>The node and its generation, which identify the node's ballots and its client session.</summary>
     public required NodeInstance Self { get; init; }
 
-    /// <summary>The node's identity as an acceptor: the node together with its store.</summary>
+    /// <summary>The node's identity as an acceptor: the node together with its replica id.</summary>
     public required AcceptorId Acceptor { get; init; }
 
     /// <summary>The address at which others reach the node.</summary>
@@ -36,10 +36,10 @@ internal sealed record AgreementSetup
     /// <summary>Why this node must not vote for a first register, although no member may report one. Null if there is no such reason.</summary>
     public string? BootstrapObstacle { get; init; }
 
-    /// <summary>Sentences that say where missing voters may be, each after a blank. They follow the description of a missing majority.</summary>
+    /// <summary>Sentences that say where missing voters may be, each with a leading space. They follow the description of a missing majority.</summary>
     public string MissingVotersHint { get; init; } = "";
 
-    /// <summary>An existing register to join. Null if the cluster must create the register, or if the store already knows it.</summary>
+    /// <summary>An existing register to join. Null if the cluster must create the register, or if the storage already knows it.</summary>
     public RegisterOrigin? Origin { get; init; }
 
     /// <summary>
@@ -49,12 +49,12 @@ internal sealed record AgreementSetup
     public Func<Configuration?>? PreferredVoters { get; init; }
 
     /// <summary>
-    /// Whether the store has taken the place of a damaged one. The damaged files may hold the only copy of some writes, so only an operator gives them up. The
-    /// node therefore creates no first register, and there is no automatic succession while the damaged store is a voter.
+    /// Whether the storage has taken the place of damaged files. They may hold the only copy of some writes, so only an operator gives them up. The
+    /// node therefore creates no first register, and there is no automatic succession while their replica id is a voter.
     /// </summary>
     public bool ReplacesDamagedStorage { get; init; }
 
-    /// <summary>Whether the store outlives the process.</summary>
+    /// <summary>Whether the storage outlives the process.</summary>
     public bool IsDurable { get; init; }
 
     /// <summary>Whether the node may become a voter.</summary>
@@ -65,7 +65,7 @@ internal sealed record AgreementSetup
 
     public string Zone { get; init; } = "";
 
-    /// <summary>The number of times that the store has been opened.</summary>
+    /// <summary>The number of times that the storage has been opened.</summary>
     public long OpenCount { get; init; }
 
     /// <summary>The seed for all random choices.</summary>

@@ -10,7 +10,7 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
 
     private long _newUntil = long.MinValue;
 
-    /// <summary>The cause and the remedy of the last failure of this node's store.</summary>
+    /// <summary>The cause and the remedy of the last failure of this node's storage.</summary>
     public string StorageTrouble { get; set; } = "";
 
     public static string DescribeUnlisted(AgreementSetup setup) =>
@@ -20,7 +20,7 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
     /// <summary>Gets the state of a voter on another node as gossip shows it, and a description of its problem, if any.</summary>
     /// <param name="voter">The voter.</param>
     /// <param name="peer">Its node.</param>
-    /// <param name="isNew">Whether the register has just been created, so that its voters have had no time to announce their stores.</param>
+    /// <param name="isNew">Whether the register has just been created, so that its voters have had no time to announce their replica ids.</param>
     public static VoterDiagnosis DiagnosePeer(AcceptorId voter, AgreementPeer? peer, bool isNew) => peer switch
     {
         null => new(TableVoterState.Missing, $"{voter.Node.DisplayName} is not running or cut off"),
@@ -33,7 +33,7 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
         _ => VoterDiagnosis.Serving,
     };
 
-    /// <summary>Call it before the engine joins a register.</summary>
+    /// <summary>Notes whether the register is new. It must run before the engine joins a register, because the acceptor then knows one.</summary>
     public void OnStarting(long now)
     {
         if (context.Setup is { Origin.HasInitialVoters: true, ReplacesDamagedStorage: false } && !context.Acceptor.KnowsRegister)
@@ -166,9 +166,16 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
         return "";
     }
 
-    private string DescribeListOutlook(Configuration voters) => context.Listing is { } list && voters.Acceptors.Any(UnlistedVoters.MayBeGivenUp)
-        ? $" Voters that stay off the list of all nodes are given up{(list.Trouble is { } trouble ? $", but {trouble}" : " soon")}."
-        : "";
+    private string DescribeListOutlook(Configuration voters)
+    {
+        if (context.Listing is not { } list || !voters.Acceptors.Any(UnlistedVoters.MayBeGivenUp))
+        {
+            return "";
+        }
+
+        var outlook = list.Trouble is { } trouble ? $", but {trouble}" : " soon";
+        return $" Voters that stay off the list of all nodes are given up{outlook}.";
+    }
 
     private string Describe(AcceptorId voter) => voter.Node == context.Setup.Self.Id
         ? AgreementPeer.Describe(voter.Node, context.Setup.Address)

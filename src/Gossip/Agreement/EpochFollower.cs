@@ -5,9 +5,10 @@ namespace Gossip.Agreement;
 /// applies. To follow an epoch is to make it the one that this node's proposer and client use. Pure (no I/O or clocks).
 /// </summary>
 /// <param name="context">The engine's shared state.</param>
-/// <param name="monitor">The upkeep of the voters, which starts anew in each epoch.</param>
+/// <param name="monitor">The monitor of the voters, which starts anew in each epoch.</param>
+/// <param name="handle">Passes a request to this node's acceptor.</param>
 /// <param name="switching">Called before the node switches to another register.</param>
-internal sealed class EpochFollower(AgreementContext context, VoterMonitor monitor, Action switching)
+internal sealed class EpochFollower(AgreementContext context, VoterMonitor monitor, AcceptorHandler handle, Action switching)
 {
     private readonly HashSet<Guid> _reportedRivals = [];
     private RegisterId _followedEpoch;
@@ -16,10 +17,10 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     private bool HasNoCopy => context.Known is null && context.Acceptor is { Value: null, PreviousValue: null };
 
     /// <summary>
-    /// Joins the register that <see cref="AgreementSetup.Origin"/> names, unless the store already knows a register. If this node is one of the first voters,
-    /// it installs the initial value, which is the same on all of them.
+    /// Joins the register that <see cref="AgreementSetup.Origin"/> names, unless the acceptor already knows a register. If this node is one of the first
+    /// voters, it installs the initial value, which is the same on all of them.
     /// </summary>
-    public void JoinOrigin(long now, AcceptorHandler handle)
+    public void JoinOrigin(long now)
     {
         if (context.Setup.Origin is not { } origin || !context.HistoryId.IsNone)
         {
@@ -45,7 +46,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
         }
         else if (context.Acceptor.PreviousValue is { } before)
         {
-            Follow(now, before.HistoryId, before.Configuration, source: null); // the store votes for a successor that does not exist yet
+            Follow(now, before.HistoryId, before.Configuration, source: null); // the acceptor votes for a successor that does not exist yet
         }
 
         if (context.Acceptor.Value is not { } value)
@@ -60,6 +61,18 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
         else if (context.HistoryId.IsNone || context.HasLeftRegister)
         {
             context.Proposer.Follow(now, context.Acceptor.Register, value.Configuration, null);
+        }
+    }
+
+    /// <summary>Follows the epochs that the members announce. Absent members come last, because their register may be gone.</summary>
+    public void FollowPeers(long now)
+    {
+        foreach (var peer in context.Peers.Values.OrderByDescending(static peer => peer.IsPresent))
+        {
+            if (peer.Notice is { Configuration: { } configuration } notice)
+            {
+                Follow(now, notice.HistoryId, configuration, peer);
+            }
         }
     }
 
@@ -97,7 +110,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     }
 
     /// <summary>
-    /// Handles a voter that lost its store before the first epoch of a new register opened. The register already exists and no second one may be created, so
+    /// Handles a voter that lost its storage before the first epoch of a new register opened. The register already exists and no second one may be created, so
     /// this node follows it anyway. If the register has lost its majority, a successor then replaces it.
     /// </summary>
     public void FollowLostRegister(long now, AcceptorId lost)
@@ -108,7 +121,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
         }
     }
 
-    /// <summary>Makes this node's store a voter of a bootstrap list. Returns false if the acceptor refuses.</summary>
+    /// <summary>Makes this node's acceptor a voter of a bootstrap list. Returns false if the acceptor refuses.</summary>
     public bool TryBind(long now, BootstrapList list, AcceptorId voter, HistoryId lost)
     {
         if (context.Acceptor.Bind(list.Id, voter, RegisterValue.CreateInitial(list.Configuration, context.Setup.Format.Empty), lost) is not { } record)
@@ -123,7 +136,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     }
 
     /// <summary>
-    /// Records the register in the store, even if this node does not vote. Gossip forgets the register when all members restart, but a durable store keeps
+    /// Records the register in the storage, even if this node does not vote. Gossip forgets the register when all members restart, but durable storage keeps
     /// it.
     /// </summary>
     public void RecordRegister()
@@ -173,16 +186,24 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// Whether this node accepts an install request. A peer cannot make this node leave a register that has a majority, or return to a register that it left
     /// to vote for a successor.
     /// </summary>
-    public bool MayInstall(RegisterValue value, NodeId from) =>
-        MayStage(value.HistoryId) || (value.HistoryId.Incarnation != context.HistoryId.Incarnation
-            && TryPrepareSwitch(value.HistoryId, value.Configuration, context.Peers.GetValueOrDefault(from)));
+    public bool MayInstall(RegisterValue value, NodeId from)
+    {
+        if (MayStage(value.HistoryId))
+        {
+            return true;
+        }
+
+        var isOtherRegister = value.HistoryId.Incarnation != context.HistoryId.Incarnation;
+        return isOtherRegister && TryPrepareSwitch(value.HistoryId, value.Configuration, context.Peers.GetValueOrDefault(from));
+    }
 
     /// <summary>Whether this node would vote in a register.</summary>
     public bool MayStage(HistoryId historyId) => historyId.Incarnation == context.HistoryId.Incarnation ? !context.VotesForSuccessor : WouldFollow(historyId);
 
     private void OnEpochChanged(long now, RegisterId register, Configuration configuration)
     {
-        (_followedEpoch, context.EpochKnownSince) = (register, now);
+        _followedEpoch = register;
+        context.EpochKnownSince = now;
         context.Proposer.Follow(now, register, configuration, null);
         context.Client.Follow(now, register, configuration);
         monitor.OnEpochChanged();
@@ -225,14 +246,20 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// Whether this node would skip several successions. A new node can learn a register from the last notice of a member that died long ago. It must not
     /// wait for a majority of the current register, because it may be the node that has to create the next one.
     /// </summary>
-    private bool WouldCatchUp(HistoryId historyId, AgreementPeer? source) =>
-        source is { IsPresent: true } && historyId.Ordinal > context.HistoryId.Ordinal + 1L && HasNoCopy && !context.Setup.IsClient && !context.IsQuorate;
+    private bool WouldCatchUp(HistoryId historyId, AgreementPeer? source)
+    {
+        var isFarAhead = source is { IsPresent: true } && historyId.Ordinal > context.HistoryId.Ordinal + 1L;
+        var isNewMember = HasNoCopy && !context.Setup.IsClient;
+        return isFarAhead && isNewMember && !context.IsQuorate;
+    }
 
     /// <summary>
     /// Whether this node would adopt a register that is not a successor of its own. The other register must have a majority, and this node's register
     /// must have none. This node must also have no data to lose: it is a client, or it knows its register by gossip only.
     /// </summary>
-    private bool WouldAdopt(HistoryId historyId, Configuration configuration) =>
-        (context.Setup.IsClient || HasNoCopy) && !context.IsQuorate
-            && QuorumLoss.IsQuorate(configuration, historyId, self: default, context.Peers);
+    private bool WouldAdopt(HistoryId historyId, Configuration configuration)
+    {
+        var hasNothingToLose = context.Setup.IsClient || HasNoCopy;
+        return hasNothingToLose && !context.IsQuorate && QuorumLoss.IsQuorate(configuration, historyId, self: default, context.Peers);
+    }
 }

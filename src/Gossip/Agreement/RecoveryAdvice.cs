@@ -1,6 +1,6 @@
 namespace Gossip.Agreement;
 
-/// <summary>Decides when to advise a recovery by hand, and words the advice. A needless recovery can split the cluster.</summary>
+/// <summary>Decides when to advise a manual recovery, and formats the advice. A needless recovery can split the cluster.</summary>
 internal static class RecoveryAdvice
 {
     /// <summary>Gets the advice for a register with these voters. Null if a majority of them serves, or can serve again without a recovery.</summary>

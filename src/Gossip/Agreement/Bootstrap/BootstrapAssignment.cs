@@ -5,7 +5,7 @@ namespace Gossip.Agreement;
 /// <summary>
 /// Assigns nodes to the slots of a bootstrap list, the list of nodes that vote to create a register. A slot with an address belongs to the node at that
 /// address. If only the number of nodes is configured, each node gets a slot when it is first seen. Its slot never changes during a proposal, so that the
-/// proposer never counts one store twice. Pure (no I/O or clocks).
+/// proposer never counts one acceptor twice. Pure (no I/O or clocks).
 /// </summary>
 /// <param name="setup">The setup of the node.</param>
 /// <param name="list">The bootstrap list.</param>
@@ -23,7 +23,7 @@ internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList li
 
     public int OwnIndex { get; } = ownIndex;
 
-    /// <summary>The stores of the present nodes, by slot.</summary>
+    /// <summary>The acceptors of the present nodes, by slot.</summary>
     public IReadOnlyDictionary<int, AcceptorId> Present => _present;
 
     /// <summary>
@@ -53,16 +53,11 @@ internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList li
     {
         _present.Clear();
         _present[OwnIndex] = setup.Acceptor;
-        var bootstrapNodes = peers
-            .Where(peer => peer is { IsPresent: true, Notice: { OffersVote: true } notice }
-                && ((notice.BootstrapIndex >= 0 && notice.BootstrapList == list.Id) || (inferred != Guid.Empty && notice.InferredBootstrapList == inferred)))
-            .OrderBy(peer => peer.Id)
-            .ToList();
+        var bootstrapNodes = peers.Where(IsPresentBootstrapNode).OrderBy(peer => peer.Id).ToList();
         if (_isByNumber)
         {
-            SurplusNode = (isSuccession ? [.. peers.Where(CountsForSuccessor)] : bootstrapNodes) is var all && all.Count >= list.Entries.Length
-                ? all[^1]
-                : null;
+            var counted = isSuccession ? [.. peers.Where(CountsForSuccessor)] : bootstrapNodes;
+            SurplusNode = counted.Count >= list.Entries.Length ? counted[^1] : null;
             var present = bootstrapNodes.ConvertAll(peer => new AcceptorId(peer.Id, peer.Notice!.ReplicaId));
             if (!isProposing)
             {
@@ -75,26 +70,35 @@ internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList li
         foreach (var peer in bootstrapNodes)
         {
             var acceptor = new AcceptorId(peer.Id, peer.Notice!.ReplicaId);
-            if (_isByNumber && _slots.TryGetValue(acceptor, out var slot))
+            var slot = _isByNumber ? _slots.GetValueOrDefault(acceptor, -1) : list.IndexOf(peer.Address);
+            if (slot >= 0)
             {
-                _present.TryAdd(slot, acceptor); // if two present stores share a slot, the second one waits
-            }
-            else if (!_isByNumber && list.IndexOf(peer.Address) is >= 0 and var index)
-            {
-                _present.TryAdd(index, acceptor); // a node fills only the slot of its own address
+                _present.TryAdd(slot, acceptor); // if two present acceptors share a slot, the second one waits
             }
         }
     }
 
+    private bool IsPresentBootstrapNode(AgreementPeer peer)
+    {
+        if (peer is not { IsPresent: true, Notice: { OffersVote: true } notice })
+        {
+            return false;
+        }
+
+        var hasSlot = notice.BootstrapIndex >= 0 && notice.BootstrapList == list.Id;
+        var hasInferredSameList = inferred != Guid.Empty && notice.InferredBootstrapList == inferred;
+        return hasSlot || hasInferredSameList;
+    }
+
     /// <summary>
     /// Whether a node counts towards the limit on bootstrap nodes when a successor is being created. Every bootstrap node with the same <c>Expect</c> and
-    /// <c>ExpectOf</c> counts, even if it is disconnected, unless it has left and had no durable store.
+    /// <c>ExpectOf</c> counts, even if it is disconnected, unless it has left and had no data directory.
     /// </summary>
-    private bool CountsForSuccessor(AgreementPeer peer) =>
-        peer.Notice is { BootstrapIndex: >= 0 } notice && notice.Expect == setup.Bootstrap.Expected && notice.ExpectOf == setup.Bootstrap.MaxNodes
-            && !(peer.Presence == PeerPresence.Left && !notice.IsDurable);
+    private bool CountsForSuccessor(AgreementPeer peer) => peer is { HasLeftWithoutStorage: false, Notice: { BootstrapIndex: >= 0 } notice }
+        && notice.Expect == setup.Bootstrap.Expected
+        && notice.ExpectOf == setup.Bootstrap.MaxNodes;
 
-    /// <summary>Resolves conflicts in which several present stores share a slot. One store keeps the slot, and the others lose it.</summary>
+    /// <summary>Resolves conflicts in which several present acceptors share a slot. One acceptor keeps the slot, and the others lose it.</summary>
     private void ResolveConflicts(List<AcceptorId> present)
     {
         HashSet<int> taken = [OwnIndex];
@@ -108,8 +112,8 @@ internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList li
     }
 
     /// <summary>
-    /// Assigns a slot to each new store. In order of preference, that is the slot of the node's previous store, an unused slot, or a slot whose node is
-    /// absent. Two stores may then share a slot, but only one of them is asked to vote at a time.
+    /// Assigns a slot to each new acceptor. In order of preference, that is the slot of the node's previous acceptor, an unused slot, or a slot whose node is
+    /// absent. Two acceptors may then share a slot, but only one of them is asked to vote at a time.
     /// </summary>
     private void AssignSlots(List<AcceptorId> present)
     {

@@ -74,7 +74,7 @@ internal static class BootstrapConditions
         _ => null,
     };
 
-    /// <summary>A copy has been fetched before the store leaves the old register, so that a refused recovery changes nothing.</summary>
+    /// <summary>A copy has been fetched before the acceptor leaves the old register, so that a refused recovery changes nothing.</summary>
     public static BootstrapReason? HasLatestCopy(BootstrapFacts facts) => facts switch
     {
         { Copy: null, IsSearchStalled: true } => BootstrapReason.SearchStalled,

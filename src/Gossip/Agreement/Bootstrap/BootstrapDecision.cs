@@ -21,7 +21,7 @@ internal readonly record struct BootstrapDecision(BootstrapReason Reason)
         _ => Awaits.Change,
     };
 
-    /// <summary>Whether no other node stands in the way.</summary>
+    /// <summary>Whether the node waits at most for its time to propose, or for the latest copy.</summary>
     public bool IsReady => Step == BootstrapStep.Create || Awaits is Awaits.Turn or Awaits.Copy;
 }
 
@@ -40,7 +40,7 @@ internal enum BootstrapStep
 /// <summary>What a node waits for.</summary>
 internal enum Awaits
 {
-    /// <summary>A change of the facts that this node cannot bring about. A recovery by hand is refused.</summary>
+    /// <summary>A change of the facts that this node cannot bring about. A manual recovery is refused.</summary>
     Change,
 
     /// <summary>Missing bootstrap nodes, for which this node counts the time.</summary>

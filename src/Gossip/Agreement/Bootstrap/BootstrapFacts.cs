@@ -40,12 +40,12 @@ internal sealed record BootstrapFacts(AgreementSetup Setup, HistoryId Parent, IR
 
     public bool OffersVote { get; init; } = true;
 
-    /// <summary>Whether this node's store has taken its slot, and so has left the old register for good.</summary>
+    /// <summary>Whether this node's acceptor has taken its slot, and so has left the old register for good.</summary>
     public bool IsBound { get; init; }
 
     public bool IsProposing { get; init; }
 
-    /// <summary>What follows from the platform's list, if the way uses one.</summary>
+    /// <summary>What follows from the platform's list, if the mode uses one.</summary>
     public ListFacts? Listing { get; init; }
 
     /// <summary>The latest copy of <see cref="Parent"/> or an ancestor. It has no value if none has survived. Null until the search has ended.</summary>
@@ -56,18 +56,18 @@ internal sealed record BootstrapFacts(AgreementSetup Setup, HistoryId Parent, IR
 
     public bool IsSearchStalled { get; init; }
 
-    /// <summary>For a recovery by hand: what the automatic way waits for.</summary>
+    /// <summary>For a manual recovery: what the automatic mode waits for.</summary>
     public string AutomaticWait { get; init; } = "";
 
-    /// <summary>A member that reports a register other than <see cref="Parent"/> and its ancestors. It is an observer only if all such are.</summary>
+    /// <summary>A member that reports a register other than <see cref="Parent"/> and its ancestors. Members that may vote come before observers.</summary>
     public AgreementPeer? Witness => Peers.Where(ReportsOtherRegister).MinBy(static peer => peer.Notice!.IsObserver);
 
     public bool IsManual => Plan.Mode.Proof == LossProof.Operator;
 
-    /// <summary>For a recovery by hand: a present member whose store may have a copy, and is not open yet.</summary>
+    /// <summary>For a manual recovery: a present member whose storage may have a copy, and is not open yet.</summary>
     public AgreementPeer? UnopenedHolder => Voters is null ? null : Peers.FirstOrDefault(peer => peer.IsPresent && peer.MayHaveUnopenedCopy(Voters));
 
-    /// <summary>For a recovery by hand: how long a proven loss may still heal by itself.</summary>
+    /// <summary>For a manual recovery: how much longer an automatic successor has precedence.</summary>
     public TimeSpan RecoveryDelayLeft => Setup.SuccessionTiming.RecoveryDelay - Loss.ProvenFor;
 
     /// <summary>For an inferred list: whether a seed reports a list of just this node's seeds.</summary>
@@ -131,7 +131,7 @@ internal sealed record BootstrapFacts(AgreementSetup Setup, HistoryId Parent, IR
     }
 }
 
-/// <summary>The attendance at the vote on a new register.</summary>
+/// <summary>Which bootstrap nodes are present for the vote on a new register.</summary>
 /// <param name="List">The slots.</param>
 /// <param name="FirstListId">The identity of the same list in the vote on a first register.</param>
 /// <param name="Present">The number of slots whose node is present.</param>

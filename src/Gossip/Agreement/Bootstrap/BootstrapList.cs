@@ -9,8 +9,8 @@ using Gossip.Wire;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// The bootstrap nodes, which vote in epoch 0 to create a register. Their stores are not known in advance, so each node is identified by its slot (index) in
-/// the list. Different lists have different identities, so nodes with different lists never count each other's votes.
+/// The bootstrap nodes, which vote in epoch 0 to create a register. Their replica ids are not known in advance, so each node is identified by its slot (index)
+/// in the list. Different lists have different identities, so nodes with different lists never count each other's votes.
 /// </summary>
 internal sealed class BootstrapList
 {

@@ -61,7 +61,7 @@ internal enum BootstrapQuorum
 /// <summary>What proves that a voter is lost for good.</summary>
 internal enum LossProof
 {
-    /// <summary>Its node announces another store, or has left without a data directory.</summary>
+    /// <summary>Its node announces another replica id, or has left without a data directory.</summary>
     Announced,
 
     /// <summary>It is announced, or <see cref="EndedProcesses"/> finds the voter's port free.</summary>

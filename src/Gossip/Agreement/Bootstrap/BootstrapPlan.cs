@@ -3,8 +3,8 @@ using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
-/// <summary>A node's way to create a register, with the values that this way needs.</summary>
-/// <param name="Mode">The way.</param>
+/// <summary>A node's bootstrap mode, with the settings that this mode needs.</summary>
+/// <param name="Mode">The mode.</param>
 /// <param name="Nodes">The addresses of the bootstrap nodes, if the seeds name them.</param>
 /// <param name="Expected">The number of nodes that must be present, for <see cref="BootstrapMode.Expected"/>.</param>
 /// <param name="MaxNodes">The maximum number of nodes that may take part, for <see cref="BootstrapMode.Expected"/>.</param>
@@ -21,6 +21,6 @@ internal sealed record BootstrapPlan(BootstrapMode Mode, ImmutableArray<NodeEndp
     /// <summary>For <see cref="BootstrapMode.Platform"/>: gets the list of all nodes. A first register needs <see cref="MaxNodes"/> on it.</summary>
     public Func<NodeList> ReadList { get; init; } = static () => new();
 
-    /// <summary>For <see cref="BootstrapMode.Manual"/>: a new name for each recovery, so that earlier votes of the store cannot block it.</summary>
+    /// <summary>For <see cref="BootstrapMode.Manual"/>: a new name for each recovery, so that earlier votes of the acceptor cannot block it.</summary>
     public string? SlotName { get; init; }
 }

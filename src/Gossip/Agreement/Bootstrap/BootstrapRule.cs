@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
-/// <summary>The one decision to create a register: the first, a successor, or a recovery by hand. Pure, and without state.</summary>
-/// <remarks>The checks and their rows are those of "Reasons" in docs/internals/agreement.md. <see cref="BootstrapText"/> words the result.</remarks>
+/// <summary>The one decision to create a register: the first, a successor, or a manual recovery. Pure, and without state.</summary>
+/// <remarks>The checks and their rows are those of "Reasons" in docs/internals/agreement.md. <see cref="BootstrapText"/> formats the result.</remarks>
 internal static class BootstrapRule
 {
     public static BootstrapDecision Decide(BootstrapFacts facts)
@@ -31,7 +31,7 @@ internal static class BootstrapRule
         _ => null,
     };
 
-    /// <summary>An operator's word counts unless this node knows better.</summary>
+    /// <summary>Refuses a manual recovery that is needless, would skip a copy, or could compete with an automatic one.</summary>
     private static BootstrapReason? CheckManualRecovery(BootstrapFacts facts) => facts switch
     {
         { IsManual: false } or { IsBound: true } => null,

@@ -4,7 +4,7 @@ using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
-/// <summary>Words a <see cref="BootstrapReason"/> for the health check and for errors.</summary>
+/// <summary>Describes a <see cref="BootstrapReason"/> for the health check and for errors.</summary>
 internal static class BootstrapText
 {
     private const string Seeds = nameof(GossipOptions.Seeds);
@@ -14,7 +14,7 @@ internal static class BootstrapText
     private const string SeedsRemedy =
         $"list the same nodes in {Seeds} on every node, or set {InitialNodes} to the number of nodes that the cluster starts with";
 
-    /// <summary>Words a reason with the facts from which it was decided.</summary>
+    /// <summary>Describes a reason with the facts from which it was decided.</summary>
     public static string Describe(BootstrapReason reason, BootstrapFacts facts) => reason switch
     {
         BootstrapReason.NothingToRecover => $"this node does not know of any {facts.Setup.Name} to recover",
@@ -66,7 +66,7 @@ internal static class BootstrapText
         _ => throw new UnreachableException(),
     };
 
-    /// <summary>Words a result of <see cref="BootstrapRule.AwaitProof(QuorumLoss, SuccessionTiming)"/>.</summary>
+    /// <summary>Describes a result of <see cref="BootstrapRule.AwaitProof(QuorumLoss, SuccessionTiming)"/>.</summary>
     public static string DescribeProof(BootstrapReason reason, QuorumLoss loss, string register) => reason switch
     {
         BootstrapReason.LossUnproven => "most voters may still return",
@@ -88,7 +88,7 @@ internal static class BootstrapText
         _ => "this node is looking for the bootstrap nodes",
     };
 
-    /// <summary>Says why the store could not take its slot.</summary>
+    /// <summary>Says why the acceptor could not take its slot.</summary>
     public static string DescribeFailedBind(BootstrapFacts facts) =>
         "this node's store cannot take part, because it has already voted on another list of bootstrap nodes"
         + (facts.Parent.IsNone ? "" : ", whose successor may still be created")

@@ -8,7 +8,7 @@ internal sealed record BootstrapTiming
 {
     /// <summary>
     /// How long a majority of the bootstrap nodes waits for the remaining ones before it continues without them. A missing node may have a different list, or
-    /// know of a register that the others forgot when they restarted without their stores. A node that creates the register alone waits equally long for its
+    /// know of a register that the others forgot when they restarted without their storage. A node that creates the register alone waits equally long for its
     /// seeds.
     /// </summary>
     public TimeSpan MissingNodesTimeout { get; init; } = TimeSpan.FromSeconds(5);

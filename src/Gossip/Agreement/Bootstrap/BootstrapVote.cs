@@ -10,7 +10,10 @@ internal sealed class BootstrapVote
     private readonly HistoryId _parent;
     private readonly BootstrapAssignment? _assignment;
     private readonly Guid _firstListId;
-    private readonly HeldSince _begun = new(), _enough = new(), _ready = new(), _onlyObservers = new();
+    private readonly HeldSince _begun = new();
+    private readonly HeldSince _enough = new();
+    private readonly HeldSince _ready = new();
+    private readonly HeldSince _onlyObservers = new();
     private Dictionary<NodeId, long> _unannouncedSince = [];
     private bool _isListAgreed;
     private (NodeEndpoint From, long Until) _call = (default, long.MinValue);
@@ -19,10 +22,12 @@ internal sealed class BootstrapVote
     /// <param name="parent">The lost register to create a successor for. None for a first register.</param>
     public BootstrapVote(AgreementSetup setup, HistoryId parent = default)
     {
-        (_setup, _parent, List) = (setup, parent, ListOf(setup, parent.Incarnation));
+        _setup = setup;
+        _parent = parent;
+        List = ListOf(setup, parent.Incarnation);
         _firstListId = ListOf(setup, Guid.Empty)?.Id ?? Guid.Empty;
         _isListAgreed = Quorum != BootstrapQuorum.AllAddresses;
-        var slot = List is null || !setup.OffersVote ? -1 : Quorum is BootstrapQuorum.Self or BootstrapQuorum.Counted ? 0 : List.IndexOf(setup.Address);
+        var slot = FindOwnSlot();
         _assignment = slot < 0 ? null : new BootstrapAssignment(setup, List!, slot, InferredId, isSuccession: !parent.IsNone);
         WaitReason = BootstrapText.DescribeBootstrapNodes(Describe(now: 0, []));
     }
@@ -58,7 +63,8 @@ internal sealed class BootstrapVote
     public AcceptorId OwnVoterId => Quorum == BootstrapQuorum.Counted ? _setup.Acceptor : List!.VoterAt(_assignment!.OwnIndex);
 
     /// <summary>The number of bootstrap nodes that must be present and agree.</summary>
-    public int RequiredCount => Quorum == BootstrapQuorum.AllAddresses ? List!.Entries.Length : Math.Max(List!.Configuration.Majority, _setup.Bootstrap.Expected);
+    public int RequiredCount =>
+        Quorum == BootstrapQuorum.AllAddresses ? List!.Entries.Length : Math.Max(List!.Configuration.Majority, _setup.Bootstrap.Expected);
 
     private BootstrapQuorum Quorum => _setup.Bootstrap.Mode.Quorum;
 
@@ -74,7 +80,11 @@ internal sealed class BootstrapVote
     };
 
     /// <summary>Gets the node that is assigned to a slot of the list.</summary>
-    public NodeId NodeOf(AcceptorId voter) => List?.IndexOf(voter) is >= 0 and var index && _assignment?.At(index) is { } acceptor ? acceptor.Node : default;
+    public NodeId NodeOf(AcceptorId voter)
+    {
+        var slot = List?.IndexOf(voter) ?? -1;
+        return slot >= 0 && _assignment?.At(slot) is { } acceptor ? acceptor.Node : default;
+    }
 
     /// <summary>Handles a call from a node that has a register, and that this node has not joined yet.</summary>
     public void OnCalled(long now, in NodeEndpoint from) => _call = (from, now + _setup.BootstrapTiming.MissingNodesTimeout.Ticks);
@@ -105,8 +115,9 @@ internal sealed class BootstrapVote
         WaitReason = BootstrapText.Describe(decision.Reason, facts);
         _ready.Update(now, decision.IsReady);
 
-        // The wait for missing nodes begins only when nothing else stands in the way.
-        var isCounting = decision is not { Step: BootstrapStep.Wait, Awaits: Awaits.Change } || _enough.At(now) > TimeSpan.Zero;
+        // The timeout for missing nodes starts only once the earlier conditions hold. After that, it runs while enough nodes are present.
+        var isBlocked = decision is { Step: BootstrapStep.Wait, Awaits: Awaits.Change };
+        var isCounting = !isBlocked || _enough.At(now) > TimeSpan.Zero;
         _enough.Update(now, isCounting && _assignment!.Present.Count >= RequiredCount);
     }
 
@@ -118,6 +129,16 @@ internal sealed class BootstrapVote
             ? new VoterCandidate(acceptor, notice.Zone, IsBootstrapNode: true, notice.IsDurable)
             : new VoterCandidate(acceptor, _setup.Zone, IsBootstrapNode: true, _setup.IsDurable));
         return VoterPolicy.ChooseFirst([.. candidates]) ?? [_setup.Acceptor];
+    }
+
+    private int FindOwnSlot()
+    {
+        if (List is null || !_setup.OffersVote)
+        {
+            return -1;
+        }
+
+        return Quorum is BootstrapQuorum.Self or BootstrapQuorum.Counted ? 0 : List.IndexOf(_setup.Address);
     }
 
     private BootstrapFacts Describe(long now, IReadOnlyCollection<AgreementPeer> peers)

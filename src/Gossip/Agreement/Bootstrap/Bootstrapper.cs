@@ -1,12 +1,23 @@
 namespace Gossip.Agreement;
 
-/// <summary>Gathers the facts for <see cref="BootstrapRule"/>, and carries out its decisions. Pure (no I/O or clocks).</summary>
-/// <remarks>The node pursues one vote at a time. An operator's order comes first, then a recovery that has begun, then the node's own way.</remarks>
+/// <summary>
+/// Creates a register: the first, or the successor of a lost one. It gathers the facts for <see cref="BootstrapRule"/>, and carries out its decisions.
+/// </summary>
+/// <remarks>
+/// Pure (no I/O or clocks). Several votes can be open, but only the first of these advances: a manual recovery that an operator has just requested, one
+/// that has begun, and the vote of the configured <see cref="BootstrapMode"/>.
+/// </remarks>
 internal sealed class Bootstrapper(AgreementContext context, EpochFollower follower, LocalCopy localCopy)
 {
     private readonly HashSet<HistoryId> _emptySuccessors = [];
-    private (BootstrapVote Vote, long Ticket)? _order;
+
+    /// <summary>A manual recovery that can still be refused. Its operator waits for the answer.</summary>
+    private (BootstrapVote Vote, long Ticket)? _request;
+
+    /// <summary>A manual recovery for which the acceptor has left the old register.</summary>
     private (BootstrapVote Vote, Successor Successor)? _recovery;
+
+    /// <summary>The vote on an automatic successor, while the loss is proven.</summary>
     private BootstrapVote? _succession;
 
     public LossEvidence Evidence { get; } = new(context);
@@ -18,19 +29,21 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
 
     public bool NeedsSuccessor => Loss.IsProven || IsLost;
 
-    /// <summary>Whether this node's store has left the register for a recovery by hand.</summary>
+    /// <summary>Whether this node's acceptor has left the register for a manual recovery.</summary>
     public bool IsRecovering => _recovery is not null;
 
-    /// <summary>Whether a decision can change without any news.</summary>
-    public bool NeedsChecks => IsCreating || IsManual || WatchesForLoss;
+    public bool NeedsRegister => context.Configuration is null || NeedsSuccessor;
+
+    /// <summary>Whether a decision can change although no message arrives.</summary>
+    public bool NeedsPeriodicCheck => NeedsRegister || IsManual || WatchesForLoss;
 
     /// <summary>Whether this node has created its register as a successor, without any copy of the lost one.</summary>
     public bool HasBegunEmpty => _emptySuccessors.Contains(context.HistoryId);
 
     /// <summary>The search for the copy that the successor starts from, while one is running.</summary>
-    public RegisterCopySearch? Search => (_order?.Vote ?? _succession)?.Search;
+    public RegisterCopySearch? Search => (_request?.Vote ?? _succession)?.Search;
 
-    /// <summary>The vote of the node's own way, on either the first register or a successor.</summary>
+    /// <summary>The vote of the node's configured mode, on either the first register or a successor.</summary>
     public BootstrapVote ActiveVote => _succession ?? context.FirstVote;
 
     /// <summary>Describes what the creation of a successor is waiting for.</summary>
@@ -47,14 +60,12 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
         }
     }
 
-    private bool IsCreating => context.Configuration is null || NeedsSuccessor;
-
-    private bool IsManual => _order is not null || IsRecovering;
+    private bool IsManual => _request is not null || IsRecovering;
 
     private bool WatchesForLoss => Evidence.Ended.IsWatching || context.Listing is not null;
 
     /// <summary>
-    /// Whether the store may leave its bootstrap list, if it has one. It forgets its promises for that list. So with promises, it leaves only a list whose
+    /// Whether the acceptor may leave its bootstrap list, if it has one. It forgets its promises for that list. So with promises, it leaves only a list whose
     /// work is finished: one that created the lost register or a predecessor.
     /// </summary>
     private bool MayLeaveList => HasNoPromiseToList || IsOnFinishedList;
@@ -70,14 +81,14 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
     /// <summary>Forgets the loss, because the node switches to another register.</summary>
     public void Reset(string reason)
     {
-        AnswerOrder(reason);
+        AnswerRequest(reason);
         _succession = null;
         Loss = QuorumLoss.None;
     }
 
     /// <summary>
     /// Checks whether the register is lost. Every node runs this check, and announces the voters if it suspects a loss. Bootstrap nodes that restarted rely
-    /// on that, because they may have forgotten which stores were voters.
+    /// on that, because they may have forgotten which acceptors were voters.
     /// </summary>
     public void CheckForLoss(long now)
     {
@@ -98,18 +109,18 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
         }
     }
 
-    /// <summary>Handles an operator's order to recover the register. The answer goes to <see cref="AgreementOutbox.Surveys"/>.</summary>
-    public void Order(long now, long ticket)
+    /// <summary>Handles an operator's request to recover the register. The answer goes to <see cref="AgreementOutbox.Surveys"/>.</summary>
+    public void RequestRecovery(long now, long ticket)
     {
-        if (_order is not null)
+        if (_request is not null)
         {
             context.Outbox.Surveys.Add(new RegisterSurvey(ticket, context.HistoryId, [], CopySurvey.Busy));
             return;
         }
 
         var plan = new BootstrapPlan(BootstrapMode.Manual, []) { SlotName = $"recovered by {context.Setup.Acceptor}, {context.Random.NextGuid():N}" };
-        _order = (new BootstrapVote(context.Setup with { Bootstrap = plan }, context.HistoryId), ticket);
-        Pursue(now, _order.Value.Vote);
+        _request = (new BootstrapVote(context.Setup with { Bootstrap = plan }, context.HistoryId), ticket);
+        Advance(now, _request.Value.Vote);
     }
 
     public void Check(long now)
@@ -119,25 +130,23 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
             _recovery = null;
         }
 
-        var manual = _order?.Vote ?? _recovery?.Vote;
+        var manual = _request?.Vote ?? _recovery?.Vote;
         var automatic = context.Configuration is null ? context.FirstVote : _succession;
         if ((manual ?? automatic) is { } vote)
         {
-            Pursue(now, vote);
+            Advance(now, vote);
         }
     }
 
     private bool IsBound(BootstrapVote vote) => vote.List is { } list && context.Acceptor.Register == new RegisterId(list.Id, 0);
 
-    private void Pursue(long now, BootstrapVote vote)
+    private void Advance(long now, BootstrapVote vote)
     {
         var facts = Gather(now, vote);
         var decision = BootstrapRule.Decide(facts);
         if (decision.Awaits == Awaits.Copy)
         {
-            var search = vote.Search ??= localCopy.BeginSearch(now);
-            var copy = search.Update(now, context.Peers.Values, context.Outbox.Requests, fetch: true);
-            facts = facts with { Copy = copy, AwaitedHolder = search.Awaited, IsSearchStalled = search.Awaited is null || search.IsStalled(now) };
+            facts = SearchForCopy(now, vote, facts);
             decision = BootstrapRule.Decide(facts);
         }
 
@@ -152,7 +161,7 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
                 Create(now, vote, facts.Copy);
                 break;
             case { Awaits: Awaits.Change }:
-                AnswerOrder(vote.WaitReason);
+                AnswerRequest(vote.WaitReason);
                 break;
         }
 
@@ -161,11 +170,18 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
             vote.Search = null; // a later search includes the members that have come back
         }
 
-        var rest = facts.ListeningTime - facts.Age;
-        if (facts.Parent.IsNone && rest > TimeSpan.Zero)
+        var listeningLeft = facts.ListeningTime - facts.Age;
+        if (facts.Parent.IsNone && listeningLeft > TimeSpan.Zero)
         {
-            context.CheckBy(now + rest.Ticks);
+            context.CheckBy(now + listeningLeft.Ticks);
         }
+    }
+
+    private BootstrapFacts SearchForCopy(long now, BootstrapVote vote, BootstrapFacts facts)
+    {
+        vote.Search ??= localCopy.BeginSearch(now);
+        var copy = vote.Search.Update(now, context.Peers.Values, context.Outbox.Requests, fetch: true);
+        return facts with { Copy = copy, AwaitedHolder = vote.Search.Awaited, IsSearchStalled = !vote.Search.ExpectsAnswer(now) };
     }
 
     private BootstrapFacts Gather(long now, BootstrapVote vote)
@@ -181,23 +197,24 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
             IsProposing = context.Proposer.IsReconfiguring,
             Listing = context.Listing?.Observe(now),
             Copy = vote == _recovery?.Vote ? _recovery.Value.Successor.Source : null,
-            AutomaticWait = _order is null ? "" : WaitReason,
+            AutomaticWait = _request is null ? "" : WaitReason,
         };
     }
 
     private void Bind(long now, BootstrapVote vote, BootstrapFacts facts)
     {
-        if ((vote == _succession && !MayLeaveList) || !follower.TryBind(now, vote.List!, vote.OwnVoterId, facts.Parent))
+        var mayBind = vote != _succession || MayLeaveList;
+        if (!mayBind || !follower.TryBind(now, vote.List!, vote.OwnVoterId, facts.Parent))
         {
             vote.WaitReason = BootstrapText.DescribeFailedBind(facts);
-            AnswerOrder(BootstrapText.DescribeFailedManualBind(facts));
+            AnswerRequest(BootstrapText.DescribeFailedManualBind(facts));
         }
-        else if (_order is not null)
+        else if (_request is not null)
         {
-            // On a slow disk, a proposal may time out before the store has answered. The next one has the same successor, so either may succeed.
+            // On a slow disk, a proposal may time out before the acceptor has answered. The next one has the same successor, so either may succeed.
             _recovery = (vote, PlanSuccessor(facts.Copy!));
             context.Report(AgreementEventKind.Recovering, $"{context.HistoryId}, starting from {_recovery.Value.Successor.Content.Source}");
-            AnswerOrder(refusal: null);
+            AnswerRequest(refusal: null);
         }
     }
 
@@ -231,12 +248,12 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
         source,
         SuccessorContent.From(source, Search!.Height, context.Setup));
 
-    private void AnswerOrder(string? refusal)
+    private void AnswerRequest(string? refusal)
     {
-        if (_order is { } order)
+        if (_request is { } request)
         {
-            context.Outbox.Surveys.Add(new RegisterSurvey(order.Ticket, context.HistoryId, refusal is null ? Search!.Copies : [], refusal));
-            _order = null;
+            context.Outbox.Surveys.Add(new RegisterSurvey(request.Ticket, context.HistoryId, refusal is null ? Search!.Copies : [], refusal));
+            _request = null;
         }
     }
 

@@ -6,11 +6,19 @@ internal sealed class HeldSince
     private long? _since;
 
     /// <summary>Gets the time for which the condition has held, or zero.</summary>
-    public TimeSpan At(long now) => TimeSpan.FromTicks(now - _since ?? 0);
+    public TimeSpan At(long now) => _since is { } since ? TimeSpan.FromTicks(now - since) : TimeSpan.Zero;
 
     public TimeSpan Update(long now, bool holds)
     {
-        _since = holds ? _since ?? now : null;
+        if (holds)
+        {
+            _since ??= now;
+        }
+        else
+        {
+            _since = null;
+        }
+
         return At(now);
     }
 }

@@ -4,8 +4,9 @@ namespace Gossip.Agreement;
 /// Lets the oldest node on the platform's list create a register alone, once all others on it consent. The register is the first one, or a successor. Pure.
 /// </summary>
 /// <remarks>
-/// A plan names the list, its creator, and the lost epoch if there is one. A node consents only to its own plan, and then to no other for longer than the
-/// creator counts that answer. A creator that has begun consents to nothing. So two registers need a list that lacks the first one's creator.
+/// A plan identifies the list, the node that creates the register, and the lost epoch if there is one. Each node derives the plan itself, and consents only
+/// to that one. A consent is a lease: it excludes other plans for longer than the creator relies on it. A creator that has begun gives no consent. So a
+/// second register can only come from a list that lacks the creator of the first.
 /// </remarks>
 internal sealed class ListConsent(AgreementContext context)
 {
@@ -14,7 +15,9 @@ internal sealed class ListConsent(AgreementContext context)
 
     private static readonly TimeSpan PollTime = TimeSpan.FromSeconds(2);
 
-    /// <summary>It is shorter than <see cref="NodeList.StableTime"/>, so a restart cannot break a promise.</summary>
+    /// <summary>
+    /// How long a consent excludes other plans. A restarted node has forgotten it, but waits for the longer <see cref="NodeList.StableTime"/>.
+    /// </summary>
     private static readonly TimeSpan PromiseTime = 2 * PollTime;
 
     private readonly HashSet<NodeId> _consenting = [];
@@ -38,7 +41,7 @@ internal sealed class ListConsent(AgreementContext context)
     }
 
     /// <summary>Gets the plan to which this node consents, and promises to keep to it. Empty if there is none.</summary>
-    /// <remarks>A search for copies gets no promise, which would delay the next plan.</remarks>
+    /// <remarks>A search for copies uses the same request. It gets no consent, because the promise would delay the next plan.</remarks>
     public Guid Answer(long now, RegisterCopyRequest request)
     {
         var hasPlan = _plan.Id != Guid.Empty && now < _plan.Until && _plan.Register == context.Client.Register;

@@ -24,11 +24,9 @@ internal sealed class Listing(AgreementContext context)
 
     public ListFacts Observe(long now)
     {
-        var (list, self) = (Read(), context.Setup.Self);
-        var others = context.Peers.Values
-            .Where(peer => peer.IsPresent && (peer.Notice ?? peer.TableNotice)?.IsObserver != true && UnlistedVoters.IsListed(peer, list)).ToList();
-        var candidates = others.Where(static peer => peer.Notice is { OffersVote: true }).Select(static peer => (peer.Notice!.Generation, peer.Id));
-        var creator = (context.Selection.OffersVote ? candidates.Append((self.Generation, self.Id)) : candidates).DefaultIfEmpty().Min();
+        var list = Read();
+        var others = context.Peers.Values.Where(peer => MustConsent(peer, list)).ToList();
+        var creator = FindOldestCandidate(others);
         var trouble = DescribeTrouble(list);
         var name = string.Create(CultureInfo.InvariantCulture, $"{creator.Id}\0{creator.Generation}\0{context.Client.Register.Epoch}");
         var plan = BootstrapList.IdOf(name, list.Nodes.Select(static node => $"{node}"), context.HistoryId.Incarnation);
@@ -40,20 +38,54 @@ internal sealed class Listing(AgreementContext context)
         };
     }
 
+    private static bool MustConsent(AgreementPeer peer, NodeList list) =>
+        peer.IsPresent && (peer.Notice ?? peer.TableNotice)?.IsObserver != true && UnlistedVoters.IsListed(peer, list);
+
     private NodeList Read() => context.Setup.Bootstrap.ReadList();
 
-    private string? DescribeTrouble(NodeList list) =>
-        list.Problem is { } problem ? $"the list of all nodes cannot be used, because {problem}"
-        : !list.Nodes.Any(node => node.SharesAddressWith(context.Setup.Address)) ? Diagnosis.DescribeUnlisted(context.Setup)
-        : UnlistedVoters.FindSilent(list, context) is { } silent
-            ? $"the seeds list {silent}, where no member answers: mend those instances or their network, or delete them "
-                + "(`kubectl delete pod --force` if their machine is lost, `kubectl delete replicaset` after undoing a stuck rollout), or list only members"
-        : context.Peers.Values.FirstOrDefault(peer => peer is { IsPresent: true, Notice.OffersVote: true } && !UnlistedVoters.IsListed(peer, list)) is { } extra
-            ? $"the seeds do not list the member {extra} yet"
-        : context.HistoryId.IsNone && list.Nodes.Count < context.Setup.Bootstrap.MaxNodes
-            ? $"the seeds list fewer nodes than {nameof(TableOptions.InitialNodes)}; start the missing nodes"
-        : list.StableFor < NodeList.StableTime ? "the list of all nodes must stay the same for some seconds"
-        : null;
+    /// <summary>Finds the oldest process that may vote, including this one. Returns the default value if there is none.</summary>
+    private (ulong Generation, NodeId Id) FindOldestCandidate(List<AgreementPeer> others)
+    {
+        var candidates = others.Where(static peer => peer.Notice is { OffersVote: true }).Select(static peer => (peer.Notice!.Generation, peer.Id));
+        if (context.Selection.OffersVote)
+        {
+            candidates = candidates.Append((context.Setup.Self.Generation, context.Setup.Self.Id));
+        }
+
+        return candidates.DefaultIfEmpty().Min();
+    }
+
+    private string? DescribeTrouble(NodeList list)
+    {
+        if (list.Problem is { } problem)
+        {
+            return $"the list of all nodes cannot be used, because {problem}";
+        }
+
+        if (!list.Nodes.Any(node => node.SharesAddressWith(context.Setup.Address)))
+        {
+            return Diagnosis.DescribeUnlisted(context.Setup);
+        }
+
+        if (UnlistedVoters.FindSilent(list, context) is { } silent)
+        {
+            return $"the seeds list {silent}, where no member answers: mend those instances or their network, or delete them "
+                + "(`kubectl delete pod --force` if their machine is lost, `kubectl delete replicaset` after undoing a stuck rollout), or list only members";
+        }
+
+        var extra = context.Peers.Values.FirstOrDefault(peer => peer is { IsPresent: true, Notice.OffersVote: true } && !UnlistedVoters.IsListed(peer, list));
+        if (extra is not null)
+        {
+            return $"the seeds do not list the member {extra} yet";
+        }
+
+        if (context.HistoryId.IsNone && list.Nodes.Count < context.Setup.Bootstrap.MaxNodes)
+        {
+            return $"the seeds list fewer nodes than {nameof(TableOptions.InitialNodes)}; start the missing nodes";
+        }
+
+        return list.StableFor < NodeList.StableTime ? "the list of all nodes must stay the same for some seconds" : null;
+    }
 }
 
 /// <summary>What the platform's list means for a new register.</summary>
@@ -66,6 +98,6 @@ internal sealed record ListFacts(Guid Plan, string? Trouble, AgreementPeer? Olde
     /// <summary>Whether this node is free to consent to the plan.</summary>
     public bool MayConsent { get; init; }
 
-    /// <summary>Whether silent voters may be so new that a cached list lacks them. Behind a partition, they would go on.</summary>
+    /// <summary>Whether silent voters may be so new that a cached list lacks them. They could still be voting behind a partition.</summary>
     public bool MayPredateVoters { get; init; }
 }

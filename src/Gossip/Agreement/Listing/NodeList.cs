@@ -18,8 +18,11 @@ internal sealed record NodeList
     private static readonly TimeSpan WithdrawalTime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan BarTime = 2 * WithdrawalTime;
 
-    /// <summary>How long a voter must be off the list before it is lost. If it runs, and its list is no later than this one, it has stopped voting.</summary>
-    /// <remarks>To cover a later list, each healing would take <see cref="MaxLag"/> longer. That matters only for a node that outlives its deletion.</remarks>
+    /// <summary>How long a voter must be off the list before it counts as lost. If it still runs, it has seen that too, and has stopped voting.</summary>
+    /// <remarks>
+    /// This assumes that the voter's lookups lag no more than this node's. Without that assumption, each recovery would take <see cref="MaxLag"/> longer. It
+    /// matters only for a node that keeps running after the platform has deleted it.
+    /// </remarks>
     public static TimeSpan LossTime => BarTime + MaxAge;
 
     /// <summary>The addresses. Empty while there is a <see cref="Problem"/>.</summary>
@@ -47,15 +50,25 @@ internal sealed record NodeList
     private TimeSpan? OffSince { get; init; }
 
     /// <summary>Adds the answer of a lookup that began at a time.</summary>
-    public NodeList With(TimeSpan time, ImmutableHashSet<NodeEndpoint> nodes, NodeEndpoint self) => nodes.IsEmpty ? WithFailure("it is empty") : new NodeList
+    public NodeList With(TimeSpan time, ImmutableHashSet<NodeEndpoint> nodes, NodeEndpoint self)
     {
-        Nodes = nodes,
-        Vacant = Vacant,
-        Problem = null,
-        ReadAt = time,
-        StableFor = At(time).Nodes.SetEquals(nodes) ? StableFor + time - ReadAt : TimeSpan.Zero,
-        OffSince = time < MaxLag || nodes.Any(node => node.SharesAddressWith(self)) ? null : OffSince ?? time, // an early answer may predate this node
-    };
+        if (nodes.IsEmpty)
+        {
+            return WithFailure("it is empty");
+        }
+
+        // An early answer may have been cached before this node started.
+        var isOffList = time >= MaxLag && !nodes.Any(node => node.SharesAddressWith(self));
+        return new NodeList
+        {
+            Nodes = nodes,
+            Vacant = Vacant,
+            Problem = null,
+            ReadAt = time,
+            StableFor = At(time).Nodes.SetEquals(nodes) ? StableFor + time - ReadAt : TimeSpan.Zero,
+            OffSince = isOffList ? OffSince ?? time : null,
+        };
+    }
 
     public NodeList WithFailure(string problem) => this with { Nodes = [], Problem = problem, StableFor = TimeSpan.Zero };
 
@@ -63,13 +76,13 @@ internal sealed record NodeList
     public NodeList At(TimeSpan time) => Problem is null && time - ReadAt > MaxAge ? WithFailure("its lookup takes too long") : this;
 }
 
-/// <summary>What follows for a node from its own place on the list.</summary>
+/// <summary>Whether a node finds itself on the platform's list, and so may vote and write.</summary>
 internal enum ListingState
 {
-    /// <summary>The node is on the list, or does not know better.</summary>
+    /// <summary>The node is on the list, or has not been missing from it for long.</summary>
     Listed,
 
-    /// <summary>The node is off the list, and hands its seat over.</summary>
+    /// <summary>The node is off the list, and asks to be replaced as a voter.</summary>
     Withdrawn,
 
     /// <summary>The node has stayed off the list. It neither votes nor writes, so its locks end with their lease.</summary>

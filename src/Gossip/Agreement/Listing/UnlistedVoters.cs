@@ -5,8 +5,8 @@ namespace Gossip.Agreement;
 
 /// <summary>Decides which voters the platform's list shows to be lost. Pure (no I/O or clocks).</summary>
 /// <remarks>
-/// A store in memory, on a node that obeys the list, has a mark in its identity. Every list of voters thus says which of them may be given up, also to a
-/// node that has never met them.
+/// A node with <c>SeedsListAllNodes</c> and no data directory marks its replica id. Only such a voter may be given up, that is, count as lost because the
+/// platform no longer lists it. With the mark in the id, even a node that has never met a voter can tell.
 /// </remarks>
 internal static class UnlistedVoters
 {
@@ -23,30 +23,55 @@ internal static class UnlistedVoters
 
     public static bool MayBeGivenUp(AcceptorId voter) => Mark(voter.ReplicaId) == voter.ReplicaId;
 
-    /// <summary>Whether a voter is lost: it is silent or barred, and no address of a list that has stayed the same can be its own.</summary>
-    public static bool IsLost(AcceptorId voter, NodeList list, AgreementContext context) =>
-        list.StableFor >= NodeList.LossTime && voter != context.Setup.Acceptor
-        && context.Peers.GetValueOrDefault(voter.Node) switch
+    /// <summary>Whether a voter is lost: it does not vote, and the list has long had no address at which it could run unnoticed.</summary>
+    public static bool IsLost(AcceptorId voter, NodeList list, AgreementContext context)
+    {
+        if (list.StableFor < NodeList.LossTime || voter == context.Setup.Acceptor)
+        {
+            return false;
+        }
+
+        var isOutOfService = context.Peers.GetValueOrDefault(voter.Node) switch
         {
             { IsPresent: true, Notice: { } notice } peer => notice.ReplicaId != voter.ReplicaId || (notice.HasFailed && !IsListed(peer, list)),
-            var peer => peer?.IsPresent != true,
-        }
-        && MayBeGivenUp(voter) && FindSilent(list, context) is null;
+            { IsPresent: true } => false, // still opening its storage
+            _ => true,
+        };
+        return isOutOfService && MayBeGivenUp(voter) && FindSilent(list, context) is null;
+    }
 
     public static bool IsListed(AgreementPeer peer, NodeList list) => list.Nodes.Any(node => node.SharesAddressWith(peer.Address));
 
     /// <summary>Names the listed addresses at which a node may run although no member is present there, or returns null.</summary>
     public static string? FindSilent(NodeList list, AgreementContext context)
     {
-        var silent = list.Nodes.Where(node => !node.SharesAddressWith(context.Setup.Address) && !IsVacant(node, list, context)
-            && !context.Peers.Values.Any(peer => peer.IsPresent && node.SharesAddressWith(peer.Address))).Select(Describe).ToList();
+        var silent = list.Nodes.Where(node => !HasMember(node) && !IsVacant(node, list, context)).Select(Describe).ToList();
         return silent.Count == 0 ? null : string.Join(", ", silent.Order(StringComparer.Ordinal));
+
+        bool HasMember(NodeEndpoint node) =>
+            node.SharesAddressWith(context.Setup.Address) || context.Peers.Values.Any(peer => peer.IsPresent && node.SharesAddressWith(peer.Address));
 
         string Describe(NodeEndpoint node) => context.Peers.Values.FirstOrDefault(peer => node.SharesAddressWith(peer.Address))?.ToString() ?? $"{node}";
     }
 
-    /// <summary>A refusal proves no loss. So it does not count where a voter may be, or a data directory.</summary>
-    private static bool IsVacant(NodeEndpoint node, NodeList list, AgreementContext context) => list.Vacant.Contains(node) && !context.Setup.IsDurable
-        && (context.Configuration?.Acceptors ?? []).All(voter => voter.Node == context.Setup.Self.Id
-            || (context.Peers.TryGetValue(voter.Node, out var peer) && (peer.Presence == PeerPresence.Left || !node.SharesAddressWith(peer.Address))));
+    /// <summary>
+    /// Whether an address that refuses connections can be ignored. A firewall can refuse them too, so this never applies to an address that may be a
+    /// voter's, or to nodes with data directories.
+    /// </summary>
+    private static bool IsVacant(NodeEndpoint node, NodeList list, AgreementContext context)
+    {
+        var voters = context.Configuration?.Acceptors ?? [];
+        return list.Vacant.Contains(node) && !context.Setup.IsDurable && !voters.Any(voter => MayRunAt(voter, node, context));
+    }
+
+    private static bool MayRunAt(AcceptorId voter, NodeEndpoint address, AgreementContext context)
+    {
+        if (voter.Node == context.Setup.Self.Id)
+        {
+            return false;
+        }
+
+        var peer = context.Peers.GetValueOrDefault(voter.Node);
+        return peer is null || (peer.Presence != PeerPresence.Left && address.SharesAddressWith(peer.Address));
+    }
 }

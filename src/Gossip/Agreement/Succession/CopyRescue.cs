@@ -14,7 +14,7 @@ internal sealed class CopyRescue(AgreementContext context, LocalCopy localCopy)
 
     public RegisterCopySearch? Search { get; private set; }
 
-    /// <summary>Whether a stop of this node may lose the latest copy beside a member that stays.</summary>
+    /// <summary>Whether this node must not stop yet, because the members that stay may lack its copy.</summary>
     public bool HoldsUpStop => !context.Setup.IsDurable && context.NeedsSpareCopies && !_isHandedOver;
 
     /// <summary>Whether this node should fetch a copy, and has not begun. A spare node makes no periodic checks until then.</summary>
@@ -26,23 +26,31 @@ internal sealed class CopyRescue(AgreementContext context, LocalCopy localCopy)
 
     public void Check(long now, bool isStopping)
     {
-        _isHandedOver &= isStopping;
-        if (!(isStopping ? HoldsUpStop : MustFetch))
+        if (!isStopping)
         {
-            // The creator of a successor is its only voter at first.
-            var isReplaced = context.Configuration?.Acceptors.Length > 1 || context.Acceptor.Register == context.Client.Register;
-            (Search, localCopy.Rescued) = (null, context.IsQuorate && isReplaced ? null : localCopy.Rescued);
+            _isHandedOver = false;
+        }
+
+        var needsSearch = isStopping ? HoldsUpStop : MustFetch;
+        if (!needsSearch)
+        {
+            End();
             return;
         }
 
-        if (Search?.Incarnation != context.HistoryId.Incarnation || (now >= _nextSearch && (Search.Awaited is null || Search.IsStalled(now))))
+        if (Search is null || IsOutdated(now, Search))
         {
-            (Search, _nextSearch) = (localCopy.BeginSearch(now), now + context.Setup.SuccessionTiming.RetryInterval.Ticks);
+            Search = localCopy.BeginSearch(now);
             Search.SkipsSilent = true;
+            _nextSearch = now + context.Setup.SuccessionTiming.RetryInterval.Ticks;
         }
 
-        var partners = context.Peers.Values.Where(IsPartner)
-            .OrderByDescending(peer => context.Configuration!.HasVoterOn(peer.Id)).ThenBy(static peer => peer.Id).Take(MaxPartners).ToList();
+        var partners = context.Peers.Values
+            .Where(IsPartner)
+            .OrderByDescending(peer => context.Configuration!.HasVoterOn(peer.Id))
+            .ThenBy(static peer => peer.Id)
+            .Take(MaxPartners)
+            .ToList();
         var best = Search.Update(now, partners, context.Outbox.Requests, fetch: !isStopping);
         if (best is { Value: not null } && best.From != context.Setup.Acceptor)
         {
@@ -52,9 +60,31 @@ internal sealed class CopyRescue(AgreementContext context, LocalCopy localCopy)
         _isHandedOver = isStopping && IsHandedOver(partners, Search.Copies.ToDictionary(static copy => copy.From.Node));
     }
 
-    /// <summary>A member of another register fetches no copy of this one, unless it is about to follow.</summary>
-    private bool IsPartner(AgreementPeer peer) => peer.IsPresent && (peer.Notice ?? peer.TableNotice) is { IsObserver: false }
-        && (peer.Notice?.HistoryId is not { IsNone: false } theirs || theirs == context.HistoryId || theirs.Ordinal < context.HistoryId.Ordinal);
+    private void End()
+    {
+        Search = null;
+
+        // A successor can begin with its creator as the only voter. The rescued copy is kept until the successor has a second copy.
+        var hasSecondCopy = context.Configuration?.Acceptors.Length > 1 || context.Acceptor.Register == context.Client.Register;
+        if (context.IsQuorate && hasSecondCopy)
+        {
+            localCopy.Rescued = null;
+        }
+    }
+
+    private bool IsOutdated(long now, RegisterCopySearch search) =>
+        search.Incarnation != context.HistoryId.Incarnation || (now >= _nextSearch && !search.ExpectsAnswer(now));
+
+    /// <summary>Whether a member exchanges copies with this node. It must use the same register, or be about to: it has none, or an older one.</summary>
+    private bool IsPartner(AgreementPeer peer)
+    {
+        if (!peer.IsPresent || (peer.Notice ?? peer.TableNotice) is not { IsObserver: false })
+        {
+            return false;
+        }
+
+        return peer.Notice?.HistoryId is not { IsNone: false } theirs || theirs == context.HistoryId || theirs.Ordinal < context.HistoryId.Ordinal;
+    }
 
     private bool IsHandedOver(List<AgreementPeer> partners, Dictionary<NodeId, RegisterCopy> copies)
     {

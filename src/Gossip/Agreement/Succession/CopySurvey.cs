@@ -20,13 +20,15 @@ internal sealed class CopySurvey(AgreementContext context, LocalCopy localCopy)
             return;
         }
 
-        (_ticket, Search, context.NextCheck) = (ticket, localCopy.BeginSearch(now), now);
+        _ticket = ticket;
+        Search = localCopy.BeginSearch(now);
+        context.NextCheck = now;
     }
 
     public void Check(long now)
     {
         Search?.Update(now, context.Peers.Values, context.Outbox.Requests, fetch: false);
-        if (Search is not null && (Search.Awaited is null || Search.IsStalled(now)))
+        if (Search is not null && !Search.ExpectsAnswer(now))
         {
             End(refusal: null);
         }

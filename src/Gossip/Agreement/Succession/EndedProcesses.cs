@@ -1,19 +1,19 @@
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Proves that the only voter has ended together with its store, among nodes on one machine. A node announces its store after it has bound its port, and keeps
-/// that port until it ends. So a store in memory is gone once its port is free.
+/// Proves that the only voter has ended together with its storage, among nodes on one machine. A node announces its replica id after it has bound its port, and
+/// keeps that port until it ends. So storage in memory is gone once its port is free.
 /// </summary>
 internal sealed class EndedProcesses(AgreementContext context)
 {
-    /// <summary>The stores that are gone. They are remembered, because another process may take the port.</summary>
+    /// <summary>The replica ids of the ended processes. They are remembered, because another process may take the port.</summary>
     private readonly HashSet<Guid> _gone = [];
 
     /// <summary>Whether to keep checking. A paused process can end at any time, and gossip reports no change then.</summary>
     public bool IsWatching => context.Setup.Bootstrap.Loopback is not null && context.Configuration is { Acceptors.Length: 1 } && !context.IsQuorate;
 
     /// <summary>
-    /// Gets the members, of which those that have ended count as having left. That needs the end of all dead members that may vote. Each node here creates a
+    /// Gets the members, with the ended ones marked as left. None is marked until all dead members that may vote have ended. In this mode a node creates a
     /// successor alone, so a member that is only paused could create a second one.
     /// </summary>
     public IReadOnlyDictionary<NodeId, AgreementPeer> MarkAsLeft()
@@ -24,7 +24,8 @@ internal sealed class EndedProcesses(AgreementContext context)
             return context.Peers;
         }
 
-        var (peers, haveAllEnded) = (new Dictionary<NodeId, AgreementPeer>(context.Peers), true);
+        var peers = new Dictionary<NodeId, AgreementPeer>(context.Peers);
+        var haveAllEnded = true;
         foreach (var peer in context.Peers.Values.Where(static peer => peer.Presence == PeerPresence.Dead))
         {
             var notice = peer.Notice ?? peer.TableNotice;
@@ -41,9 +42,22 @@ internal sealed class EndedProcesses(AgreementContext context)
         return haveAllEnded ? peers : context.Peers;
     }
 
-    private bool IsGone(AgreementPeer peer, AgreementNotice notice) =>
-        !notice.IsDurable && notice.Loopback != Guid.Empty && notice.Loopback == context.Setup.Bootstrap.Loopback!.Id
-        && (_gone.Contains(notice.ReplicaId) || (IsFree(peer) && _gone.Add(notice.ReplicaId)));
+    private bool IsGone(AgreementPeer peer, AgreementNotice notice)
+    {
+        if (notice.IsDurable || !IsOnThisMachine(notice))
+        {
+            return false;
+        }
+
+        if (!_gone.Contains(notice.ReplicaId) && IsFree(peer))
+        {
+            _gone.Add(notice.ReplicaId);
+        }
+
+        return _gone.Contains(notice.ReplicaId);
+    }
+
+    private bool IsOnThisMachine(AgreementNotice notice) => notice.Loopback != Guid.Empty && notice.Loopback == context.Setup.Bootstrap.Loopback!.Id;
 
     private bool IsFree(AgreementPeer peer) =>
         peer.Address.IsLoopback && (peer.Address == context.Setup.Address || context.Setup.Bootstrap.Loopback!.IsFree(peer.Address));

@@ -21,7 +21,8 @@ internal sealed class LocalCopy(AgreementContext context)
         var held = context.HistoryId.IsNone ? null : GetLatestCopy(context.HistoryId.Incarnation).Value;
         if (!ReferenceEquals(held, _currentCopy))
         {
-            (_currentCopy, _currentCopySince) = (held, now);
+            _currentCopy = held;
+            _currentCopySince = now;
             OnHeight(held?.State.Height ?? 0);
         }
     }
@@ -64,7 +65,7 @@ internal sealed class LocalCopy(AgreementContext context)
             withValue ? held : null)
         {
             From = context.Setup.Acceptor,
-            Remoteness = context.HistoryId.Ordinal - 1 - ancestor?.HistoryId.Ordinal ?? 0,
+            Remoteness = ancestor is null ? 0 : context.HistoryId.Ordinal - 1 - ancestor.HistoryId.Ordinal,
         };
     }
 
@@ -90,8 +91,12 @@ internal sealed class LocalCopy(AgreementContext context)
         ];
         foreach (var (value, ballot) in all)
         {
-            if (value is { Configuration.Epoch: > 0 } && value.HistoryId.Incarnation == incarnation
-                && (best.Value is null || Rank(value, ballot).CompareTo(Rank(best.Value, best.Ballot)) > 0))
+            if (value is not { Configuration.Epoch: > 0 } || value.HistoryId.Incarnation != incarnation)
+            {
+                continue;
+            }
+
+            if (best.Value is null || Rank(value, ballot).CompareTo(Rank(best.Value, best.Ballot)) > 0)
             {
                 best = (value, ballot);
             }

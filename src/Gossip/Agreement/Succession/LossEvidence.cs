@@ -16,15 +16,17 @@ internal sealed class LossEvidence(AgreementContext context)
         var loss = QuorumLoss.Assess(voters, incarnation, context.Setup.Acceptor, Ended.MarkAsLeft(), context.IsDamaged, context.Listing?.FindLost());
         Earlier.Update(now);
 
-        // The time begins anew while a member opens its store, so that it can return if it is restarted meanwhile.
+        // The delay starts again while a member opens its storage. If that member is restarted meanwhile, it has the whole delay to return with its copy.
         _proven.Update(now, incarnation == _incarnation && loss.Opening is null);
         _incarnation = incarnation;
         return loss with
         {
             Unreachable = loss.Unreachable.RemoveAll(Earlier.Contains),
             ProvenFor = _proven.Update(now, loss.IsProven),
-            HasVotedForSuccessor = context.VotesForSuccessor && context.Acceptor.PreviousValue is { } before
-                && before.HistoryId.Incarnation == incarnation && before.Configuration.Epoch == voters.Epoch && !context.IsQuorate,
+            HasVotedForSuccessor = context.VotesForSuccessor && HasLeftEpoch(voters.Epoch) && !context.IsQuorate,
         };
     }
+
+    private bool HasLeftEpoch(long epoch) =>
+        context.Acceptor.PreviousValue is { } before && before.HistoryId.Incarnation == _incarnation && before.Configuration.Epoch == epoch;
 }

@@ -4,14 +4,14 @@ namespace Gossip.Agreement;
 
 /// <summary>
 /// Determines whether a register can never decide again, because a majority of its current acceptors is lost for good. Only an acceptor's own node can prove
-/// that the acceptor is lost. The node does so by reporting a different store, or by leaving while its store is only in memory. A node that is merely
+/// that the acceptor is lost. The node does so by reporting a different replica id, or by leaving while its storage is only in memory. A node that is merely
 /// unreachable proves nothing, but see <see cref="EndedProcesses"/> and <see cref="UnlistedVoters"/>. Pure (no I/O or clocks).
 /// </summary>
 /// <param name="Lost">The acceptors that are provably lost.</param>
 /// <param name="IsProven">Whether the provably lost acceptors are a majority.</param>
 /// <param name="IsSuspected">
-/// Whether a majority may be lost, even if that is not proven yet. The proof can lag, because a node with a new store must first learn that its previous store
-/// was a voter.
+/// Whether a majority may be lost, even if that is not proven yet. The proof can lag, because a node with new storage must first learn that its previous
+/// replica id was a voter.
 /// </param>
 /// <param name="Unreachable">
 /// The unreachable nodes that are able to vote. They may be on a newer list of acceptors that this node does not know of. Empty unless the loss is proven.
@@ -23,10 +23,10 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
     /// <summary>For how long the proof has held.</summary>
     public TimeSpan ProvenFor { get; init; }
 
-    /// <summary>Whether this node's store has left the current epoch for a successor, and no majority is present. That needs no further proof.</summary>
+    /// <summary>Whether this node's acceptor has left the current epoch for a successor, and no majority is present. That needs no further proof.</summary>
     public bool HasVotedForSuccessor { get; init; }
 
-    /// <summary>A present member that is still opening its store, which may have the latest copy or a newer list of acceptors.</summary>
+    /// <summary>A present member that is still opening its storage, which may have the latest copy or a newer list of acceptors.</summary>
     public AgreementPeer? Opening { get; init; }
 
     /// <summary>Assesses the loss from what this node knows.</summary>
@@ -50,22 +50,31 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
         };
 
         bool MayHaveCopy(AgreementPeer peer) => peer.Notice is { } notice
-            ? notice.OffersVote && !(peer.Presence == PeerPresence.Left && !notice.IsDurable) && isUnlisted?.Invoke(new(peer.Id, notice.ReplicaId)) != true
+            ? notice.OffersVote && !peer.HasLeftWithoutStorage && isUnlisted?.Invoke(new(peer.Id, notice.ReplicaId)) != true
             : peer.MayHaveUnopenedCopy(configuration);
 
-        bool IsLost(AcceptorId voter, Func<AgreementPeer, bool> predicate) =>
-            voter.Node == self.Node ? voter != self : (peers.TryGetValue(voter.Node, out var peer) && predicate(peer)) || isUnlisted?.Invoke(voter) == true;
+        bool IsLost(AcceptorId voter, Func<AgreementPeer, bool> showsLoss)
+        {
+            if (voter.Node == self.Node)
+            {
+                return voter != self;
+            }
+
+            var isAnnounced = peers.TryGetValue(voter.Node, out var peer) && showsLoss(peer);
+            return isAnnounced || isUnlisted?.Invoke(voter) == true;
+        }
     }
 
     /// <summary>
     /// Whether a majority of the acceptors is present and votes in the register of <paramref name="historyId"/>. An acceptor does not count if it has withdrawn
-    /// its offer to vote. It does so when it is leaving, when its store has failed, or when it votes for a register that replaces this one.
+    /// its offer to vote. It does so when it is leaving, when its storage has failed, or when it votes for a register that replaces this one.
     /// </summary>
     public static bool IsQuorate(Configuration configuration, HistoryId historyId, AcceptorId self, IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
         configuration.Acceptors.Count(voter => voter == self || Serves(voter, historyId, peers)) >= configuration.Majority;
 
     /// <summary>Whether an acceptor of another node is present and votes in the register of <paramref name="historyId"/>.</summary>
     public static bool Serves(AcceptorId voter, HistoryId historyId, IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
-        peers.TryGetValue(voter.Node, out var peer) && peer is { IsPresent: true, Notice: { OffersVote: true } notice } && notice.ReplicaId == voter.ReplicaId
+        peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Notice: { OffersVote: true } notice }
+        && notice.ReplicaId == voter.ReplicaId
         && notice.HistoryId.Incarnation == historyId.Incarnation;
 }

@@ -40,6 +40,8 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
     /// <summary>Whether the search has made no progress for <see cref="SuccessionTiming.CopyTimeout"/>.</summary>
     public bool IsStalled(long now) => now >= _deadline;
 
+    public bool ExpectsAnswer(long now) => Awaited is not null && !IsStalled(now);
+
     /// <summary>Handles an answer. Returns false when it does not belong to this search.</summary>
     public bool OnReply(RegisterCopy copy)
     {
@@ -69,9 +71,12 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
     {
         _deadline = Math.Min(_deadline, now + timing.CopyTimeout.Ticks);
         var isDue = now >= _retryAt;
-        _retryAt = isDue ? now + timing.RetryInterval.Ticks : _retryAt;
-        var silent = peers.Where(peer => peer.IsPresent && !_copies.ContainsKey(peer.Id) && (peer.Notice is not null || peer.MayHaveUnopenedCopy(voters)))
-            .ToList();
+        if (isDue)
+        {
+            _retryAt = now + timing.RetryInterval.Ticks;
+        }
+
+        var silent = peers.Where(peer => MustAnswer(peer) && !_copies.ContainsKey(peer.Id)).ToList();
         foreach (var peer in silent.Where(peer => isDue && peer.Notice is not null))
         {
             Ask(peer.Id, peer.Notice!.ReplicaId, wantsValue: false, requests);
@@ -79,9 +84,14 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
 
         // A node that never votes has at most what it has read, so it holds the search up only while no other member has a copy.
         _skipsObservers |= IsStalled(now) && Copies[0].Position != Position.None;
-        Awaited = silent.Find(peer => !(_skipsObservers && peer.Notice is { IsObserver: true } && !voters.HasVoterOn(peer.Id)));
-        return fetch && (Awaited is null || SkipsSilent) ? Fetch(now, isDue, peers, requests) : null;
+        Awaited = silent.Find(peer => !MaySkip(peer));
+        var hasEnoughAnswers = Awaited is null || SkipsSilent;
+        return fetch && hasEnoughAnswers ? Fetch(now, isDue, peers, requests) : null;
     }
+
+    private bool MustAnswer(AgreementPeer peer) => peer.IsPresent && (peer.Notice is not null || peer.MayHaveUnopenedCopy(voters));
+
+    private bool MaySkip(AgreementPeer peer) => _skipsObservers && peer.Notice is { IsObserver: true } && !voters.HasVoterOn(peer.Id);
 
     private RegisterCopy? Fetch(long now, bool isDue, IReadOnlyCollection<AgreementPeer> peers, List<(NodeId To, AcceptorRequest Request)> requests)
     {
@@ -94,7 +104,8 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
 
         if (_source != latest.From.Node)
         {
-            (_source, isDue) = (latest.From.Node, true);
+            _source = latest.From.Node;
+            isDue = true;
             OnProgress(now);
         }
 

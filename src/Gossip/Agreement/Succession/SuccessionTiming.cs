@@ -16,7 +16,7 @@ internal sealed record SuccessionTiming
     public TimeSpan MissingDelay { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>
-    /// How long a survey or a recovery by hand waits for a member that sends nothing. The survey then omits that member, and the recovery is refused.
+    /// How long a survey or a manual recovery waits for a member that sends nothing. The survey then omits that member, and the recovery is refused.
     /// </summary>
     public TimeSpan CopyTimeout { get; init; } = TimeSpan.FromSeconds(3);
 

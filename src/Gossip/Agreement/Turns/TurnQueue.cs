@@ -4,7 +4,7 @@ namespace Gossip.Agreement;
 
 /// <summary>
 /// The queue of callers that want to read and then write. One voter keeps it for the whole cluster. It lets one caller at a time do so, in request order, so
-/// that the writes do not conflict. That caller's period is called a turn. Turns are advisory: a turn can time out, another voter that takes over starts with
+/// that the writes do not conflict. That write permit is called a turn. Turns are advisory: a turn can time out, another voter that takes over starts with
 /// an empty queue, and a caller may write without a turn. Pure (no I/O or clocks).
 /// </summary>
 /// <remarks>Without turns, the last successful writer has an advantage: it learns of the new version one round earlier than writers on other nodes.</remarks>
@@ -32,7 +32,6 @@ internal sealed class TurnQueue(AgreementOutbox outbox)
 
     public int WaitingCount => _queue.Count;
 
-    /// <summary>Requests a turn.</summary>
     public void Request(long now, Turn turn)
     {
         if (turn == _current || _listNodes.ContainsKey(turn))
@@ -78,26 +77,32 @@ internal sealed class TurnQueue(AgreementOutbox outbox)
 
     private void Advance(long now)
     {
-        if (_current is null && _queue.First is { } next)
+        if (_current is not null)
         {
-            _current = next.Value;
-            Remove(next);
-            NextDeadline = now + MaxTurnDuration.Ticks;
-            Grant(next.Value);
+            return;
         }
-        else if (_current is null)
+
+        if (_queue.First is not { } next)
         {
             NextDeadline = long.MaxValue;
+            return;
         }
+
+        _current = next.Value;
+        Remove(next);
+        NextDeadline = now + MaxTurnDuration.Ticks;
+        Grant(next.Value);
     }
 
     private void Remove(LinkedListNode<Turn> listNode)
     {
         _queue.Remove(listNode);
         _listNodes.Remove(listNode.Value);
-        if (--_perNode[listNode.Value.Owner.Id] == 0)
+        var owner = listNode.Value.Owner.Id;
+        _perNode[owner]--;
+        if (_perNode[owner] == 0)
         {
-            _perNode.Remove(listNode.Value.Owner.Id);
+            _perNode.Remove(owner);
         }
     }
 

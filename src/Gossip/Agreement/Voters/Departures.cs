@@ -2,7 +2,7 @@ namespace Gossip.Agreement;
 
 /// <summary>
 /// Tells nodes that have departed from nodes that have only failed. A node departs when it stops cleanly or gives up its vote, when it has provably ended
-/// together with its store, or when an operator removes it. Only a departure lowers the number of voters. Pure (no I/O or clocks).
+/// together with its storage, or when an operator removes it. Only a departure lowers the number of voters. Pure (no I/O or clocks).
 /// </summary>
 internal sealed class Departures(VoterTiming timing)
 {
@@ -11,10 +11,14 @@ internal sealed class Departures(VoterTiming timing)
     /// <summary>The other nodes that may vote, now or after a failure. They are remembered, because a node that restarts has no notice for a moment.</summary>
     private readonly HashSet<NodeId> _eligible = [];
 
-    public static bool HasDeparted(AgreementPeer peer) =>
-        peer.Presence == PeerPresence.Left || peer.Notice is { OffersVote: false, HasFailed: false } || (MayHaveEnded(peer) && peer.IsRefusing);
+    public static bool HasDeparted(AgreementPeer peer)
+    {
+        var hasWithdrawn = peer.Notice is { OffersVote: false, HasFailed: false };
+        var hasProvablyEnded = MayHaveEnded(peer) && peer.IsRefusing;
+        return peer.Presence == PeerPresence.Left || hasWithdrawn || hasProvablyEnded;
+    }
 
-    /// <summary>Whether a refused connection would show that a member's store is gone.</summary>
+    /// <summary>Whether a refused connection would show that a member's storage is gone.</summary>
     public static bool NeedsProof(AgreementPeer peer) => MayHaveEnded(peer) && !peer.IsRefusing;
 
     /// <summary>Handles an operator's request to remove a voter.</summary>
@@ -44,7 +48,14 @@ internal sealed class Departures(VoterTiming timing)
         var remaining = _eligible.Where(node => !HasDeparted(peers[node])).Append(self).Where(static node => !node.IsNone).ToHashSet();
         foreach (var (voter, state) in voters)
         {
-            _ = state == VoterState.Departed ? remaining.Remove(voter.Node) : remaining.Add(voter.Node);
+            if (state == VoterState.Departed)
+            {
+                remaining.Remove(voter.Node);
+            }
+            else
+            {
+                remaining.Add(voter.Node);
+            }
         }
 
         return remaining.Count;

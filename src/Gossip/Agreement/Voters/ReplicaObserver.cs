@@ -3,16 +3,16 @@ using System.Collections.Immutable;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Detects copied stores by tracking how often each member's store has been opened, and by which process. A data directory that was copied or restored from a
-/// backup lacks the votes cast after the copy was made. Such a copy must not vote again. A node learns that its copy is outdated from members that have seen
-/// the other copy. Pure (no I/O or clocks).
+/// Detects copied data directories by tracking how often each member's storage has been opened, and by which process. A data directory that was copied or
+/// restored from a backup lacks the votes cast after the copy was made. Such a copy must not vote again. A node learns that its copy is outdated from members
+/// that have seen the other copy. Pure (no I/O or clocks).
 /// </summary>
 internal sealed class ReplicaObserver
 {
     private readonly Dictionary<NodeId, ReplicaObservation> _seen = [];
 
     /// <summary>
-    /// This node's observations of the voters' stores, which it announces by gossip. The same array is returned until the observations change.
+    /// This node's observations of the voters' storage, which it announces by gossip. The same array is returned until the observations change.
     /// </summary>
     public ImmutableArray<ReplicaObservation> Observations { get; private set; } = [];
 
@@ -45,9 +45,13 @@ internal sealed class ReplicaObserver
         }
     }
 
-    /// <summary>Finds a member that has seen another copy of this node's store in use.</summary>
-    public static AgreementPeer? FindWitness(IEnumerable<AgreementPeer> peers, AgreementSetup setup) => !setup.IsDurable
-        ? null
-        : peers.FirstOrDefault(peer => peer is { IsPresent: true, Notice: { } notice }
-            && notice.ReplicaObservations.Any(seen => seen.ProvesOutdated(setup.Acceptor.ReplicaId, setup.OpenCount, setup.Self.Generation)));
+    /// <summary>Finds a member that has seen another copy of this node's storage in use.</summary>
+    public static AgreementPeer? FindWitness(IEnumerable<AgreementPeer> peers, AgreementSetup setup)
+    {
+        return setup.IsDurable ? peers.FirstOrDefault(IsWitness) : null;
+
+        bool IsWitness(AgreementPeer peer) => peer is { IsPresent: true, Notice: { } notice } && notice.ReplicaObservations.Any(ProvesOutdated);
+
+        bool ProvesOutdated(ReplicaObservation seen) => seen.ProvesOutdated(setup.Acceptor.ReplicaId, setup.OpenCount, setup.Self.Generation);
+    }
 }

@@ -30,17 +30,26 @@ internal sealed class ShutdownQuorumCheck(VoterTiming timing)
     /// <summary>Handles a reply. The reply says whether the acceptor is also leaving.</summary>
     public void OnReply(long now, AcceptorReply reply)
     {
-        if (reply is Report { IsCatchingUp: true, IsLeaving: false } && reply.Tag == _tag)
+        if (reply is not Report report || report.Tag != _tag)
+        {
+            return;
+        }
+
+        if (report.IsLeaving)
+        {
+            _leaving.Add(report.From);
+        }
+        else if (report.IsCatchingUp)
         {
             _deadline = now + timing.CatchUpTimeout.Ticks; // the acceptor stays, but writes would wait for it if this node stopped now
         }
-        else if (reply is Report report && report.Tag == _tag)
+        else
         {
-            _ = report.IsLeaving ? _leaving.Add(report.From) : _staying.Add(report.From);
+            _staying.Add(report.From);
         }
     }
 
-    /// <summary>Handles an acceptor that is still opening its store. It gets some time, because to replace this node now could leave one voter.</summary>
+    /// <summary>Handles an acceptor that is still opening its storage. It gets some time, because to replace this node now could leave one voter.</summary>
     public void OnOpening(long now) => _openingDeadline ??= now + timing.CatchUpTimeout.Ticks;
 
     /// <summary>Whether an acceptor reported that it is leaving.</summary>
@@ -57,12 +66,16 @@ internal sealed class ShutdownQuorumCheck(VoterTiming timing)
     {
         if (register != _register)
         {
-            (_register, _isSecondQuery, _deadline, NextDeadline) = (register, false, now + timing.ShutdownCheckTimeout.Ticks, now);
+            _register = register;
+            _isSecondQuery = false;
+            _deadline = now + timing.ShutdownCheckTimeout.Ticks;
+            NextDeadline = now;
             _staying.Clear();
             _leaving.Clear();
         }
 
-        if (others.Count(acceptor => !IsLeaving(acceptor)) < needed || now >= Math.Max(_deadline, _openingDeadline ?? _deadline))
+        var hasTimedOut = now >= Math.Max(_deadline, _openingDeadline ?? _deadline);
+        if (hasTimedOut || others.Count(acceptor => !IsLeaving(acceptor)) < needed)
         {
             return false;
         }
@@ -79,9 +92,10 @@ internal sealed class ShutdownQuorumCheck(VoterTiming timing)
             _isSecondQuery = areEnough;
             _staying.Clear();
             _tag++;
-            requests.AddRange(
-                others.Select(acceptor =>
-                    (acceptor.Node, (AcceptorRequest)new Query(Position.None, WantsDelta: false) { Register = register, To = acceptor, Tag = _tag })));
+            foreach (var acceptor in others)
+            {
+                requests.Add((acceptor.Node, new Query(Position.None, WantsDelta: false) { Register = register, To = acceptor, Tag = _tag }));
+            }
         }
 
         return null;

@@ -10,38 +10,46 @@ namespace Gossip.Agreement;
 /// </remarks>
 internal sealed class Standby(AgreementContext context)
 {
-    /// <summary>The tag of the standby's queries. It lies above the proposer's tags, and below those of <see cref="ShutdownQuorumCheck"/> and of reads.</summary>
+    /// <summary>
+    /// The tag of the standby's queries. It lies above the proposer's tags, and below those of <see cref="ShutdownQuorumCheck"/> and of reads.
+    /// </summary>
     public const ulong Tag = ClientReads.FirstTag / 4;
 
-    private (RegisterId Register, AcceptorId Voter)? _source, _oneOfSeveral;
-    private RegisterId _opened;
+    private (RegisterId Register, AcceptorId Voter)? _source;
+    private (RegisterId Register, AcceptorId Voter)? _oneOfSeveral;
+    private RegisterId _openedEpoch;
     private long _nextQuery;
     private bool _isWriting;
 
     /// <summary>The time of the next query. There is none while a record waits for the disk, so a slow disk collects no backlog.</summary>
     public long NextDeadline => _source is null || _isWriting ? long.MaxValue : _nextQuery;
 
-    /// <summary>Chooses which of several voters to copy. That takes too long to do it for each message.</summary>
-    public void ChooseVoter() => _oneOfSeveral = context is { IsVoter: false, NeedsSpareCopies: true, IsQuorate: true, KeepsCopy: true }
-        ? (context.Client.Register, context.Configuration!.Acceptors.First(voter => QuorumLoss.Serves(voter, context.HistoryId, context.Peers)))
-        : null;
+    /// <summary>Chooses which of several voters to copy. This scans all members, so it runs in the periodic check, and not in <see cref="Update"/>.</summary>
+    public void ChooseVoter()
+    {
+        _oneOfSeveral = null;
+        if (context is { IsVoter: false, NeedsSpareCopies: true, IsQuorate: true, KeepsCopy: true })
+        {
+            var serving = context.Configuration!.Acceptors.First(voter => QuorumLoss.Serves(voter, context.HistoryId, context.Peers));
+            _oneOfSeveral = (context.Client.Register, serving);
+        }
+    }
 
     /// <summary>Sends a query if one is due.</summary>
     public void Update(long now, bool mayCopy)
     {
-        _source = !mayCopy || !context.Selection.OffersVote || context.HasLeftRegister ? null
-            : context.IsStandby && context.Configuration!.Acceptors[0] is var only && context.IsPresent(only.Node) ? (context.Client.Register, only)
-            : _oneOfSeveral?.Register == context.Client.Register ? _oneOfSeveral
-            : null;
-        if (_source is var (register, voter) && now >= NextDeadline)
+        _source = mayCopy ? FindSource() : null;
+        if (_source is not var (register, voter) || now < NextDeadline)
         {
-            _nextQuery = now + context.Setup.VoterTiming.StandbyPeriod.Ticks;
-            var known = context.Acceptor.Register == register ? context.Acceptor.Value!.Position : Position.None;
-
-            // A former voter keeps its sealed value until a ballot proves that the new epoch has opened. Any node may need that value to open it.
-            var mayReplace = context.IsStandby || !context.Acceptor.IsVoter || _opened == register;
-            context.Outbox.Requests.Add((voter.Node, new Query(known, WantsDelta: mayReplace) { Register = register, To = voter, Tag = Tag }));
+            return;
         }
+
+        _nextQuery = now + context.Setup.VoterTiming.StandbyPeriod.Ticks;
+        var known = context.Acceptor.Register == register ? context.Acceptor.Value!.Position : Position.None;
+
+        // A former voter keeps its sealed value until a ballot proves that the new epoch has opened. Any node may need that value to open it.
+        var mayReplace = context.IsStandby || !context.Acceptor.IsVoter || _openedEpoch == register;
+        context.Outbox.Requests.Add((voter.Node, new Query(known, WantsDelta: mayReplace) { Register = register, To = voter, Tag = Tag }));
     }
 
     /// <summary>Handles the voter's answer, or the confirmation that the last record is durable.</summary>
@@ -51,20 +59,51 @@ internal sealed class Standby(AgreementContext context)
         {
             _isWriting = false;
         }
-        else if (_source is var (epoch, source) && reply.From == source && reply is Report { Delta: null } bare && bare.Accepted != Ballot.None)
+        else if (_source is var (register, voter) && reply.From == voter && reply is Report report)
         {
-            _opened = epoch;
+            OnReport(now, register, report);
         }
-        else if (!_isWriting && _source is var (register, voter) && reply.From == voter && reply is Report { Delta: { } delta } report
-            && context.Acceptor.Copy(register, report.Accepted, delta) is { } record)
+    }
+
+    private (RegisterId Register, AcceptorId Voter)? FindSource()
+    {
+        if (!context.Selection.OffersVote || context.HasLeftRegister)
         {
-            _isWriting = true;
-            var confirmation = new Staged(delta.After) { From = context.Setup.Acceptor, Tag = Tag };
-            context.Outbox.Replies.Add(new GatedReply(context.Setup.Self, confirmation, record, context.Acceptor.CreateCheckpoint()));
-            if (delta.Full is null)
+            return null;
+        }
+
+        if (context.IsStandby && context.Configuration is { Acceptors: [var onlyVoter] } && context.IsPresent(onlyVoter.Node))
+        {
+            return (context.Client.Register, onlyVoter);
+        }
+
+        return _oneOfSeveral?.Register == context.Client.Register ? _oneOfSeveral : null;
+    }
+
+    private void OnReport(long now, RegisterId register, Report report)
+    {
+        if (report.Delta is not { } delta)
+        {
+            if (report.Accepted != Ballot.None)
             {
-                _nextQuery = Math.Min(_nextQuery, now + context.Setup.VoterTiming.BusyStandbyPeriod.Ticks);
+                _openedEpoch = register;
             }
+
+            return;
+        }
+
+        if (_isWriting || context.Acceptor.Copy(register, report.Accepted, delta) is not { } record)
+        {
+            return;
+        }
+
+        // A reply is sent only once its record is durable. So a reply to this node itself reports the end of the write.
+        _isWriting = true;
+        var confirmation = new Staged(delta.After) { From = context.Setup.Acceptor, Tag = Tag };
+        context.Outbox.Replies.Add(new GatedReply(context.Setup.Self, confirmation, record, context.Acceptor.CreateCheckpoint()));
+        if (delta.Full is null)
+        {
+            _nextQuery = Math.Min(_nextQuery, now + context.Setup.VoterTiming.BusyStandbyPeriod.Ticks);
         }
     }
 }

@@ -7,12 +7,12 @@ namespace Gossip;
 [JsonConverter(typeof(JsonStringEnumConverter<TableVoterState>))]
 public enum TableVoterState
 {
-    /// <summary>The voter's node is running, and still has the store that holds its votes.</summary>
+    /// <summary>The voter's node is running, and still has the storage that holds its votes.</summary>
     Serving = 0,
 
     /// <summary>
     /// The voter's node is dead, cut off or stopped, and may come back. If it does not, another node replaces it, provided that a majority of the voters is
-    /// still available. Without such a node, a failed voter keeps its seat; see <see cref="GossipNode.RemoveVoterAsync"/>.
+    /// still available. Without such a node, a failed voter stays on the list; see <see cref="GossipNode.RemoveVoterAsync"/>.
     /// </summary>
     Missing = 1,
 
@@ -23,8 +23,8 @@ public enum TableVoterState
     Silent = 2,
 
     /// <summary>
-    /// The voter's node does not vote. It has lost its store, cannot write to the store, or has withdrawn its vote, for example because it is stopping. Another
-    /// node replaces it, provided that a majority of the voters is still available.
+    /// The voter's node does not vote. It has lost its storage, cannot write to the storage, or has withdrawn its vote, for example because it is stopping.
+    /// Another node replaces it, provided that a majority of the voters is still available.
     /// </summary>
     Lost = 3,
 }

@@ -3,62 +3,123 @@ namespace Gossip.Agreement;
 /// <summary>Shuts the node down without leaving the register short of a majority of its voters, or of its last copy. Pure (no I/O or clocks).</summary>
 internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
 {
-    private ShutdownQuorumCheck? _shutdown;
+    private ShutdownQuorumCheck _quorumCheck = new(context.Setup.VoterTiming);
+    private Phase _phase;
     private (long Epoch, long Until) _staged;
     private long _shutdownDeadline;
     private long _votersExpectedUntil;
 
-    public bool HasBegun => _shutdown is not null;
+    private enum Phase
+    {
+        Running,
+
+        /// <summary>The node waits until a majority is known to stay, or until another node has taken over its vote or its copy.</summary>
+        Stopping,
+        ReadyToStop,
+    }
+
+    public bool HasBegun => _phase != Phase.Running;
 
     /// <summary>Whether the node may stop: either the register keeps its majority without this node, or this node cannot be replaced as a voter.</summary>
-    public bool MayStop { get; private set; }
-
-    /// <summary>Whether another voter has withdrawn its offer to vote, for example because it is about to stop, and must be replaced.</summary>
-    public bool HasVoterToReplace => context.Configuration?.Acceptors.Any(voter => context.NoticeOf(voter) is { OffersVote: false }) == true;
+    public bool MayStop => _phase == Phase.ReadyToStop;
 
     public void OnStarted(long now) => _votersExpectedUntil = context.IsVoter ? now + context.Setup.VoterTiming.ShutdownTimeout.Ticks : now;
 
     /// <summary>Records that this node has received the register's value in order to vote in the epoch after <paramref name="epoch"/>.</summary>
     public void OnStaged(long now, long epoch) => _staged = (epoch, now + context.Setup.ProposerTiming.StageTimeout.Ticks);
 
-    public void OnReply(long now, AcceptorReply reply) => _shutdown?.OnReply(now, reply);
+    public void OnReply(long now, AcceptorReply reply)
+    {
+        if (HasBegun)
+        {
+            _quorumCheck.OnReply(now, reply);
+        }
+    }
 
     public void Begin(long now)
     {
-        _shutdown ??= new ShutdownQuorumCheck(context.Setup.VoterTiming);
+        if (_phase == Phase.Running)
+        {
+            _phase = Phase.Stopping;
+        }
+
         _shutdownDeadline = now + context.Setup.VoterTiming.ShutdownTimeout.Ticks;
-        context.CheckBy(rescue.HoldsUpStop ? now : long.MaxValue);
+        if (rescue.HoldsUpStop)
+        {
+            context.CheckBy(now);
+        }
     }
 
-    public void Cancel() => (_shutdown, MayStop) = (null, false);
+    public void Cancel()
+    {
+        _phase = Phase.Running;
+        _quorumCheck = new ShutdownQuorumCheck(context.Setup.VoterTiming);
+    }
 
     public void Update(long now)
     {
-        if (_shutdown is not { } shutdown || MayStop)
+        if (_phase != Phase.Stopping)
         {
             return;
         }
 
-        var isNeeded = context.IsVoter ? now < _shutdownDeadline || context.IsMajorityPresent : IsBecomingVoter(now);
-        var mayGiveUpVote = !isNeeded || !HasOtherCandidate(now, shutdown);
-        MayStop = mayGiveUpVote && !rescue.HoldsUpStop;
-        if (!mayGiveUpVote && !context.Selection.IsLeaving)
+        var hasVoteToHandOver = IsVoteNeeded(now) && HasOtherCandidate(now);
+        if (!hasVoteToHandOver && !rescue.HoldsUpStop)
         {
-            // A voter with an in-memory store is always replaced, because its store ends with the process.
-            var voters = context.Configuration!;
-            var others = voters.Acceptors.Where(voter => voter != context.Setup.Acceptor && context.Peers.GetValueOrDefault(voter.Node)?.IsPresent == true);
-            if (others.Any(voter => context.Peers[voter.Node].Notice is null))
-            {
-                shutdown.OnOpening(now);
-            }
-
-            var keepsVote = context.Setup.IsDurable && context.IsVoter
-                ? shutdown.Update(now, context.Client.Register, voters.Majority, [.. others], context.Outbox.Requests)
-                : false;
-            MayStop = keepsVote == true;
-            context.Selection.IsLeaving = keepsVote == false;
-            context.CheckBy(context.Selection.IsLeaving ? now : shutdown.NextDeadline);
+            _phase = Phase.ReadyToStop;
         }
+        else if (hasVoteToHandOver && !context.Selection.IsLeaving)
+        {
+            KeepOrWithdrawVote(now);
+        }
+    }
+
+    private void KeepOrWithdrawVote(long now)
+    {
+        switch (MayStopAsVoter(now))
+        {
+            case true:
+                _phase = Phase.ReadyToStop;
+                context.CheckBy(_quorumCheck.NextDeadline);
+                break;
+            case false:
+                context.Selection.IsLeaving = true; // makes the coordinator replace this voter
+                context.CheckBy(now);
+                break;
+            case null:
+                context.CheckBy(_quorumCheck.NextDeadline);
+                break;
+        }
+    }
+
+    /// <summary>Whether this node may stop without being replaced. Null until the other voters have answered.</summary>
+    private bool? MayStopAsVoter(long now)
+    {
+        var voters = context.Configuration!;
+        var others = voters.Acceptors.Where(voter => voter != context.Setup.Acceptor && context.IsPeerPresent(voter.Node)).ToList();
+        if (others.Exists(voter => context.Peers[voter.Node].Notice is null))
+        {
+            _quorumCheck.OnOpening(now);
+        }
+
+        // A voter without a data directory is always replaced, because its votes end with the process.
+        if (!context.Setup.IsDurable || !context.IsVoter)
+        {
+            return false;
+        }
+
+        return _quorumCheck.Update(now, context.Client.Register, voters.Majority, others, context.Outbox.Requests);
+    }
+
+    private bool IsVoteNeeded(long now)
+    {
+        if (!context.IsVoter)
+        {
+            return IsBecomingVoter(now);
+        }
+
+        // Only a majority can replace a voter. A missing majority has until the deadline to return.
+        return now < _shutdownDeadline || context.IsMajorityPresent;
     }
 
     /// <summary>Whether this node is about to become a voter: it has received the register's value for the next epoch, and that epoch may still open.</summary>
@@ -68,6 +129,12 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
     /// Whether another node that is not leaving could vote. While the answer is unknown, returns true for a short time. A node that has just joined may not
     /// have reported yet whether it votes. Voters that restarted together may not have found each other yet.
     /// </summary>
-    private bool HasOtherCandidate(long now, ShutdownQuorumCheck shutdown) => now < _votersExpectedUntil || context.Peers.Values.Any(peer => peer.IsPresent
-        && (peer.Notice is { } notice ? notice.OffersVote && !shutdown.IsLeaving(new AcceptorId(peer.Id, notice.ReplicaId)) : now < _shutdownDeadline));
+    private bool HasOtherCandidate(long now) => now < _votersExpectedUntil || context.Peers.Values.Any(peer => MayBeCandidate(now, peer));
+
+    private bool MayBeCandidate(long now, AgreementPeer peer) => peer switch
+    {
+        { IsPresent: false } => false,
+        { Notice: { } notice } => notice.OffersVote && !_quorumCheck.IsLeaving(new AcceptorId(peer.Id, notice.ReplicaId)),
+        _ => now < _shutdownDeadline,
+    };
 }

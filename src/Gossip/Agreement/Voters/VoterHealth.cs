@@ -16,11 +16,11 @@ internal sealed class VoterHealth
     /// <param name="voter">The voter.</param>
     /// <param name="now">The time.</param>
     /// <param name="timeout">How long the voter may be missing before it should be replaced.</param>
-    /// <param name="hasDeparted">Whether the voter then loses its seat even if there is no replacement.</param>
+    /// <param name="hasDeparted">Whether the voter then is removed even if there is no replacement.</param>
     public void SetMissing(AcceptorId voter, long now, TimeSpan timeout, bool hasDeparted) =>
         _missing[voter] = new Absence(_missing.TryGetValue(voter, out var before) ? before.Since : now, timeout, hasDeparted);
 
-    /// <summary>Records that the voter will never vote again, because its node has a different store.</summary>
+    /// <summary>Records that the voter will never vote again, because its node has a different replica id.</summary>
     public void SetLost(AcceptorId voter) => _lost.Add(voter);
 
     /// <summary>Gets the current state of each voter.</summary>

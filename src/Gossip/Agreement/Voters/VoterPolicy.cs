@@ -4,10 +4,11 @@ namespace Gossip.Agreement;
 
 /// <summary>
 /// Chooses the voters: one if there are fewer than three candidates, otherwise three, or five in large clusters. Only a departure lowers that number: a failed
-/// voter keeps its seat until there is a replacement. The same input always gives the same voters.
+/// voter stays on the list until there is a replacement. The same input always gives the same voters.
 /// </summary>
 /// <remarks>
-/// Three voters without one of them work as long as the other two do, and are whole again when it returns. A single voter would make its own failure final.
+/// If one of three voters fails, the other two keep working, and tolerate a failure again once it returns. After a reduction to one voter, the next failure
+/// could lose the register.
 /// </remarks>
 internal static class VoterPolicy
 {
@@ -23,7 +24,12 @@ internal static class VoterPolicy
     private const int FiveVoters = 5;
 
     /// <summary>Gets the number of voters for a number of candidates.</summary>
-    public static int SizeFor(int available) => available >= LargeCluster ? FiveVoters : available >= ThreeVoters ? ThreeVoters : OneVoter;
+    public static int SizeFor(int available) => available switch
+    {
+        >= LargeCluster => FiveVoters,
+        >= ThreeVoters => ThreeVoters,
+        _ => OneVoter,
+    };
 
     /// <summary>Chooses the first voters of a register. Returns null if there is no candidate.</summary>
     public static ImmutableArray<AcceptorId>? ChooseFirst(IReadOnlyCollection<VoterCandidate> candidates) =>
@@ -60,7 +66,7 @@ internal static class VoterPolicy
         bool IsUsable(List<AcceptorId> set) => IsCurrent(set) || set.Count(voter => states.GetValueOrDefault(voter) == VoterState.Serving) > set.Count / 2;
     }
 
-    /// <summary>Voters that the platform's list can give up take their copies with them, so there are five as soon as five nodes run.</summary>
+    /// <summary>Uses five voters from five nodes on if they are <see cref="UnlistedVoters"/>, because the platform deletes their copies with them.</summary>
     private static int SizeFor(int available, Dictionary<AcceptorId, VoterState> voters) =>
         available >= FiveVoters && voters.Keys.Any(UnlistedVoters.MayBeGivenUp) ? FiveVoters : SizeFor(available);
 
@@ -71,7 +77,7 @@ internal static class VoterPolicy
         return Math.Max(Math.Max(minimum, SizeFor(available.Count(), voters)), candidates.Count(static candidate => candidate.IsPreferred));
     }
 
-    /// <summary>Fills up to <paramref name="size"/> seats, each on another node.</summary>
+    /// <summary>Chooses up to <paramref name="size"/> voters, each on another node.</summary>
     private static List<AcceptorId> Fill(Dictionary<AcceptorId, VoterState> voters, IReadOnlyCollection<VoterCandidate> candidates, int size)
     {
         var known = candidates.ToDictionary(static candidate => candidate.Acceptor);
@@ -83,7 +89,7 @@ internal static class VoterPolicy
         {
             var best = options
                 .OrderBy(static option => option.IsPreferred ? 0 : 1)
-                .ThenBy(ClaimOf)
+                .ThenBy(PriorityOf)
                 .ThenBy(static option => option.IsBootstrapNode ? 0 : 1)
                 .ThenBy(option => next.Count(voter => string.Equals(voter.Zone, option.Zone, StringComparison.Ordinal)))
                 .ThenBy(static option => option.IsDurable ? 0 : 1)
@@ -96,13 +102,19 @@ internal static class VoterPolicy
         // An even number of voters survives no more failures than the odd number below it, but needs one more vote for a majority.
         return [.. next.SkipLast(next.Count % 2 == 0 ? 1 : 0).Select(static voter => voter.Acceptor)];
 
-        Claim ClaimOf(VoterCandidate option) => voters.TryGetValue(option.Acceptor, out var state) && state <= VoterState.Missing
-            ? state == VoterState.Serving ? Claim.Serving : Claim.Missing
-            : known.ContainsKey(option.Acceptor) ? Claim.Candidate : Claim.Failed;
+        Priority PriorityOf(VoterCandidate option)
+        {
+            if (voters.TryGetValue(option.Acceptor, out var state) && state <= VoterState.Missing)
+            {
+                return state == VoterState.Serving ? Priority.Serving : Priority.Missing;
+            }
+
+            return known.ContainsKey(option.Acceptor) ? Priority.Candidate : Priority.Failed;
+        }
     }
 
-    /// <summary>The claim of a node to a seat, strongest first.</summary>
-    private enum Claim
+    /// <summary>The order in which nodes are chosen. Current voters come first, so that the list changes as little as possible.</summary>
+    private enum Priority
     {
         Serving,
         Missing,
@@ -112,11 +124,11 @@ internal static class VoterPolicy
 }
 
 /// <summary>A node that could vote.</summary>
-/// <param name="Acceptor">The node together with its store.</param>
+/// <param name="Acceptor">The node together with its replica id.</param>
 /// <param name="Zone">The node's failure domain. Voters are spread over zones.</param>
 /// <param name="IsBootstrapNode">Whether the node is a configured bootstrap node. Such nodes are likely to be permanent.</param>
-/// <param name="IsDurable">Whether the node's store outlives the process.</param>
-/// <param name="IsPreferred">Whether the node gets a seat even in place of a serving voter. See <see cref="AgreementSetup.PreferredVoters"/>.</param>
+/// <param name="IsDurable">Whether the node's storage outlives the process.</param>
+/// <param name="IsPreferred">Whether the node becomes a voter even in place of a serving voter. See <see cref="AgreementSetup.PreferredVoters"/>.</param>
 internal sealed record VoterCandidate(AcceptorId Acceptor, string Zone, bool IsBootstrapNode, bool IsDurable, bool IsPreferred = false);
 
 /// <summary>The state of a voter, from best to worst.</summary>
@@ -128,9 +140,9 @@ internal enum VoterState
     /// <summary>The voter is not voting, but may return soon, for example after a restart.</summary>
     Missing = 1,
 
-    /// <summary>The voter has been missing for too long, or its store does not work. It keeps its seat until another node can take it.</summary>
+    /// <summary>The voter has been missing for too long, or its storage does not work. It stays a voter until another node can replace it.</summary>
     Failed = 2,
 
-    /// <summary>The voter has stopped cleanly, has provably ended together with its store, or was removed by an operator. It loses its seat.</summary>
+    /// <summary>The voter has stopped cleanly, has provably ended together with its storage, or was removed by an operator. It is removed.</summary>
     Departed = 3,
 }

@@ -15,7 +15,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
     /// <summary>Whether the node is about to stop, and should be replaced as a voter.</summary>
     public bool IsLeaving { get; set; }
 
-    /// <summary>Whether the store of this node failed, so that it does not vote.</summary>
+    /// <summary>Whether the storage of this node failed, so that it does not vote.</summary>
     public bool HasStorageFailed { get; set; }
 
     public ListingState ListingState { get; set; }
@@ -25,7 +25,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
 
     public bool OffersVote => !HasWithdrawn && !HasStorageFailed && ListingState != ListingState.Barred;
 
-    /// <summary>Handles an acceptor whose store was replaced by another one.</summary>
+    /// <summary>Handles an acceptor whose node has restarted with a different replica id.</summary>
     public void OnLost(AcceptorId voter) => _health.SetLost(voter);
 
     /// <summary>Chooses the next voters. Returns null if the current voters should stay, or if there is no better choice at present.</summary>
@@ -38,17 +38,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
         AcceptorResponses responses)
     {
         var preferred = setup.PreferredVoters?.Invoke();
-        var candidates = peers.Values
-            .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true })
-            .Where(peer => peer.Notice!.HistoryId.IsNone || peer.Notice.HistoryId.Incarnation == ownNotice.HistoryId.Incarnation)
-            .Where(peer => MayHaveSeat(peer.Id, peer.Notice!))
-            .Select(peer => CreateCandidate(peer.Id, peer.Notice!))
-            .ToList();
-        if (OffersVote && MayHaveSeat(setup.Acceptor.Node, ownNotice))
-        {
-            candidates.Add(CreateCandidate(setup.Acceptor.Node, ownNotice));
-        }
-
+        var candidates = FindCandidates(configuration, ownNotice, peers, bootstrapNodes, preferred);
         var answering = candidates.FindAll(candidate => !responses.IsSilent(candidate.Acceptor, now, setup.VoterTiming.SilenceTimeout));
         candidates.RemoveAll(candidate => configuration.Contains(candidate.Acceptor) && !answering.Contains(candidate));
         var hasSpare = answering.Exists(candidate => candidate.IsDurable && !configuration.HasVoterOn(candidate.Acceptor.Node));
@@ -59,17 +49,42 @@ internal sealed class VoterSelection(AgreementSetup setup)
 
         var states = _health.GetStates(configuration, now);
         var remaining = Departures.CountRemaining(now, states, peers, HasWithdrawn ? default : setup.Acceptor.Node);
-        if (preferred?.Acceptors.Length is { } seats and <= VoterPolicy.ThreeVoters && answering.Count(static candidate => candidate.IsPreferred) == seats)
+        if (preferred?.Acceptors.Length is { } size and <= VoterPolicy.ThreeVoters && answering.Count(static candidate => candidate.IsPreferred) == size)
         {
-            remaining = Math.Min(remaining ?? seats, seats); // the other register has seen a departure that this one may have missed
+            remaining = Math.Min(remaining ?? size, size); // the other register has seen a departure that this one may have missed
         }
 
-        // A node that has left an offer unanswered gets the next one if there is no other change to make. Votes do not wait for an offer.
-        return VoterPolicy.Decide(configuration, states, answering, remaining)
-            ?? (answering.Count < candidates.Count ? VoterPolicy.Decide(configuration, states, candidates, remaining) : null);
+        if (VoterPolicy.Decide(configuration, states, answering, remaining) is { } next)
+        {
+            return next;
+        }
 
-        // A stopping node ignores the offer of a seat. The change would wait for it, while the stopping voters run out of time.
-        bool MayHaveSeat(NodeId node, AgreementNotice notice) => !notice.IsStopping || configuration.Contains(new AcceptorId(node, notice.ReplicaId));
+        // With no other change to make, a candidate that did not answer is tried again. That is harmless, because writes go on during the attempt.
+        return answering.Count < candidates.Count ? VoterPolicy.Decide(configuration, states, candidates, remaining) : null;
+    }
+
+    private List<VoterCandidate> FindCandidates(
+        Configuration configuration,
+        AgreementNotice ownNotice,
+        IReadOnlyDictionary<NodeId, AgreementPeer> peers,
+        BootstrapList? bootstrapNodes,
+        Configuration? preferred)
+    {
+        var candidates = peers.Values
+            .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true })
+            .Where(peer => peer.Notice!.HistoryId.IsNone || peer.Notice.HistoryId.Incarnation == ownNotice.HistoryId.Incarnation)
+            .Where(peer => IsEligible(peer.Id, peer.Notice!))
+            .Select(peer => CreateCandidate(peer.Id, peer.Notice!))
+            .ToList();
+        if (OffersVote && IsEligible(setup.Acceptor.Node, ownNotice))
+        {
+            candidates.Add(CreateCandidate(setup.Acceptor.Node, ownNotice));
+        }
+
+        return candidates;
+
+        // A stopping node ignores the request to become a voter. The change would wait for it, while the stopping voters run out of time.
+        bool IsEligible(NodeId node, AgreementNotice notice) => !notice.IsStopping || configuration.Contains(new AcceptorId(node, notice.ReplicaId));
 
         VoterCandidate CreateCandidate(NodeId node, AgreementNotice notice) => new(
             new AcceptorId(node, notice.ReplicaId),
@@ -89,7 +104,8 @@ internal sealed class VoterSelection(AgreementSetup setup)
             _health.SetLost(voter);
         }
 
-        if (!isLost && !isSilent && (isOwnNode ? OffersVote : peer is { IsPresent: true, Notice.OffersVote: true }))
+        var offersVote = isOwnNode ? OffersVote : peer is { IsPresent: true, Notice.OffersVote: true };
+        if (offersVote && !isLost && !isSilent)
         {
             _health.SetServing(voter);
         }
@@ -103,18 +119,19 @@ internal sealed class VoterSelection(AgreementSetup setup)
         }
         else if (hasSpare && peer is { Presence: PeerPresence.Left, Notice.IsDurable: true })
         {
-            _health.SetMissing(voter, now, TimeSpan.Zero, hasDeparted: false); // a spare node with a directory takes the seat, and no seat is dropped
+            _health.SetMissing(voter, now, TimeSpan.Zero, hasDeparted: false); // the spare node replaces it at once, and the number of voters stays
         }
         else
         {
-            // Only this node may have seen a dead voter refuse. The register whose voters this one follows decides on that.
+            // Other nodes may not have seen the refused connection that makes a dead voter count as departed. To keep the voters of both registers
+            // the same, the lock acceptor leaves that decision to the table.
             var isKept = peer?.Presence == PeerPresence.Dead && setup.PreferredVoters?.Invoke()?.HasVoterOn(voter.Node) == true;
             _health.SetMissing(voter, now, GetTimeout(peer), peer is not null && !isKept && Departures.HasDeparted(peer));
         }
     }
 
     /// <summary>
-    /// Gets how long to wait for a voter that is not serving. A node with a durable store gets time even after a clean stop, because it may be restarting.
+    /// Gets how long to wait for a voter that is not serving. A node with durable storage gets time even after a clean stop, because it may be restarting.
     /// </summary>
     private TimeSpan GetTimeout(AgreementPeer? peer) => peer switch
     {

@@ -6,12 +6,12 @@ internal sealed record VoterTiming
     /// <summary>The interval at which voters check each other.</summary>
     public TimeSpan Period { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long a voter with a durable store may be missing before it is replaced. This is enough for a restart of its process or host.</summary>
+    /// <summary>How long a voter with durable storage may be missing before it is replaced. This is enough for a restart of its process or host.</summary>
     public TimeSpan DurableTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>
-    /// How long a voter without a durable store may be missing before it is replaced. This is shorter than <see cref="DurableTimeout"/>, because such a voter
-    /// loses its store in a restart. If the voter is only disconnected, a longer wait does not help either.
+    /// How long a voter without durable storage may be missing before it is replaced. This is shorter than <see cref="DurableTimeout"/>, because such a voter
+    /// loses its storage in a restart. If the voter is only disconnected, a longer wait does not help either.
     /// </summary>
     public TimeSpan VolatileTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
