@@ -5,23 +5,26 @@ namespace Gossip.Caching;
 internal static partial class CacheLog
 {
     /// <summary>Logs what a new table means to an operator.</summary>
-    public static void Changed(this ILogger logger, CacheLink? before, CacheLink? next, SeatEnd? end, int dropped)
+    public static void Changed(this ILogger logger, CacheLink? before, CacheLink? next, LeaveReason? end, int dropped)
     {
-        if (before?.Own is not null && before.Own != next?.Own && end != SeatEnd.HandedOver && (dropped > 0 || end != SeatEnd.Merged))
+        var hasLeft = before?.Own is not null && before.Own != next?.Own;
+        var isHarmless = end == LeaveReason.HandedOver || (end == LeaveReason.Merged && dropped == 0);
+        if (hasLeft && !isHarmless)
         {
             logger.LostSeat(dropped, end switch
             {
-                SeatEnd.Expelled => "the other nodes found it slow or silent. It uses their entries until it is quick again",
-                SeatEnd.Merged => "it was cut off from other nodes, whose cache has more nodes or more writes. It uses theirs now",
+                LeaveReason.Expelled => "the other nodes found it slow or silent. It uses their entries until it is quick again",
+                LeaveReason.Merged => "it was cut off from other nodes, whose cache has more nodes or more writes. It uses theirs now",
                 _ => "it has lost the majority of the cache's nodes, which may have newer values",
             });
         }
 
-        if (next?.Table is { } table && before?.Table.Seats.SequenceEqual(table.Seats) != true)
+        if (next?.Table is { } table && before?.Table.Members.SequenceEqual(table.Members) != true)
         {
-            var names = string.Join(", ", table.Seats.Select(static seat => seat.NodeId.DisplayName));
+            var names = string.Join(", ", table.Members.Select(static member => member.NodeId.DisplayName));
             logger.NewSeats(table.Number, names);
-            if (table.Partitions.Count(static partition => partition.Writers == 0) is > 0 and var lost)
+            var lost = table.Partitions.Count(static partition => partition.Writers == 0);
+            if (lost > 0)
             {
                 logger.LostPartitions(lost);
             }

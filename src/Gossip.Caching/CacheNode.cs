@@ -20,18 +20,22 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
 
     public CacheNode(GossipNode node, GossipCacheOptions options, string application, long maxPageBytes, Meter meter, ILogger logger, TimeProvider time)
     {
-        (_timeout, _time, _logger, Entries) = (options.Timeout, time, logger, new EntryTable(new(options.MaxBytes, maxPageBytes), time));
-        Keeper = new SeatKeeper(node, Entries, options, application, logger, time);
-        var (server, metrics) = (new CacheServer(Entries, Keeper, time), new CacheMetrics(meter, Entries, options.MaxBytes));
-        Cache = new ClusterCache(node, Entries, Keeper, server, metrics, options.Timeout, time);
+        _timeout = options.Timeout;
+        _time = time;
+        _logger = logger;
+        Entries = new EntryTable(new EntryBudget(options.MaxBytes, maxPageBytes), time);
+        Manager = new MembershipManager(node, Entries, options, application, logger, time);
+        var server = new CacheServer(Entries, Manager, time);
+        var metrics = new CacheMetrics(meter, Entries, options.MaxBytes);
+        Cache = new ClusterCache(node, Entries, Manager, server, metrics, options.Timeout, time);
         _handlers =
         [
-            node.Messages.HandleInline(CacheWire.StatusType, Keeper.OnStatus),
-            node.Messages.HandleRequestInline(CacheWire.QuickType, (request, asker) => server.Answer(request, isQuick: true, asker)),
+            node.Messages.HandleInline(CacheWire.StatusType, Manager.OnStatus),
+            node.Messages.HandleRequestInline(CacheWire.QuickType, (request, sender) => server.Answer(request, isQuick: true, sender)),
             node.Messages.HandleRequest(CacheWire.BulkType, (request, _) => new(server.Answer(request.ReadBytes().Span, isQuick: false))),
         ];
         _sweeps = time.CreateTimer(_ => Entries.RemoveExpired(), null, SweepPeriod, SweepPeriod);
-        Watch = new MemberWatch(node, Keeper, metrics, application, logger, time);
+        Heartbeats = new HeartbeatLoop(node, Manager, metrics, application, logger, time);
         _running = RunAsync(_stopping.Token);
     }
 
@@ -39,26 +43,38 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
 
     public EntryTable Entries { get; }
 
-    public SeatKeeper Keeper { get; }
+    public MembershipManager Manager { get; }
 
-    public MemberWatch Watch { get; }
+    public HeartbeatLoop Heartbeats { get; }
 
     /// <summary>Comes before the web server and the gossip node stop. The node goes on using the other nodes' entries until it leaves.</summary>
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
-        Keeper.Change(static roster => roster.Retire());
-        var (served, progressAt) = (Entries.CopiesServed, _time.GetTimestamp());
-        while (Keeper.Changed is var changed && !_running.IsCompleted && !Keeper.HasEnded
-            && Keeper.Ask(static roster => roster is { Seat: not null, HasHeir: true }))
+        Manager.Update(static membership => membership.StartHandOver());
+        var served = Entries.CopiesServed;
+        var progressAt = _time.GetTimestamp();
+        while (true)
         {
-            (served, progressAt) = Entries.CopiesServed == served ? (served, progressAt) : (Entries.CopiesServed, _time.GetTimestamp());
-            if (cancellationToken.IsCancellationRequested || _time.GetElapsedTime(progressAt) >= _timeout)
+            var changed = Manager.Changed; // before the check, so that no change is missed
+            if (!IsHandingOver())
             {
-                _logger.NotHandedOver(CacheHealth.Of(Keeper).Description ?? "Raise GossipCache:Timeout and the host's ShutdownTimeout.");
                 return;
             }
 
-            await changed.WaitAsync(CacheTiming.Beat, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // The timeout counts from the last progress, because a large cache takes long to copy.
+            if (Entries.CopiesServed != served)
+            {
+                served = Entries.CopiesServed;
+                progressAt = _time.GetTimestamp();
+            }
+
+            if (cancellationToken.IsCancellationRequested || _time.GetElapsedTime(progressAt) >= _timeout)
+            {
+                _logger.NotHandedOver(CacheHealth.Of(Manager).Description ?? "Raise GossipCache:Timeout and the host's ShutdownTimeout.");
+                return;
+            }
+
+            await changed.WaitAsync(CacheTiming.Heartbeat, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -74,7 +90,7 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(_running.IsCompleted ? HealthCheckResult.Unhealthy("The cache has stopped. The log says why.") : CacheHealth.Of(Keeper));
+        Task.FromResult(_running.IsCompleted ? HealthCheckResult.Unhealthy("The cache has stopped. The log says why.") : CacheHealth.Of(Manager));
 
     public void Dispose()
     {
@@ -83,11 +99,18 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
         Array.ForEach(_handlers, static handler => handler.Dispose());
     }
 
+    private bool IsHandingOver()
+    {
+        var isRunning = !_running.IsCompleted && !Manager.HasEnded;
+        return isRunning && Manager.Read(static membership => membership.IsMember && membership.HasSuccessor);
+    }
+
     private async Task RunAsync(CancellationToken stopping)
     {
-        var (copier, merger) = (new PartitionCopier(Keeper, Entries, _time), new SplitMerger(Keeper, Entries, Cache, _logger));
-        var ended = await Task.WhenAny(Watch.RunAsync(stopping), copier.RunAsync(stopping), merger.RunAsync(stopping)).ConfigureAwait(false);
-        if (ended.Exception?.InnerException is { } error && !Keeper.HasEnded)
+        var copier = new PartitionCopier(Manager, Entries, _time);
+        var merger = new SplitMerger(Manager, Entries, Cache, _logger);
+        var ended = await Task.WhenAny(Heartbeats.RunAsync(stopping), copier.RunAsync(stopping), merger.RunAsync(stopping)).ConfigureAwait(false);
+        if (ended.Exception?.InnerException is { } error && !Manager.HasEnded)
         {
             _logger.Failed(error);
         }

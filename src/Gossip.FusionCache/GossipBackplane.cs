@@ -40,8 +40,11 @@ internal sealed class GossipBackplane(NotificationBus bus) : IFusionCacheBackpla
         return ValueTask.CompletedTask;
     }
 
-    public async ValueTask PublishAsync(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default) =>
-        await bus.PublishAsync(await _channel.Task.WaitAsync(token).ConfigureAwait(false), BackplaneMessage.ToByteArray(message), token).ConfigureAwait(false);
+    public async ValueTask PublishAsync(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default)
+    {
+        var channel = await _channel.Task.WaitAsync(token).ConfigureAwait(false);
+        await bus.PublishAsync(channel, BackplaneMessage.ToByteArray(message), token).ConfigureAwait(false);
+    }
 
     public void Publish(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default) =>
         PublishAsync(message, options, token).AsTask().GetAwaiter().GetResult();

@@ -5,13 +5,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip.Fusion;
 
-/// <summary>Carries the notifications of all caches of this node to all members, and repeats them for a member that was cut off. Thread-safe.</summary>
+/// <summary>Carries the notifications of all caches of this node to all members, and replays them for a member that was cut off. Thread-safe.</summary>
 internal sealed class NotificationBus : BackgroundService, IHostedLifecycleService
 {
     private const int MaxKept = 4096;
 
-    /// <summary>A member misses notifications from before it is declared dead, too.</summary>
-    private static readonly TimeSpan Detection = TimeSpan.FromMinutes(1);
+    /// <summary>How far a replay reaches back before a member was declared dead, because it was already cut off by then.</summary>
+    private static readonly TimeSpan ReplayWindow = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentDictionary<object, (string Channel, Func<byte[], ValueTask> Receive)> _subscribers = [];
     private readonly ConcurrentQueue<Notification> _kept = [];
@@ -25,7 +25,10 @@ internal sealed class NotificationBus : BackgroundService, IHostedLifecycleServi
 
     public NotificationBus(IGossipMembers members, IGossipMessaging messages, Meter meter, ILogger logger, TimeProvider time)
     {
-        (_members, _messages, _logger, _time) = (members, messages, logger, time);
+        _members = members;
+        _messages = messages;
+        _logger = logger;
+        _time = time;
         _sent = meter.CreateCounter<long>("gossip.fusion_cache.notifications", "{notification}", "Notifications that this node has published.");
         messages.Handle( // for as long as the node runs
             Notification.MessageType,
@@ -55,12 +58,17 @@ internal sealed class NotificationBus : BackgroundService, IHostedLifecycleServi
     {
         var notification = new Notification(channel, bytes, _time.GetTimestamp());
         _kept.Enqueue(notification);
-        _ = _kept.Count > MaxKept && _kept.TryDequeue(out _);
+        if (_kept.Count > MaxKept)
+        {
+            _kept.TryDequeue(out _);
+        }
+
         _sent.Add(1);
         await DeliverAsync(channel, bytes).ConfigureAwait(false);
         await StartNode().WaitAsync(cancellationToken).ConfigureAwait(false);
         var others = _members.View.Members.Where(static member => member is { IsLocal: false, IsPresent: true });
-        var sending = _lastSend = Task.WhenAll(others.Select(member => RecipientOf(member).SendAsync(notification)));
+        var sending = Task.WhenAll(others.Select(member => RecipientOf(member).SendAsync(notification)));
+        _lastSend = sending;
         await sending.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
@@ -85,9 +93,13 @@ internal sealed class NotificationBus : BackgroundService, IHostedLifecycleServi
             {
                 deaths.TryAdd(dead.Id, _time.GetTimestamp());
             }
-            else if (deaths.Remove(change.Member.Id, out var death) && change.Current is { IsPresent: true } back && back.Instance == change.Previous?.Instance)
+            else if (deaths.Remove(change.Member.Id, out var death))
             {
-                Repeat(RecipientOf(back), death);
+                // A restarted process has an empty cache, and needs no replay.
+                if (change.Current is { IsPresent: true } back && back.Instance == change.Previous?.Instance)
+                {
+                    Replay(RecipientOf(back), death);
+                }
             }
 
             foreach (var ended in _recipients.Where(static pair => pair.Value.HasEnded))
@@ -100,10 +112,10 @@ internal sealed class NotificationBus : BackgroundService, IHostedLifecycleServi
     private Recipient RecipientOf(ClusterMember member) =>
         _recipients.GetOrAdd(member.Instance, static (to, bus) => new Recipient(to, bus._members, bus._messages, bus._logger, bus._time), this);
 
-    private void Repeat(Recipient recipient, long death)
+    private void Replay(Recipient recipient, long death)
     {
-        var missed = _kept.Where(notification => _time.GetElapsedTime(notification.At, death) < Detection).ToList();
-        missed.ForEach(recipient.Repeat);
+        var missed = _kept.Where(notification => _time.GetElapsedTime(notification.At, death) < ReplayWindow).ToList();
+        missed.ForEach(recipient.Retry);
         if (missed.Count >= MaxKept)
         {
             recipient.ReportLoss("it was cut off for too long");

@@ -2,42 +2,43 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip.Fusion;
 
-/// <summary>Sends notifications to one member, and repeats those that fail. FusionCache needs no order, and ignores repetitions. Thread-safe.</summary>
+/// <summary>Sends notifications to one member, and retries those that fail. FusionCache needs no order, and ignores duplicates. Thread-safe.</summary>
 internal sealed partial class Recipient(NodeInstance to, IGossipMembers members, IGossipMessaging messages, ILogger logger, TimeProvider time)
 {
     private const int MaxMissed = 65_536;
 
-    /// <summary>All other members repeat theirs at the same time, into one handler's queue.</summary>
-    private const int RepeatedAtOnce = 16;
+    /// <summary>Small, because all other members retry at the same time, into one handler's queue.</summary>
+    private const int RetryBatchSize = 16;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan SlowThreshold = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock _gate = new();
     private readonly Queue<Notification> _missed = [];
     private volatile bool _isSlow;
-    private volatile bool _isRepeating;
+    private volatile bool _isRetrying;
     private bool _hasOverflowed;
 
     public bool HasEnded => members.View.Find(to.Id) is not { State: not MemberState.Left } member || member.Instance != to;
 
-    /// <summary>Waits for at most <see cref="Patience"/>, and then not at all until the member answers promptly again.</summary>
+    /// <summary>Waits for at most <see cref="SlowThreshold"/>, and then not at all until the member answers promptly again.</summary>
     public async Task SendAsync(Notification notification)
     {
-        if (_isRepeating)
+        if (_isRetrying)
         {
-            Repeat(notification);
+            Retry(notification);
             return;
         }
 
-        var sending = SendOrRepeatAsync(notification);
+        var sending = SendOrRetryAsync(notification);
         if (!_isSlow)
         {
-            await sending.WaitAsync(Patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await sending.WaitAsync(SlowThreshold, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _isSlow = !sending.IsCompleted;
         }
     }
 
-    public void Repeat(Notification notification)
+    public void Retry(Notification notification)
     {
         lock (_gate)
         {
@@ -51,9 +52,9 @@ internal sealed partial class Recipient(NodeInstance to, IGossipMembers members,
                 ReportLoss("too many were waiting for it");
             }
 
-            if (!_isRepeating)
+            if (!_isRetrying)
             {
-                _isRepeating = true;
+                _isRetrying = true;
                 _ = Task.Run(CatchUpAsync, CancellationToken.None);
             }
         }
@@ -64,21 +65,27 @@ internal sealed partial class Recipient(NodeInstance to, IGossipMembers members,
     [LoggerMessage(970, LogLevel.Warning, "{Node} has missed changes of FusionCache ({Cause}). It serves old values until they expire, or it is restarted.")]
     private static partial void LogMissed(ILogger log, string node, string? cause);
 
-    private async Task SendOrRepeatAsync(Notification notification)
+    private async Task SendOrRetryAsync(Notification notification)
     {
         if (!await TrySendAsync(notification).ConfigureAwait(false))
         {
-            Repeat(notification);
+            Retry(notification);
         }
     }
 
     private async Task CatchUpAsync()
     {
-        while (TakeMissed() is [_, ..] some)
+        while (TakeMissed() is [_, ..] batch)
         {
-            while (!HasEnded && Array.Exists(await Task.WhenAll(some.Select(TrySendAsync)).ConfigureAwait(false), static isDone => !isDone))
+            while (!HasEnded)
             {
-                await Task.Delay(Patience, time).ConfigureAwait(false);
+                var results = await Task.WhenAll(batch.Select(TrySendAsync)).ConfigureAwait(false);
+                if (Array.TrueForAll(results, static isDone => isDone))
+                {
+                    break;
+                }
+
+                await Task.Delay(RetryDelay, time).ConfigureAwait(false);
             }
         }
     }
@@ -87,15 +94,19 @@ internal sealed partial class Recipient(NodeInstance to, IGossipMembers members,
     {
         lock (_gate)
         {
-            List<Notification> some = [];
-            while (some.Count < RepeatedAtOnce && _missed.TryDequeue(out var next))
+            List<Notification> batch = [];
+            while (batch.Count < RetryBatchSize && _missed.TryDequeue(out var next))
             {
-                some.Add(next);
+                batch.Add(next);
             }
 
-            _isRepeating = some.Count > 0;
-            _hasOverflowed &= _isRepeating;
-            return some;
+            _isRetrying = batch.Count > 0;
+            if (!_isRetrying)
+            {
+                _hasOverflowed = false;
+            }
+
+            return batch;
         }
     }
 
@@ -103,11 +114,13 @@ internal sealed partial class Recipient(NodeInstance to, IGossipMembers members,
     private async Task<bool> TrySendAsync(Notification notification)
     {
         var headers = new Dictionary<string, string>(StringComparer.Ordinal) { [Notification.ChannelHeader] = notification.Channel };
-        var (options, payload, start) = (new SendOptions { Headers = headers }, MessagePayload.FromBytes(notification.Bytes), time.GetTimestamp());
+        var options = new SendOptions { Headers = headers };
+        var payload = MessagePayload.FromBytes(notification.Bytes);
+        var start = time.GetTimestamp();
         try
         {
             var result = await messages.SendAsync(Target.Node(to.Id), Notification.MessageType, payload, options, CancellationToken.None).ConfigureAwait(false);
-            _isSlow = time.GetElapsedTime(start) >= Patience;
+            _isSlow = time.GetElapsedTime(start) >= SlowThreshold;
             if (result.Targets is [{ Outcome: SendOutcome.Failed } failure])
             {
                 ReportLoss(failure.Error);

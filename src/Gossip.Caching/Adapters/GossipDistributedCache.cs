@@ -34,13 +34,13 @@ internal sealed class GossipDistributedCache(ClusterCache cache, TimeProvider ti
                 : throw new ArgumentOutOfRangeException(nameof(options), options.AbsoluteExpiration, "The absolute expiration must be in the future."),
             Sliding = options.SlidingExpiration ?? TimeSpan.MaxValue,
         };
-        return cache.WriteAsync(item, isEverywhere: false, token);
+        return cache.WriteAsync(item, hasLocalCopies: false, token);
     }
 
     public Task RefreshAsync(string key, CancellationToken token = default) => cache.ReadAsync(Key(key), token).AsTask();
 
     public Task RemoveAsync(string key, CancellationToken token = default) =>
-        cache.WriteAsync(CacheItem.Removal(Key(key)), isEverywhere: false, token).AsTask();
+        cache.WriteAsync(CacheItem.Removal(Key(key)), hasLocalCopies: false, token).AsTask();
 
     public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
 

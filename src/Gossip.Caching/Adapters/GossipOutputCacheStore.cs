@@ -34,11 +34,11 @@ internal sealed class GossipOutputCacheStore(ClusterCache cache) : IOutputCacheB
             Tags = Array.ConvertAll(tags.ToArray(), Tag),
             Lifetime = validFor > TimeSpan.Zero ? validFor : TimeSpan.Zero,
         };
-        return cache.WriteAsync(item, isEverywhere: false, cancellationToken);
+        return cache.WriteAsync(item, hasLocalCopies: false, cancellationToken);
     }
 
     public ValueTask EvictByTagAsync(string tag, CancellationToken cancellationToken) =>
-        cache.WriteAsync(CacheItem.Removal(Tag(tag)), isEverywhere: false, cancellationToken);
+        cache.WriteAsync(CacheItem.Removal(Tag(tag)), hasLocalCopies: false, cancellationToken);
 
     private static string Key(string key) => KeySpace.Key(KeySpace.Output, key);
 

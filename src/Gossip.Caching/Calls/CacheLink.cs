@@ -3,34 +3,40 @@ using System.Runtime.CompilerServices;
 
 namespace Gossip.Caching;
 
-/// <summary>Sends requests to the seats of one table. When the next table comes they end at once, so none waits for a node that has lost its seat.</summary>
+/// <summary>Sends requests to the members of one table. The next table cancels them, so that no call waits for a node that was removed.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The token source has no timer, and late requests still use its token.")]
 internal sealed class CacheLink
 {
     private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(20);
 
     private readonly CancellationTokenSource _superseded = new();
-    private readonly WriteBatcher[] _batchers = new WriteBatcher[PartitionTable.MaxSeats];
+    private readonly WriteBatcher[] _batchers = new WriteBatcher[PartitionTable.MaxMembers];
     private readonly IGossipMessaging _messages;
     private readonly TimeSpan _timeout;
     private readonly TimeProvider _time;
 
-    public CacheLink(PartitionTable table, Seat? own, IGossipMessaging messages, TimeSpan timeout, TimeProvider time)
+    public CacheLink(PartitionTable table, CacheMember? own, IGossipMessaging messages, TimeSpan timeout, TimeProvider time)
     {
-        (Table, Own, All, _messages, _timeout, _time) = (table, own, table.All, messages, timeout, time);
-        (Created, Rank) = (time.GetTimestamp(), own is null ? 0 : table.Seats.IndexOf(own));
-        foreach (var seat in table.Seats)
+        _messages = messages;
+        _timeout = timeout;
+        _time = time;
+        Table = table;
+        Own = own;
+        OwnIndex = own is null ? 0 : table.Members.IndexOf(own);
+        All = table.All;
+        Created = time.GetTimestamp();
+        foreach (var member in table.Members)
         {
-            _batchers[seat.Slot] = new(this, seat);
+            _batchers[member.Slot] = new(this, member);
         }
     }
 
     public PartitionTable Table { get; }
 
-    /// <summary>This node's seat, or null for a guest.</summary>
-    public Seat? Own { get; }
+    /// <summary>This node in the table, or null for a non-member.</summary>
+    public CacheMember? Own { get; }
 
-    public int Rank { get; }
+    public int OwnIndex { get; }
 
     public ulong OwnBit => Own?.Bit ?? 0;
 
@@ -42,7 +48,7 @@ internal sealed class CacheLink
 
     public Partition PartitionOf(string key) => Table.Partitions[KeySpace.PartitionOf(key)];
 
-    public CacheRequest About(Operation operation, string key) => new(operation, Table.Id, [CacheItem.Removal(key)]);
+    public CacheRequest CreateRequest(Operation operation, string key) => new(operation, Table.Id, [CacheItem.Removal(key)]);
 
     public void Supersede() => _ = _superseded.CancelAsync();
 
@@ -51,16 +57,24 @@ internal sealed class CacheLink
 
     /// <summary>Asks within the time that is left to a call which began at <paramref name="start"/>. A failure counts as a refusal.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<CacheReply> AskAsync(Seat seat, CacheRequest request, long start, int type = CacheWire.QuickType)
+    public async ValueTask<CacheReply> RequestAsync(CacheMember member, CacheRequest request, long start, int type = CacheWire.QuickType)
     {
         try
         {
             var left = _timeout - _time.GetElapsedTime(start);
             var options = new RequestOptions { Timeout = left > ShortestWait ? left : ShortestWait };
-            var payload = await _messages.RequestAsync(seat.NodeId, type, CacheWire.Encode(request), options, Superseded).ConfigureAwait(false);
-            return !CacheReply.TryRead(payload.Encoded.Span, out var reply) ? throw CacheWire.Malformed()
-                : reply.Outcome == Outcome.Large && type == CacheWire.QuickType ? await AskAsync(seat, request, start, CacheWire.BulkType).ConfigureAwait(false)
-                : reply;
+            var payload = await _messages.RequestAsync(member.NodeId, type, CacheWire.Encode(request), options, Superseded).ConfigureAwait(false);
+            if (!CacheReply.TryRead(payload.Encoded.Span, out var reply))
+            {
+                throw CacheWire.Malformed();
+            }
+
+            if (reply.Outcome == Outcome.Large && type == CacheWire.QuickType)
+            {
+                return await RequestAsync(member, request, start, CacheWire.BulkType).ConfigureAwait(false);
+            }
+
+            return reply;
         }
         catch (Exception e) // the application's middleware may throw anything
         {

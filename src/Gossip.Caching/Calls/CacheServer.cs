@@ -1,7 +1,7 @@
 namespace Gossip.Caching;
 
 /// <summary>Answers the requests of the cache from this node's entries, while it has a lease.</summary>
-internal sealed class CacheServer(EntryTable entries, SeatKeeper keeper, TimeProvider time)
+internal sealed class CacheServer(EntryTable entries, MembershipManager manager, TimeProvider time)
 {
     /// <summary>What fits into the 64 KiB of an inline handler's reply.</summary>
     private const int MaxQuickItem = 63 << 10;
@@ -10,15 +10,25 @@ internal sealed class CacheServer(EntryTable entries, SeatKeeper keeper, TimePro
     public Action<string>? Invalidated { get; set; }
 
     /// <exception cref="InvalidDataException">The request is malformed, and nothing has changed.</exception>
-    public MessagePayload Answer(ReadOnlySpan<byte> bytes, bool isQuick, NodeInstance asker = default)
+    public MessagePayload Answer(ReadOnlySpan<byte> bytes, bool isQuick, NodeInstance sender = default)
     {
-        var reply = CacheRequest.TryRead(bytes, out var request) ? Answer(request, asker) : throw CacheWire.Malformed();
-        return CacheWire.Encode(isQuick && reply.Items is [{ MaxEncodedBytes: > MaxQuickItem }] ? new(Outcome.Large, []) : reply);
+        if (!CacheRequest.TryRead(bytes, out var request))
+        {
+            throw CacheWire.Malformed();
+        }
+
+        var reply = Answer(request, sender);
+        if (isQuick && reply.Items is [{ MaxEncodedBytes: > MaxQuickItem }])
+        {
+            reply = new CacheReply(Outcome.Large, []);
+        }
+
+        return CacheWire.Encode(reply);
     }
 
-    public CacheReply Answer(in CacheRequest request, NodeInstance asker = default)
+    public CacheReply Answer(in CacheRequest request, NodeInstance sender = default)
     {
-        if (keeper.Leased is not { } link || link.Table.Id != request.TableId)
+        if (manager.Leased is not { } link || link.Table.Id != request.TableId)
         {
             return CacheReply.Refused;
         }
@@ -26,15 +36,21 @@ internal sealed class CacheServer(EntryTable entries, SeatKeeper keeper, TimePro
         switch (request.Operation, request.Items)
         {
             case (Operation.Read, [var wanted]):
-                return !TryRead(link, wanted.Key, out var found) ? CacheReply.Refused : new(Outcome.Done, found is { } item ? [item] : []);
+                if (!TryRead(link, wanted.Key, out var found))
+                {
+                    return CacheReply.Refused;
+                }
+
+                return new(Outcome.Done, found is { } item ? [item] : []);
             case (Operation.Touch, [var used]):
                 entries.TryRead(request.TableId, used.Key, out _, out _);
                 return CacheReply.Done;
             case (Operation.Write, _):
                 return entries.Write(request.TableId, request.Items.AsSpan());
-            case (Operation.Mark, _):
-                var mark = CacheReply.Done with { Position = entries.Position, Stamp = entries.HighestStamp }; // first, so that it misses no write
-                return request.Items is [var merged] ? mark with { Past = entries.PastOf(merged, asker) } : mark;
+            case (Operation.Watermark, _):
+                // The position is read before the history, so a write between the two fails the later fill.
+                var watermark = CacheReply.Done with { Position = entries.Position, Stamp = entries.HighestStamp };
+                return request.Items is [var merged] ? watermark with { History = entries.HistoryOf(merged, sender) } : watermark;
             case (Operation.Fill, [var computed]):
                 return new(entries.Fill(request.TableId, computed, request.Position, request.Replaces), []);
             case (Operation.Invalidate, [var written]):
@@ -57,7 +73,7 @@ internal sealed class CacheServer(EntryTable entries, SeatKeeper keeper, TimePro
         {
             foreach (var owner in link.Table.In(link.PartitionOf(key).Writers & ~link.OwnBit))
             {
-                _ = link.AskAsync(owner, link.About(Operation.Touch, key), time.GetTimestamp()).AsTask();
+                _ = link.RequestAsync(owner, link.CreateRequest(Operation.Touch, key), time.GetTimestamp()).AsTask();
             }
         }
 

@@ -12,8 +12,8 @@ internal enum Operation
     Touch,
     Write,
 
-    /// <summary>Asks for the owner's position and stamp, before a value is computed. With an item, it also asks for its <see cref="Past"/>.</summary>
-    Mark,
+    /// <summary>Asks for the owner's position and stamp, before a value is computed. With an item, it also asks for its <see cref="KeyHistory"/>.</summary>
+    Watermark,
 
     /// <summary>Stores a computed value, unless its key or a tag was written after the position.</summary>
     Fill,
@@ -50,8 +50,8 @@ internal readonly partial record struct CacheRequest(
 /// <summary>A node's reply, or why there is none.</summary>
 /// <param name="Outcome">How the request ended.</param>
 /// <param name="Items">What was read or copied.</param>
-/// <param name="Position">That of a mark, or where a copy goes on. It is 0 at the end of a partition.</param>
-/// <param name="Stamp">That of a mark. For writes: the highest stamp that prevented one of them, or 0.</param>
+/// <param name="Position">For a watermark: the owner's number of writes. For a copy: where the next page begins, or 0 after the last.</param>
+/// <param name="Stamp">For a watermark: the owner's highest stamp. For writes: the highest stamp that prevented one of them, or 0.</param>
 [WireMessage]
 internal readonly partial record struct CacheReply(
     [Field(1)] Outcome Outcome, [Field(2)] ImmutableArray<CacheItem> Items, [Field(3)] long Position = 0, [Field(4, Max = CacheWire.Large)] long Stamp = 0)
@@ -65,7 +65,7 @@ internal readonly partial record struct CacheReply(
     public ImmutableArray<long> Outbid { get; init; } = [];
 
     [Field(6)]
-    public Past Past { get; init; }
+    public KeyHistory History { get; init; }
 
     public Exception? Error { get; init; }
 }
@@ -76,16 +76,17 @@ internal static class CacheWire
     /// <summary>The type of a <see cref="NodeStatus"/>. Requests of this type must find no handler, or a node of 0.3 would wait for this one.</summary>
     public const int StatusType = 120;
 
-    /// <summary>That of requests which are answered on the thread that reads from the network.</summary>
+    /// <summary>The type of requests that are answered on the thread that reads from the network.</summary>
     public const int QuickType = 125;
 
-    /// <summary>That of requests with large replies.</summary>
+    /// <summary>The type of requests with large replies.</summary>
     public const int BulkType = 126;
 
-    /// <summary>Leaves room to add times and to count up.</summary>
+    /// <summary>The limit for times and counters in messages, so that adding to them cannot overflow.</summary>
     public const long Large = long.MaxValue / 2;
 
-    private const int HeaderBytes = 40, StampBytes = 10;
+    private const int HeaderBytes = 40;
+    private const int StampBytes = 10;
 
     public static MessagePayload Encode(NodeStatus status) => MessagePayload.FromBytes(WireEncoding.Encode(status, NodeStatus.Write));
 

@@ -4,27 +4,27 @@ namespace Gossip.Caching;
 
 /// <summary>Reads and writes keys at their owners, and tries again until the timeout. The adapters to .NET's interfaces call it. Thread-safe.</summary>
 internal sealed class ClusterCache(
-    GossipNode node, EntryTable entries, SeatKeeper keeper, CacheServer server, CacheMetrics metrics, TimeSpan timeout, TimeProvider time)
+    GossipNode node, EntryTable entries, MembershipManager manager, CacheServer server, CacheMetrics metrics, TimeSpan timeout, TimeProvider time)
 {
     private const int MaxTagBytes = 256 << 10;
 
-    /// <summary>The low bits of a stamp tell the nodes apart. The others count units of 102.4 µs, or writes where these are more frequent.</summary>
-    private const long StampStep = 1 << 10;
+    /// <summary>The first retry is quick, because nodes get a new table within milliseconds of each other.</summary>
+    private static readonly TimeSpan MinRetryDelay = TimeSpan.FromMilliseconds(2);
 
-    /// <summary>Nodes get a table within milliseconds of each other. Later attempts wait for a lease to end.</summary>
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(2), LongestPause = TimeSpan.FromMilliseconds(100);
+    /// <summary>Later retries usually wait for a lease to end.</summary>
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(100);
 
-    private readonly Attempts _attempts = new(entries, server);
+    private readonly OwnerCalls _owners = new(entries, server);
+    private readonly StampClock _stamps = new(manager, entries, time);
     private volatile bool _hasStarted;
-    private long _lastStamp, _guestSuffix;
 
     /// <summary>Is called with a key or tag whose local copies must go: after the owners have its write, and before that returns.</summary>
     public Action<string>? Invalidated { get => server.Invalidated; set => server.Invalidated = value; }
 
     /// <summary>Is 0 without a lease, and changes when this node may have missed an invalidation. A local copy lasts for one term.</summary>
-    public long Term => keeper.Term;
+    public long Term => manager.Term;
 
-    /// <summary>Starts the node if the host has not yet, and gives it a moment to get its first seat.</summary>
+    /// <summary>Starts the node if the host has not yet, and gives it a moment to get its first lease.</summary>
     public ValueTask StartAsync(CancellationToken cancellationToken) => _hasStarted ? default : new(StartOnceAsync(cancellationToken));
 
     public void CountLocalRead() => metrics.CountRead(ReadResult.Local);
@@ -35,74 +35,103 @@ internal sealed class ClusterCache(
     public ValueTask<CacheItem?> ReadAsync(string key, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (keeper.Leased is { } link && (link.PartitionOf(key).Readers & link.OwnBit) != 0 && server.TryRead(link, key, out var item) && item is not null)
+        var link = manager.Leased;
+        if (link is null || (link.PartitionOf(key).Readers & link.OwnBit) == 0)
+        {
+            return ReadFromOwnersAsync(key, cancellationToken);
+        }
+
+        // A local miss is not final, because another owner may not have evicted the entry.
+        if (server.TryRead(link, key, out var item) && item is not null)
         {
             CountLocalRead();
             return new(item);
         }
 
-        return ReadElsewhereAsync(key, cancellationToken);
+        return ReadFromOwnersAsync(key, cancellationToken);
     }
 
     /// <summary>Writes or removes a key, or removes a tag. When the task completes, no node with a lease has the old value.</summary>
     /// <param name="item">The key, with its value or without.</param>
-    /// <param name="isEverywhere">Whether the key or tag can have local copies.</param>
+    /// <param name="hasLocalCopies">Whether the key or tag can have local copies.</param>
     /// <param name="cancellationToken">Ends the wait. The write may still happen.</param>
-    public async ValueTask WriteAsync(CacheItem item, bool isEverywhere, CancellationToken cancellationToken)
+    public async ValueTask WriteAsync(CacheItem item, bool hasLocalCopies, CancellationToken cancellationToken)
     {
-        item = Own(item) with { Stamp = 0 };
+        item = CheckAndCopy(item) with { Stamp = 0 };
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
             await StartAsync(cancellationToken).ConfigureAwait(false);
-            var (start, lapses) = (time.GetTimestamp(), keeper.Lapses);
-            for (var (later, age) = (0L, TimeSpan.Zero); ; age = time.GetElapsedTime(start))
+            var start = time.GetTimestamp();
+            var disconnections = manager.Disconnections;
+            var rivalStamp = 0L;
+            var age = TimeSpan.Zero;
+            while (true)
             {
+                var link = manager.Usable;
+
                 // A write keeps its stamp while it waits for a table, so it does not overtake a later one that waits too.
-                var link = keeper.Usable;
-                item = item with { Stamp = item.Stamp > later ? item.Stamp : NextStamp(later), Age = age };
-                var reply = link is null || keeper.Lapses != lapses ? CacheReply.Refused
-                    : await _attempts.WriteAsync(link, item, start, cancellationToken).ConfigureAwait(false);
-                if (reply.Outcome != Outcome.Done)
+                var stamp = item.Stamp > rivalStamp ? item.Stamp : _stamps.Next(rivalStamp);
+                item = item with { Stamp = stamp, Age = age };
+                var reply = CacheReply.Refused;
+                if (link is not null && manager.Disconnections == disconnections)
                 {
-                    await PauseAsync(link, start, reply.Error, cancellationToken).ConfigureAwait(false);
-                }
-                else if (later > 0 || (later = reply.Stamp) == 0)
-                {
-                    break; // a write that even the second stamp loses to was concurrent with it
+                    reply = await _owners.WriteAsync(link, item, start, cancellationToken).ConfigureAwait(false);
                 }
 
-                DemandNoLapse(lapses);
+                if (reply.Outcome != Outcome.Done)
+                {
+                    await BackOffAsync(link, start, reply.Error, cancellationToken).ConfigureAwait(false);
+                }
+                else if (reply.Stamp == 0 || rivalStamp > 0)
+                {
+                    break; // stored, or outbid a second time: that rival was concurrent with this call, and may win
+                }
+                else
+                {
+                    rivalStamp = reply.Stamp;
+                }
+
+                ThrowIfDisconnected(disconnections);
+                age = time.GetElapsedTime(start);
             }
 
             metrics.CountWrite();
-            await (isEverywhere ? InvalidateOthersAsync(item.Key, start).WaitAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
+            if (hasLocalCopies)
+            {
+                await InvalidateOthersAsync(item.Key, start).WaitAsync(cancellationToken).ConfigureAwait(false);
+            }
         }
         finally
         {
-            InvalidateHere(item.Key, isEverywhere);
+            InvalidateHere(item.Key, hasLocalCopies);
         }
     }
 
-    /// <summary>Notes the present at a key's owners, so that a value which is computed from now on is only stored if no write came between.</summary>
-    public Task<Mark> MarkAsync(string key, CancellationToken cancellationToken) => MarkAsync(key, [], cancellationToken);
+    /// <summary>Gets a watermark from a key's owners. A value that is computed afterwards is only stored if no write came between.</summary>
+    public Task<Watermark> GetWatermarkAsync(string key, CancellationToken cancellationToken) => GetWatermarkAsync(key, [], cancellationToken);
 
-    /// <summary>The same for a value from a cache that has yielded. The mark then has its <see cref="Mark.Pasts"/>.</summary>
-    public Task<Mark> MarkAsync(CacheItem merged, CancellationToken cancellationToken) =>
-        MarkAsync(merged.Key, [CacheItem.Removal(merged.Key) with { Tags = merged.Tags }], cancellationToken);
+    /// <summary>Gets a watermark with <see cref="Watermark.Histories"/>, for a value from a cache that has yielded.</summary>
+    public Task<Watermark> GetWatermarkAsync(CacheItem merged, CancellationToken cancellationToken) =>
+        GetWatermarkAsync(merged.Key, [CacheItem.Removal(merged.Key) with { Tags = merged.Tags }], cancellationToken);
 
-    /// <summary>Stores a value that was computed after a miss, unless its key or a tag was written since the mark, or the table has changed.</summary>
+    /// <summary>Stores a value that was computed after a miss, unless its key or a tag was written since the watermark, or the table has changed.</summary>
     /// <returns>Whether all owners have stored it.</returns>
-    public async Task<bool> TryFillAsync(CacheItem item, Mark since, bool isEverywhere, CancellationToken cancellationToken)
+    public async Task<bool> TryFillAsync(CacheItem item, Watermark since, bool hasLocalCopies, CancellationToken cancellationToken)
     {
-        var (start, replaces) = (time.GetTimestamp(), isEverywhere || since.Pasts is not []);
-        var request = new CacheRequest(Operation.Fill, since.Link.Table.Id, [Own(item) with { Stamp = since.Stamp }], Replaces: replaces);
+        var start = time.GetTimestamp();
+        var replaces = hasLocalCopies || since.Histories is not [];
+        var request = new CacheRequest(Operation.Fill, since.Link.Table.Id, [CheckAndCopy(item) with { Stamp = since.Stamp }], Replaces: replaces);
         try
         {
             metrics.CountWrite();
-            var replies = await _attempts.AskEachAsync(since.Link, since.Owners, i => request with { Position = since.Positions[i] }, start)
+            var replies = await _owners.RequestEachAsync(since.Link, since.Owners, i => request with { Position = since.Positions[i] }, start)
                 .WaitAsync(cancellationToken).ConfigureAwait(false);
-            await (isEverywhere ? InvalidateOthersAsync(item.Key, start).WaitAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
+            if (hasLocalCopies)
+            {
+                await InvalidateOthersAsync(item.Key, start).WaitAsync(cancellationToken).ConfigureAwait(false);
+            }
+
             return Array.TrueForAll(replies, static reply => reply.Outcome == Outcome.Done);
         }
         catch (GossipCacheException)
@@ -111,12 +140,12 @@ internal sealed class ClusterCache(
         }
         finally
         {
-            InvalidateHere(item.Key, isEverywhere);
+            InvalidateHere(item.Key, hasLocalCopies);
         }
     }
 
     /// <summary>Checks an item, and copies its value, whose memory the caller may use again.</summary>
-    private static CacheItem Own(in CacheItem item)
+    private static CacheItem CheckAndCopy(in CacheItem item)
     {
         if (item.Value?.Length > GossipCacheOptions.MaxValueBytes)
         {
@@ -131,21 +160,22 @@ internal sealed class ClusterCache(
         return item.Value is { } value ? item with { Value = value.ToArray() } : item;
     }
 
-    private async Task<Mark> MarkAsync(string key, ImmutableArray<CacheItem> asked, CancellationToken cancellationToken)
+    private async Task<Watermark> GetWatermarkAsync(string key, ImmutableArray<CacheItem> asked, CancellationToken cancellationToken)
     {
         await StartAsync(cancellationToken).ConfigureAwait(false);
-        var (start, mark) = (time.GetTimestamp(), default(Mark));
-        await RepeatAsync(AskAsync, start, cancellationToken).ConfigureAwait(false);
-        return mark!;
+        var start = time.GetTimestamp();
+        Watermark? watermark = null;
+        await RetryAsync(RequestAsync, start, cancellationToken).ConfigureAwait(false);
+        return watermark!;
 
-        async Task<CacheReply> AskAsync(CacheLink link)
+        async Task<CacheReply> RequestAsync(CacheLink link)
         {
             var owners = link.PartitionOf(key).Writers;
-            var replies = await _attempts.AskEachAsync(link, owners, _ => new(Operation.Mark, link.Table.Id, asked), start).ConfigureAwait(false);
-            var result = replies.DefaultIfEmpty(CacheReply.Refused).Aggregate(Attempts.Combine);
-            mark = new(link, owners, Array.ConvertAll(replies, static reply => reply.Position), NextStamp(result.Stamp))
+            var replies = await _owners.RequestEachAsync(link, owners, _ => new(Operation.Watermark, link.Table.Id, asked), start).ConfigureAwait(false);
+            var result = replies.DefaultIfEmpty(CacheReply.Refused).Aggregate(OwnerCalls.Combine);
+            watermark = new(link, owners, Array.ConvertAll(replies, static reply => reply.Position), _stamps.Next(result.Stamp))
             {
-                Pasts = asked.IsEmpty ? [] : Array.ConvertAll(replies, static reply => reply.Past),
+                Histories = asked.IsEmpty ? [] : Array.ConvertAll(replies, static reply => reply.History),
             };
             return result;
         }
@@ -154,23 +184,24 @@ internal sealed class ClusterCache(
     private async Task StartOnceAsync(CancellationToken cancellationToken)
     {
         await node.EnsureStartedAsync(cancellationToken).ConfigureAwait(false);
-        for (var start = time.GetTimestamp(); keeper is { Term: 0, HasEnded: false } && time.GetElapsedTime(start) < CacheTiming.Lease / 2;)
+        var start = time.GetTimestamp();
+        while (manager is { Term: 0, HasEnded: false } && time.GetElapsedTime(start) < CacheTiming.Lease / 2)
         {
-            await Task.Delay(ShortestPause, time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(MinRetryDelay, time, cancellationToken).ConfigureAwait(false);
         }
 
-        var generation = keeper.Ask(static roster => roster.Self.Generation);
-        _guestSuffix = PartitionTable.MaxSeats + (long)(KeySpace.Mix(generation) % (StampStep - PartitionTable.MaxSeats));
+        _stamps.SetGeneration(manager.Read(static membership => membership.Self.Generation));
         _hasStarted = true;
     }
 
-    private async ValueTask<CacheItem?> ReadElsewhereAsync(string key, CancellationToken cancellationToken)
+    private async ValueTask<CacheItem?> ReadFromOwnersAsync(string key, CancellationToken cancellationToken)
     {
         await StartAsync(cancellationToken).ConfigureAwait(false);
-        for (var start = time.GetTimestamp(); ;)
+        var start = time.GetTimestamp();
+        while (true)
         {
-            var link = keeper.Usable;
-            var reading = link is null ? new(CacheReply.Refused) : _attempts.ReadAsync(link, key, start);
+            var link = manager.Usable;
+            var reading = link is null ? new(CacheReply.Refused) : _owners.ReadAsync(link, key, start);
             var reply = await (cancellationToken.CanBeCanceled ? new(reading.AsTask().WaitAsync(cancellationToken)) : reading).ConfigureAwait(false);
             if (reply.Outcome == Outcome.Done)
             {
@@ -178,7 +209,7 @@ internal sealed class ClusterCache(
                 return reply.Items is [var item, ..] ? item : null;
             }
 
-            await PauseAsync(link, start, reply.Error, cancellationToken).ConfigureAwait(false);
+            await BackOffAsync(link, start, reply.Error, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -190,56 +221,71 @@ internal sealed class ClusterCache(
         }
     }
 
-    /// <summary>It takes no token: once the owners have the write, the copies should follow even if the caller has gone.</summary>
-    private Task<CacheReply> InvalidateOthersAsync(string key, long start) => RepeatAsync(
-        async link => (await _attempts.AskEachAsync(link, link.All & ~link.OwnBit, _ => link.About(Operation.Invalidate, key), start).ConfigureAwait(false))
-            .Aggregate(CacheReply.Done, Attempts.Combine),
-        start,
-        CancellationToken.None);
+    /// <summary>It takes no token: once the owners have the write, local copies must be dropped even if the caller cancels.</summary>
+    private Task<CacheReply> InvalidateOthersAsync(string key, long start)
+    {
+        return RetryAsync(AttemptAsync, start, CancellationToken.None);
 
-    private async Task<CacheReply> RepeatAsync(Func<CacheLink, Task<CacheReply>> attempt, long start, CancellationToken cancellationToken)
+        async Task<CacheReply> AttemptAsync(CacheLink link)
+        {
+            var others = link.All & ~link.OwnBit;
+            var replies = await _owners.RequestEachAsync(link, others, _ => link.CreateRequest(Operation.Invalidate, key), start).ConfigureAwait(false);
+            return replies.Aggregate(CacheReply.Done, OwnerCalls.Combine);
+        }
+    }
+
+    private async Task<CacheReply> RetryAsync(Func<CacheLink, Task<CacheReply>> attempt, long start, CancellationToken cancellationToken)
     {
         while (true)
         {
-            var link = keeper.Usable;
+            var link = manager.Usable;
             var reply = link is null ? CacheReply.Refused : await attempt(link).WaitAsync(cancellationToken).ConfigureAwait(false);
             if (reply.Outcome == Outcome.Done)
             {
                 return reply;
             }
 
-            await PauseAsync(link, start, reply.Error, cancellationToken).ConfigureAwait(false);
+            await BackOffAsync(link, start, reply.Error, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private Task PauseAsync(CacheLink? tried, long start, Exception? error, CancellationToken cancellationToken)
+    private Task BackOffAsync(CacheLink? tried, long start, Exception? error, CancellationToken cancellationToken)
     {
         var waited = time.GetElapsedTime(start);
-        if (error is GossipStoppedException || keeper.HasEnded)
+        if (error is GossipStoppedException || manager.HasEnded)
         {
             throw Fail("The cache cannot be used, because the gossip node has left the cluster or has stopped.", error);
         }
 
         if (waited >= timeout)
         {
-            var cause = CacheHealth.Of(keeper).Description ?? error?.Message ?? "An owner has no lease. See the health check gossip-cache of the other nodes.";
+            var cause = CacheHealth.Of(manager).Description ?? error?.Message ?? "An owner has no lease. See the health check gossip-cache of the other nodes.";
             throw Fail($"The cache did not reach its nodes within {timeout.TotalSeconds} s. {cause}", error);
         }
 
-        waited = tried?.Created > start ? time.GetElapsedTime(tried.Created) : waited;
-        return keeper.Usable is { } link && link != tried ? Task.CompletedTask
-            : Task.Delay(TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 4, ShortestPause.Ticks, LongestPause.Ticks)), time, cancellationToken);
-    }
-
-    private void DemandNoLapse(long lapses)
-    {
-        // A guest has no lease that a pause would end, so the roster must look at the clock.
-        if (keeper.Leased is null)
+        if (tried?.Created > start)
         {
-            keeper.Change(static _ => { });
+            waited = time.GetElapsedTime(tried.Created); // each new table restarts the backoff
         }
 
-        if (keeper.Lapses != lapses)
+        if (manager.Usable is { } link && link != tried)
+        {
+            return Task.CompletedTask;
+        }
+
+        var delay = TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 4, MinRetryDelay.Ticks, MaxRetryDelay.Ticks));
+        return Task.Delay(delay, time, cancellationToken);
+    }
+
+    private void ThrowIfDisconnected(long disconnections)
+    {
+        // A non-member has no lease whose expiry would reveal a pause. An empty update makes the state machine check the clock.
+        if (manager.Leased is null)
+        {
+            manager.Update(static _ => { });
+        }
+
+        if (manager.Disconnections != disconnections)
         {
             throw Fail("This node was paused or cut off during a write, and the cache went on without it. Read the value again before you write.", null);
         }
@@ -250,25 +296,11 @@ internal sealed class ClusterCache(
         metrics.CountFailure();
         return new(message, cause);
     }
-
-    private long NextStamp(long after)
-    {
-        var suffix = keeper.Link?.Own?.Slot ?? _guestSuffix;
-        while (true)
-        {
-            var last = Volatile.Read(ref _lastStamp);
-            var next = (((Math.Max(Math.Max(last, after), Math.Max(entries.HighestStamp, time.GetUtcNow().UtcTicks)) / StampStep) + 1) * StampStep) + suffix;
-            if (Interlocked.CompareExchange(ref _lastStamp, next, last) == last)
-            {
-                return next;
-            }
-        }
-    }
 }
 
 /// <summary>A moment at the owners of a key: the number of writes that each has seen, and a stamp above all of those.</summary>
-internal sealed record Mark(CacheLink Link, ulong Owners, long[] Positions, long Stamp)
+internal sealed record Watermark(CacheLink Link, ulong Owners, long[] Positions, long Stamp)
 {
     /// <summary>What each owner knows of a value that is being merged. Empty for a computed value.</summary>
-    public Past[] Pasts { get; init; } = [];
+    public KeyHistory[] Histories { get; init; } = [];
 }

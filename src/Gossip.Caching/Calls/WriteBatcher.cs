@@ -7,14 +7,14 @@ namespace Gossip.Caching;
 /// Sends the writes of one table to one node. A write goes at once if no other is under way. Otherwise it waits for the next reply, and shares a request
 /// with all that came meanwhile, because a request costs more than a write. Thread-safe.
 /// </summary>
-internal sealed class WriteBatcher(CacheLink link, Seat seat)
+internal sealed class WriteBatcher(CacheLink link, CacheMember member)
 {
     /// <summary>A batch of this size does not wait. It stays within one frame, and off the heap of large objects.</summary>
     private const int FullBytes = 24 << 10;
 
     private readonly Lock _gate = new();
     private Batch? _waiting;
-    private int _underWay;
+    private int _inFlight;
 
     /// <summary>Sends a write for a call that began at <paramref name="start"/>. Other writes may share its reply.</summary>
     public Task<CacheReply> SendAsync(in CacheItem item, long start)
@@ -22,15 +22,18 @@ internal sealed class WriteBatcher(CacheLink link, Seat seat)
         Batch batch;
         lock (_gate)
         {
-            batch = _waiting ??= new(mayBeShared: _underWay > 0);
+            _waiting ??= new(mayBeShared: _inFlight > 0);
+            batch = _waiting;
             batch.Items.Add(item);
-            (batch.Start, batch.Bytes) = (Math.Min(batch.Start, start), batch.Bytes + item.MaxEncodedBytes);
-            if (_underWay > 0 && batch.Bytes < FullBytes)
+            batch.Start = Math.Min(batch.Start, start);
+            batch.Bytes += item.MaxEncodedBytes;
+            if (_inFlight > 0 && batch.Bytes < FullBytes)
             {
                 return batch.Task;
             }
 
-            (_waiting, _underWay) = (null, _underWay + 1);
+            _waiting = null;
+            _inFlight++;
         }
 
         _ = RunAsync(batch);
@@ -39,12 +42,16 @@ internal sealed class WriteBatcher(CacheLink link, Seat seat)
 
     private async Task RunAsync(Batch batch)
     {
-        var reply = await link.AskAsync(seat, new(Operation.Write, link.Table.Id, batch.Items.DrainToImmutable()), batch.Start).ConfigureAwait(false);
+        var reply = await link.RequestAsync(member, new(Operation.Write, link.Table.Id, batch.Items.DrainToImmutable()), batch.Start).ConfigureAwait(false);
         Batch? next;
         lock (_gate)
         {
-            (next, _waiting) = (_waiting, null);
-            _underWay -= next is null ? 1 : 0;
+            next = _waiting;
+            _waiting = null;
+            if (next is null)
+            {
+                _inFlight--;
+            }
         }
 
         // The next batch comes first, because a writer may continue on this thread.

@@ -1,6 +1,6 @@
 namespace Gossip.Caching;
 
-/// <summary>An item in the memory of this node. One without a value records a recent removal. Guarded by the lock of <see cref="EntryTable"/>.</summary>
+/// <summary>An item in the memory of this node. One without a value is a tombstone. Guarded by the lock of <see cref="EntryTable"/>.</summary>
 internal sealed class CacheEntry
 {
     /// <summary>This object, its node in the list, its place in the dictionary, and the headers of its key and its value. A test measures it.</summary>
@@ -9,17 +9,20 @@ internal sealed class CacheEntry
     /// <summary>The header of a tag's text, and the entry's place in the tag's set, which may be the tag's alone.</summary>
     private const int TagOverhead = 320;
 
-    /// <summary>Other owners hear of a read when this part of the sliding expiration has passed.</summary>
+    /// <summary>How often per sliding expiration, at most, reads are passed on to the other owners.</summary>
     private const int TouchesPerWindow = 10;
 
     private readonly CacheItem _item;
     private readonly TimeSpan _created;
     private TimeSpan _used;
-    private TimeSpan _shared;
+    private TimeSpan _touchSentAt;
 
     public CacheEntry(in CacheItem item, TimeSpan now)
     {
-        (_item, _created, _used, _shared) = (item, now, now - item.Idle, now - item.Idle);
+        _item = item;
+        _created = now;
+        _used = now - item.Idle;
+        _touchSentAt = _used;
         Node = new(this);
     }
 
@@ -55,8 +58,12 @@ internal sealed class CacheEntry
     public bool Use(TimeSpan now)
     {
         _used = now;
-        var isDue = (now - _shared).Ticks >= _item.Sliding.Ticks / TouchesPerWindow;
-        _shared = isDue ? now : _shared;
+        var isDue = (now - _touchSentAt).Ticks >= _item.Sliding.Ticks / TouchesPerWindow;
+        if (isDue)
+        {
+            _touchSentAt = now;
+        }
+
         return isDue;
     }
 

@@ -9,8 +9,11 @@ namespace Gossip.Caching;
 [WireMessage]
 internal readonly partial record struct CacheItem([Field(1)] string Key, [Field(2)] ReadOnlyMemory<byte>? Value)
 {
-    /// <summary>The most that the keys, lengths and numbers of an item's fields take, and those of one tag.</summary>
-    private const int FieldBytes = 72, TagBytes = 4;
+    /// <summary>The most bytes that the field headers and numbers of an item take.</summary>
+    private const int FieldBytes = 72;
+
+    /// <summary>The most bytes that the header of a tag takes.</summary>
+    private const int TagBytes = 4;
 
     /// <summary>The keys whose removal also removes this item.</summary>
     [Field(3)]
@@ -44,7 +47,11 @@ internal readonly partial record struct CacheItem([Field(1)] string Key, [Field(
     /// <summary>Texts are UTF-16, because UTF-8 would turn different lone surrogates into one key.</summary>
     private static void WriteKey(ref WireWriter writer, int field, string value) => writer.Bytes(field, MemoryMarshal.AsBytes(value.AsSpan()));
 
-    private static bool TryReadKey(ReadOnlySpan<byte> bytes, out string value) => (value = new(MemoryMarshal.Cast<byte, char>(bytes))).Length > 0;
+    private static bool TryReadKey(ReadOnlySpan<byte> bytes, out string value)
+    {
+        value = new string(MemoryMarshal.Cast<byte, char>(bytes));
+        return value.Length > 0;
+    }
 
     private static void WriteValue(ref WireWriter writer, int field, ReadOnlyMemory<byte>? value) => writer.Bytes(field, value.GetValueOrDefault().Span);
 
@@ -73,7 +80,8 @@ internal readonly partial record struct CacheItem([Field(1)] string Key, [Field(
         {
             if (reader.Field == 1 && TryReadKey(reader.Bytes, out var tag))
             {
-                (tags ??= []).Add(tag);
+                tags ??= [];
+                tags.Add(tag);
             }
         }
 

@@ -3,18 +3,35 @@ namespace Gossip.Caching;
 /// <summary>Counts the memory of the entries, and chooses those to evict. Guarded by the lock of <see cref="EntryTable"/>.</summary>
 internal sealed class EntryBudget(long maxBytes, long maxPageBytes)
 {
-    private readonly LinkedList<CacheEntry> _pages = new(), _computed = new(), _sessions = new();
-    private long _bytes, _pageBytes, _reserved;
+    // An LRU list each for output caching, HybridCache and IDistributedCache. The last entry is the least recently used.
+    private readonly LinkedList<CacheEntry> _pages = new();
+    private readonly LinkedList<CacheEntry> _computed = new();
+    private readonly LinkedList<CacheEntry> _sessions = new();
+    private long _bytes;
+    private long _pageBytes;
+    private long _reserved;
 
     public long Bytes => _bytes + Volatile.Read(ref _reserved);
 
     public int Count => _pages.Count + _computed.Count + _sessions.Count;
 
-    /// <summary>The entry to evict, or null if all fit. It is the one used longest ago, but none of <c>IDistributedCache</c> while a page is left.</summary>
-    public CacheEntry? Victim => _pageBytes > maxPageBytes ? _pages.Last!.Value
-        : Bytes <= maxBytes ? null
-        : (_pages.Last ?? _sessions.Last)?.Value is { } other && !(_computed.Last?.Value.Used < other.Used) ? other
-        : _computed.Last?.Value;
+    /// <summary>Finds the entry to evict, or null if all fit. It is the least recently used, but no session while a page is left.</summary>
+    public CacheEntry? FindVictim()
+    {
+        if (_pageBytes > maxPageBytes)
+        {
+            return _pages.Last!.Value;
+        }
+
+        if (Bytes <= maxBytes)
+        {
+            return null;
+        }
+
+        var pageOrSession = (_pages.Last ?? _sessions.Last)?.Value;
+        var computed = _computed.Last?.Value;
+        return pageOrSession is null || computed?.Used < pageOrSession.Used ? computed : pageOrSession;
+    }
 
     /// <summary>Counts memory outside the entries. It needs no lock.</summary>
     public void Reserve(long bytes) => Interlocked.Add(ref _reserved, bytes);
@@ -22,7 +39,12 @@ internal sealed class EntryBudget(long maxBytes, long maxPageBytes)
     /// <summary>A copied entry only displaces those that were used longer ago.</summary>
     public void Add(CacheEntry entry)
     {
-        var list = entry.Key[0] switch { KeySpace.Output or KeySpace.OutputTag => _pages, KeySpace.Distributed => _sessions, _ => _computed };
+        var list = entry.Key[0] switch
+        {
+            KeySpace.Output or KeySpace.OutputTag => _pages,
+            KeySpace.Distributed => _sessions,
+            _ => _computed,
+        };
         if (entry.Used < list.Last?.Value.Used)
         {
             list.AddLast(entry.Node);
@@ -49,5 +71,12 @@ internal sealed class EntryBudget(long maxBytes, long maxPageBytes)
         list.AddFirst(entry.Node);
     }
 
-    private void Charge(LinkedList<CacheEntry> list, long bytes) => (_bytes, _pageBytes) = (_bytes + bytes, _pageBytes + (list == _pages ? bytes : 0));
+    private void Charge(LinkedList<CacheEntry> list, long bytes)
+    {
+        _bytes += bytes;
+        if (list == _pages)
+        {
+            _pageBytes += bytes;
+        }
+    }
 }

@@ -10,26 +10,27 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
 
     private const int ForgottenSlots = 16 << 10;
 
-    /// <summary>How long the record of a removal is kept. It stops older writes that are still under way, so it outlasts their timeouts.</summary>
-    private static readonly TimeSpan RemovalLifetime = TimeSpan.FromMinutes(1);
+    /// <summary>How long a tombstone is kept. It stops older writes that are still in flight, so it outlasts their timeouts.</summary>
+    private static readonly TimeSpan TombstoneLifetime = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private readonly long _start = time.GetTimestamp();
     private readonly Dictionary<string, HashSet<CacheEntry>> _tagged = new(StringComparer.Ordinal);
 
-    /// <summary>The entries of each partition, and last the records of removed tags.</summary>
+    /// <summary>The entries of each partition, and last the tombstones of tags.</summary>
     private readonly Dictionary<string, CacheEntry>[] _partitions =
         [.. Enumerable.Range(0, PartitionTable.Size + 1).Select(static _ => new Dictionary<string, CacheEntry>(StringComparer.Ordinal))];
 
     private readonly bool[] _isComplete = new bool[PartitionTable.Size];
 
-    /// <summary>For the keys that fall into each slot: the latest write whose entry is gone. Sessions have their own, so pages cannot cost one.</summary>
+    /// <summary>By the hash of a key: the position of the latest write whose entry was evicted or has expired.</summary>
+    /// <remarks>A collision makes a copy skip an entry. Sessions have their own half, so that evicted pages cannot cause the loss of a session.</remarks>
     private readonly long[] _forgotten = new long[2 * ForgottenSlots];
 
     private readonly SplitJournal _journal = new();
-    private Leftovers? _leftovers;
+    private UnmergedWrites? _unmerged;
     private ulong _tableId;
-    private Seat? _seat;
+    private CacheMember? _member;
     private long _tableStart;
     private long _serial;
 
@@ -50,61 +51,89 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
 
     /// <summary>Refuses the calls of earlier tables from now on, and drops the partitions that writes no longer reach here.</summary>
     /// <param name="table">The table.</param>
-    /// <param name="seat">This node's seat in it.</param>
+    /// <param name="member">This node in the table, or null for a non-member.</param>
     /// <param name="hasYielded">Whether the table is that of another cache, into which the latest writes must be merged.</param>
     /// <returns>The number of entries that were dropped.</returns>
-    public int Enter(PartitionTable? table, Seat? seat, bool hasYielded = false)
+    public int Install(PartitionTable? table, CacheMember? member, bool hasYielded = false)
     {
         lock (_gate)
         {
-            _leftovers = hasYielded ? new([.. _journal.Keys.Select(LatestOf)], _journal.IsWhole, _journal.Origin) : _leftovers;
-            _journal.Enter(table, seat, Position);
+            if (hasYielded)
+            {
+                _unmerged = new([.. _journal.Keys.Select(LatestOf)], _journal.IsComplete, _journal.Origin);
+            }
+
+            _journal.Install(table, member, Position);
             var before = budget.Count;
+            var bit = member?.Bit ?? 0;
             for (var i = 0; i < PartitionTable.Size; i++)
             {
-                var (partition, bit) = (table?.Partitions[i] ?? default, seat?.Bit ?? 0);
-                if (seat != _seat || (partition.Writers & bit) == 0)
+                var partition = table?.Partitions[i] ?? default;
+                if (member != _member || (partition.Writers & bit) == 0)
                 {
                     _partitions[i].Values.ToList().ForEach(Unlink);
-                    (_partitions[i], _isComplete[i]) = (new(StringComparer.Ordinal), false);
+                    _partitions[i] = new(StringComparer.Ordinal);
+                    _isComplete[i] = false;
                 }
 
                 _isComplete[i] |= (partition.Readers & bit) != 0;
             }
 
-            (_tableId, _seat, _tableStart) = (seat is null ? 0 : table!.Id, seat, Position);
+            _tableId = member is null ? 0 : table!.Id;
+            _member = member;
+            _tableStart = Position;
             return before - budget.Count;
         }
     }
 
-    public Leftovers? TakeLeftovers() => Interlocked.Exchange(ref _leftovers, null);
+    public UnmergedWrites? TakeUnmergedWrites() => Interlocked.Exchange(ref _unmerged, null);
 
     /// <summary>Tells a node whose cache has yielded whether this one has written a key meanwhile.</summary>
-    public Past PastOf(in CacheItem item, NodeInstance asker)
+    public KeyHistory HistoryOf(in CacheItem item, NodeInstance sender)
     {
         lock (_gate)
         {
-            var (since, isWitness) = _journal.Recall(asker, KeySpace.PartitionOf(item.Key));
-            return PositionOf(item.Key) > since || IsTagRemoved(item, since) ? Past.Written
-                : isWitness ? Past.Unchanged
-                : Find(item.Key)?.WrittenAt is null ? Past.Unknown
-                : Past.Inherited;
+            var (since, hasSeenAllWrites) = _journal.FindSplitPoint(sender, KeySpace.PartitionOf(item.Key));
+            if (IsWrittenSince(item, since))
+            {
+                return KeyHistory.Written;
+            }
+
+            if (hasSeenAllWrites)
+            {
+                return KeyHistory.Unchanged;
+            }
+
+            return Find(item.Key)?.WrittenAt is null ? KeyHistory.Unknown : KeyHistory.Inherited;
         }
     }
 
     /// <summary>Finds a value, and renews its sliding expiration. Returns false for another table.</summary>
     public bool TryRead(ulong tableId, string key, out CacheItem? item, out bool isTouchDue)
     {
-        (item, isTouchDue) = (null, false);
+        item = null;
+        isTouchDue = false;
         lock (_gate)
         {
-            if (tableId == _tableId && Find(key) is { HasValue: true } entry && Now is var now && !entry.IsExpired(now))
+            if (tableId != _tableId)
             {
-                EntryBudget.Use(entry);
-                (isTouchDue, item) = (entry.Use(now), entry.ToItem(now));
+                return false;
             }
 
-            return tableId == _tableId;
+            if (Find(key) is not { HasValue: true } entry)
+            {
+                return true;
+            }
+
+            var now = Now;
+            if (!entry.IsExpired(now))
+            {
+                EntryBudget.Use(entry);
+                isTouchDue = entry.Use(now);
+                item = entry.ToItem(now);
+            }
+
+            return true;
         }
     }
 
@@ -118,7 +147,8 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
                 return CacheReply.Refused;
             }
 
-            var (now, reply) = (Now, CacheReply.Done);
+            var now = Now;
+            var reply = CacheReply.Done;
             foreach (ref readonly var item in items)
             {
                 _journal.OnWrite(item.Key);
@@ -131,14 +161,20 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
                 }
                 else if (Find(item.Key) is { } existing && existing.Stamp >= item.Stamp)
                 {
-                    // A write that came here after this call began may stay. An earlier one is only ahead by its clock, so this call must write again.
+                    // A write that arrived after this call began is concurrent, and may win. An earlier one is ahead only by clock skew, so the caller retries.
                     var isSettled = existing.Stamp == item.Stamp || existing.WrittenAt > now - item.Age;
-                    reply = isSettled ? reply : reply with { Stamp = Math.Max(reply.Stamp, existing.Stamp), Outbid = reply.Outbid.Add(item.Stamp) };
-                    existing.Position = ++Position;
+                    if (!isSettled)
+                    {
+                        reply = reply with { Stamp = Math.Max(reply.Stamp, existing.Stamp), Outbid = reply.Outbid.Add(item.Stamp) };
+                    }
+
+                    Position++;
+                    existing.Position = Position;
                     continue;
                 }
 
-                Put(item, ++Position, now).WrittenAt = now;
+                Position++;
+                Put(item, Position, now).WrittenAt = now;
             }
 
             return reply;
@@ -150,17 +186,21 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
     {
         lock (_gate)
         {
-            // A value may also have been set between the miss and the position.
             var existing = Find(item.Key);
-            if (tableId != _tableId || PositionOf(item.Key) > since || IsTagRemoved(item, since) || existing?.Stamp >= item.Stamp
-                || (!replaces && existing is { HasValue: true, WrittenAt: not null } && !existing.IsExpired(Now)))
+            if (tableId != _tableId || IsWrittenSince(item, since) || existing?.Stamp >= item.Stamp)
+            {
+                return Outcome.Outdated;
+            }
+
+            // A value may also have been set between the caller's miss and its watermark.
+            if (!replaces && existing is { HasValue: true, WrittenAt: not null } && !existing.IsExpired(Now))
             {
                 return Outcome.Outdated;
             }
 
             if (item.Key[0] == KeySpace.Distributed)
             {
-                _journal.OnWrite(item.Key); // not computed but merged, and this cache may yield in its turn
+                _journal.OnWrite(item.Key); // only a merge fills such a key, and a later merge must carry it on
             }
 
             Put(item, PositionOf(item.Key), Now);
@@ -168,7 +208,7 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
         }
     }
 
-    /// <summary>Gets the next entries of a partition for its new owner, with the records of removals. That does not count as a use.</summary>
+    /// <summary>Gets the next page of a partition for its new owner, with the tombstones. That does not count as a use.</summary>
     public CacheReply Copy(ulong tableId, int partition, long after)
     {
         lock (_gate)
@@ -178,26 +218,39 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
                 return CacheReply.Refused;
             }
 
-            var (now, bytes) = (Now, 0L);
+            var now = Now;
             var rest = _partitions[partition].Values.Where(entry => entry.Serial > after && !entry.IsExpired(now)).ToList();
-            var page = rest.OrderBy(static entry => entry.Serial).TakeWhile(entry => (bytes += entry.Size) - entry.Size < CopyBytes).ToList();
+            var page = TakePage(rest);
+            var next = page.Count < rest.Count ? page[^1].Serial : 0;
             CopiesServed++;
-            var items = page.Select(entry => entry.ToItem(now) with { Age = now - entry.WrittenAt + TimeSpan.FromTicks(1) ?? default });
-            return new(Outcome.Done, [.. items], page.Count < rest.Count ? page[^1].Serial : 0);
+            return new(Outcome.Done, [.. page.Select(entry => ToCopiedItem(entry, now))], next);
         }
     }
 
-    /// <summary>Takes over the entries that this node asked for at the timestamp <paramref name="askedAt"/>, unless it knows of later writes.</summary>
-    public void TakeOver(ulong tableId, long askedAt, params ReadOnlySpan<CacheItem> items)
+    /// <summary>Takes over the entries that this node asked for at the timestamp <paramref name="requestedAt"/>, unless it knows of later writes.</summary>
+    public void TakeOver(ulong tableId, long requestedAt, params ReadOnlySpan<CacheItem> items)
     {
         lock (_gate)
         {
-            var now = Now;
-            foreach (ref readonly var item in tableId == _tableId ? items : [])
+            if (tableId != _tableId)
             {
-                // A write that came here directly yields only to a concurrent one with a higher stamp, as it does at the other owner.
-                var (existing, writtenAt) = (Find(item.Key), item.Age == default ? default(TimeSpan?) : time.GetElapsedTime(_start, askedAt) - item.Age);
-                if (!(existing?.Stamp >= item.Stamp) && (PositionOf(item.Key) <= _tableStart || writtenAt > existing?.CalledAt))
+                return;
+            }
+
+            var now = Now;
+            foreach (ref readonly var item in items)
+            {
+                var existing = Find(item.Key);
+                if (existing?.Stamp >= item.Stamp)
+                {
+                    continue;
+                }
+
+                // A write that came here directly loses only to a concurrent one with a higher stamp, as it does at the other owner.
+                TimeSpan? writtenAt = item.Age == TimeSpan.Zero ? null : time.GetElapsedTime(_start, requestedAt) - item.Age;
+                var isWrittenHere = PositionOf(item.Key) > _tableStart;
+                var isConcurrent = writtenAt > existing?.CalledAt;
+                if (!isWrittenHere || isConcurrent)
                 {
                     var kept = IsTagRemoved(item, _tableStart) ? CacheItem.Removal(item.Key) with { Stamp = item.Stamp } : item;
                     Put(kept, PositionOf(item.Key), now).WrittenAt = writtenAt;
@@ -225,7 +278,7 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
         }
     }
 
-    /// <summary>Leaves out the partitions that are being copied, where an expired entry still says which key exactly was written.</summary>
+    /// <summary>Skips the partitions that are being copied. There an expired entry blocks only its own key, and its hash would block others too.</summary>
     public void RemoveExpired()
     {
         var now = Now;
@@ -236,6 +289,30 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
                 _partitions[partition].Values.Where(entry => entry.IsExpired(now)).ToList().ForEach(Remove);
             }
         }
+    }
+
+    private static List<CacheEntry> TakePage(List<CacheEntry> entries)
+    {
+        List<CacheEntry> page = [];
+        var bytes = 0L;
+        foreach (var entry in entries.OrderBy(static entry => entry.Serial))
+        {
+            page.Add(entry);
+            bytes += entry.Size;
+            if (bytes >= CopyBytes)
+            {
+                break;
+            }
+        }
+
+        return page;
+    }
+
+    private static CacheItem ToCopiedItem(CacheEntry entry, TimeSpan now)
+    {
+        // An age of zero stands for a computed value, so a written one gets an extra tick.
+        var age = entry.WrittenAt is { } writtenAt ? now - writtenAt + TimeSpan.FromTicks(1) : TimeSpan.Zero;
+        return entry.ToItem(now) with { Age = age };
     }
 
     private static int Slot(string key) => (int)(KeySpace.Hash(key) % ForgottenSlots) + (key[0] == KeySpace.Distributed ? ForgottenSlots : 0);
@@ -250,25 +327,37 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
 
     private bool IsTagRemoved(in CacheItem item, long since) => item.Tags.Length > 0 && Array.Exists(item.Tags, tag => PositionOf(tag) > since);
 
+    private bool IsWrittenSince(in CacheItem item, long since) => PositionOf(item.Key) > since || IsTagRemoved(item, since);
+
     private CacheEntry Put(in CacheItem item, long position, TimeSpan now)
     {
-        var entry = new CacheEntry(item.Value is null ? item with { Lifetime = RemovalLifetime } : item, now) { Position = position };
+        var entry = new CacheEntry(item.Value is null ? item with { Lifetime = TombstoneLifetime } : item, now) { Position = position };
         ref var place = ref CollectionsMarshal.GetValueRefOrAddDefault(HomeOf(item.Key), item.Key, out _);
-        if (place is not null)
+        if (place is null)
+        {
+            _serial++;
+            entry.Serial = _serial;
+        }
+        else
         {
             Unlink(place);
+            entry.Serial = place.Serial;
         }
 
-        (entry.Serial, place, HighestStamp) = (place?.Serial ?? ++_serial, entry, Math.Max(HighestStamp, item.Stamp));
+        place = entry;
+        HighestStamp = Math.Max(HighestStamp, item.Stamp);
         budget.Add(entry);
         foreach (var tag in entry.Tags)
         {
-            (CollectionsMarshal.GetValueRefOrAddDefault(_tagged, tag, out _) ??= []).Add(entry);
+            ref var tagged = ref CollectionsMarshal.GetValueRefOrAddDefault(_tagged, tag, out _);
+            tagged ??= [];
+            tagged.Add(entry);
         }
 
-        for (; budget.Victim is { } victim; Evictions++)
+        while (budget.FindVictim() is { } victim)
         {
             Remove(victim);
+            Evictions++;
         }
 
         return entry;

@@ -1,35 +1,38 @@
 namespace Gossip.Caching;
 
-/// <summary>What an owner knows of the writes to a key since another node's cache went its own way.</summary>
-internal enum Past
+/// <summary>What an owner knows of the writes to a key since the requesting node's cache split off.</summary>
+internal enum KeyHistory
 {
     /// <summary>The key or one of its tags was written. An owner of version 0.4 always says this.</summary>
     Written,
 
-    /// <summary>The owner came later, and has copied a write of unknown age.</summary>
+    /// <summary>The owner got the partition after the split, and has copied a write of unknown age.</summary>
     Inherited,
 
-    /// <summary>The owner came later, and knows of no write.</summary>
+    /// <summary>The owner got the partition after the split, and knows of no write.</summary>
     Unknown,
 
-    /// <summary>The owner has got all writes of the key since then, and there was none.</summary>
+    /// <summary>The owner has had the partition since the split, and the key was not written.</summary>
     Unchanged,
 }
 
 /// <summary>What was written to a cache that has yielded to another one.</summary>
 /// <param name="Items">The keys, each with its last value if it has one.</param>
-/// <param name="IsWhole">Whether the journal had room for all keys.</param>
+/// <param name="IsComplete">Whether the journal had room for all keys.</param>
 /// <param name="Origin">The <see cref="PartitionTable.Origin"/> of that cache.</param>
-internal sealed record Leftovers(List<CacheItem> Items, bool IsWhole, ulong Origin);
+internal sealed record UnmergedWrites(List<CacheItem> Items, bool IsComplete, ulong Origin);
 
 /// <summary>
-/// Notes what two halves of a cache need when they meet. For the half that yields: the first keys written in a new seat or after a tie, when another cache may
-/// go on unseen. For the half that stays: how many writes came before each node lost its seat. Guarded by the lock of <see cref="EntryTable"/>.
+/// Records what the two sides of a split need for their merge. The side that yields needs the keys that were written since this node joined, or since the
+/// last tie. The side that stays needs the write position at which each member was removed. Guarded by the lock of <see cref="EntryTable"/>.
 /// </summary>
 internal sealed class SplitJournal
 {
-    /// <summary>Bytes for about 16 000 keys of sessions, and what a key takes besides its characters.</summary>
-    private const int Capacity = 2 << 20, Overhead = 56;
+    /// <summary>Bytes for about 16 000 keys of sessions.</summary>
+    private const int Capacity = 2 << 20;
+
+    /// <summary>The bytes that a key takes besides its characters.</summary>
+    private const int Overhead = 56;
 
     private readonly OrderedDictionary<NodeInstance, (long Table, long Position)> _departures = [];
 
@@ -37,72 +40,79 @@ internal sealed class SplitJournal
     private readonly long[] _missedAt = new long[PartitionTable.Size];
 
     private PartitionTable? _table;
-    private Seat? _seat;
-    private long _seatStart;
-    private int _room;
+    private CacheMember? _member;
+    private long _joinPosition;
+    private int _freeBytes;
 
     public HashSet<string> Keys { get; private set; } = new(StringComparer.Ordinal);
 
-    public bool IsWhole => _room > 0;
+    public bool IsComplete => _freeBytes > 0;
 
     public ulong Origin => _table?.Origin ?? 0;
 
     /// <summary>Takes the next table, and the <see cref="EntryTable.Position"/> before its first write.</summary>
-    public void Enter(PartitionTable? table, Seat? seat, long position)
+    public void Install(PartitionTable? table, CacheMember? member, long position)
     {
-        if (seat != _seat || table?.Ties > _table?.Ties)
+        if (member != _member || table?.Ties > _table?.Ties)
         {
             Keys = new(StringComparer.Ordinal);
-            _room = Capacity;
+            _freeBytes = Capacity;
         }
 
-        if (seat != _seat)
+        if (member != _member)
         {
             _departures.Clear();
-            _seatStart = position;
+            _joinPosition = position;
             Array.Clear(_missedAt);
         }
-        else if (seat is not null)
+        else if (member is not null)
         {
-            foreach (var departed in _table!.Seats.Where(other => !table!.Has(other.Id)))
+            foreach (var departed in _table!.Members.Where(other => !table!.Has(other.Id)))
             {
                 _departures.Remove(departed.Node);
                 _departures.Add(departed.Node, (table!.Number, position));
             }
         }
 
-        while (_departures.Count > PartitionTable.MaxSeats)
+        while (_departures.Count > PartitionTable.MaxMembers)
         {
             _departures.RemoveAt(0);
         }
 
-        if (seat is not null)
+        if (member is not null)
         {
-            NoteMissedPartitions(table!, seat);
+            NoteMissedPartitions(table!, member);
         }
 
         _table = table;
-        _seat = seat;
+        _member = member;
     }
 
     public void OnWrite(string key)
     {
-        if (_room > 0 && Keys.Add(key))
+        if (_freeBytes > 0 && Keys.Add(key))
         {
-            _room -= Overhead + (key.Length * sizeof(char));
+            _freeBytes -= Overhead + (key.Length * sizeof(char));
         }
     }
 
     /// <summary>Gets the position after which another node has missed this one's writes, and whether this node has had all of a partition since.</summary>
-    public (long Position, bool IsWitness) Recall(NodeInstance other, int partition) =>
-        _departures.TryGetValue(other, out var departure) ? (departure.Position, _missedAt[partition] < departure.Table) : (_seatStart, false);
+    public (long Position, bool HasSeenAllWrites) FindSplitPoint(NodeInstance other, int partition)
+    {
+        if (!_departures.TryGetValue(other, out var departure))
+        {
+            return (_joinPosition, false);
+        }
 
-    private void NoteMissedPartitions(PartitionTable table, Seat seat)
+        return (departure.Position, _missedAt[partition] < departure.Table);
+    }
+
+    private void NoteMissedPartitions(PartitionTable table, CacheMember member)
     {
         for (var i = 0; i < _missedAt.Length; i++)
         {
             var writers = table.Partitions[i].Writers;
-            if (writers != 0 && (writers & seat.Bit) == 0)
+            if (writers != 0 && (writers & member.Bit) == 0)
             {
                 _missedAt[i] = table.Number;
             }

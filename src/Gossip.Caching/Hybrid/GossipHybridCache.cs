@@ -55,7 +55,7 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
         copies.Watch(watch);
         try
         {
-            await cache.WriteAsync(CheckSize(copy) ? item : CacheItem.Removal(item.Key), isEverywhere: true, cancellationToken).ConfigureAwait(false);
+            await cache.WriteAsync(CheckSize(copy) ? item : CacheItem.Removal(item.Key), hasLocalCopies: true, cancellationToken).ConfigureAwait(false);
             copies.Keep(watch, copy, entry.LocalLifetime, ownWrites: 1);
         }
         finally
@@ -65,17 +65,21 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
     }
 
     public override ValueTask RemoveAsync(string key, CancellationToken cancellationToken = default) =>
-        key is { Length: > KeySpace.MaxLength } ? default : cache.WriteAsync(CacheItem.Removal(Key(key)), isEverywhere: true, cancellationToken);
+        key is { Length: > KeySpace.MaxLength } ? default : cache.WriteAsync(CacheItem.Removal(Key(key)), hasLocalCopies: true, cancellationToken);
 
     public override ValueTask RemoveByTagAsync(string tag, CancellationToken cancellationToken = default) =>
-        tag is null ? default : cache.WriteAsync(CacheItem.Removal(Tag(tag)), isEverywhere: true, cancellationToken);
+        tag is null ? default : cache.WriteAsync(CacheItem.Removal(Tag(tag)), hasLocalCopies: true, cancellationToken);
 
     private static string Key(string key) => KeySpace.Key(KeySpace.Hybrid, key);
 
     private static string Tag(string tag) => KeySpace.Key(KeySpace.HybridTag, tag);
 
-    private static TimeSpan? LocalLifetimeOf(HybridCacheEntryOptions? options) =>
-        options?.Expiration < options?.LocalCacheExpiration ? options?.Expiration : options?.LocalCacheExpiration ?? options?.Expiration;
+    private static TimeSpan? LocalLifetimeOf(HybridCacheEntryOptions? options)
+    {
+        var overall = options?.Expiration;
+        var local = options?.LocalCacheExpiration;
+        return local is null || overall < local ? overall : local;
+    }
 
     private HybridCacheEntryFlags FlagsOf(HybridCacheEntryOptions? options) => options?.Flags ?? defaults.DefaultEntryOptions?.Flags ?? None;
 
@@ -106,12 +110,14 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
 
     private Entry Describe(string key, HybridCacheEntryOptions? options, IEnumerable<string>? tags)
     {
+        var lifetime = options?.Expiration ?? defaults.DefaultEntryOptions?.Expiration ?? DefaultExpiration;
         var item = CacheItem.Removal(Key(key)) with
         {
             Tags = [LocalCopies.Wildcard, .. tags?.Select(Tag) ?? []],
-            Lifetime = (options?.Expiration ?? defaults.DefaultEntryOptions?.Expiration ?? DefaultExpiration) is { Ticks: > 0 } time ? time : TimeSpan.Zero,
+            Lifetime = lifetime > TimeSpan.Zero ? lifetime : TimeSpan.Zero,
         };
-        var (flags, local) = (FlagsOf(options), LocalLifetimeOf(options) ?? LocalLifetimeOf(defaults.DefaultEntryOptions) ?? DefaultExpiration);
+        var flags = FlagsOf(options);
+        var local = LocalLifetimeOf(options) ?? LocalLifetimeOf(defaults.DefaultEntryOptions) ?? DefaultExpiration;
         return new(item, flags, flags.HasFlag(DisableLocalCacheWrite) ? TimeSpan.Zero : local);
     }
 
@@ -136,18 +142,19 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
     /// <summary>Reads the value from its owners, or else computes it. A failure of the cache does not fail the call.</summary>
     private async Task<HybridValue> LoadAsync<T>(Entry entry, KeyWatch watch, Func<ValueTask<T>> compute, CancellationToken cancellationToken)
     {
-        Mark? mark = null;
+        Watermark? watermark = null;
         try
         {
             // Another load may have ended since the caller's miss.
-            if ((FindCopy<T>(watch.Key, entry.Flags) ?? await ReadAsync<T>(entry, watch, cancellationToken).ConfigureAwait(false)) is { } found)
+            var found = FindCopy<T>(watch.Key, entry.Flags) ?? await ReadAsync<T>(entry, watch, cancellationToken).ConfigureAwait(false);
+            if (found is not null)
             {
                 return found;
             }
 
             if ((entry.Flags & (DisableUnderlyingData | DisableDistributedCacheWrite)) == None)
             {
-                mark = await cache.MarkAsync(entry.Item.Key, cancellationToken).ConfigureAwait(false);
+                watermark = await cache.GetWatermarkAsync(entry.Item.Key, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (GossipCacheException e)
@@ -165,9 +172,9 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
         {
             copies.Keep(watch, value, entry.LocalLifetime, isLocalOnly: true);
         }
-        else if (mark is not null && watch.Writes == 0) // the owners do not notice a write between the miss and the mark
+        else if (watermark is not null && watch.Writes == 0) // the owners do not notice a write between the miss and the watermark
         {
-            await FillAsync(entry with { Item = item }, value, watch, mark, cancellationToken).ConfigureAwait(false);
+            await FillAsync(entry with { Item = item }, value, watch, watermark, cancellationToken).ConfigureAwait(false);
         }
 
         return value;
@@ -192,7 +199,7 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
         return value;
     }
 
-    private async Task FillAsync<T>(Entry entry, HybridValue<T> value, KeyWatch watch, Mark mark, CancellationToken cancellationToken)
+    private async Task FillAsync<T>(Entry entry, HybridValue<T> value, KeyWatch watch, Watermark watermark, CancellationToken cancellationToken)
     {
         // A value that may replace another one must also reach the local copies.
         var isRefresh = watch.HasFoundEntry || entry.Flags.HasFlag(DisableDistributedCacheRead);
@@ -201,10 +208,10 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
             var fits = CheckSize(value);
             if (!fits && isRefresh)
             {
-                await cache.WriteAsync(CacheItem.Removal(entry.Item.Key), isEverywhere: true, cancellationToken).ConfigureAwait(false);
+                await cache.WriteAsync(CacheItem.Removal(entry.Item.Key), hasLocalCopies: true, cancellationToken).ConfigureAwait(false);
             }
 
-            if (!fits || await cache.TryFillAsync(entry.Item, mark, isRefresh, cancellationToken).ConfigureAwait(false))
+            if (!fits || await cache.TryFillAsync(entry.Item, watermark, isRefresh, cancellationToken).ConfigureAwait(false))
             {
                 copies.Keep(watch, value, entry.LocalLifetime, ownWrites: isRefresh ? 1 : 0);
             }

@@ -30,9 +30,16 @@ internal static class HybridRegistration
         }
     }
 
-    private static bool IsDefault(ServiceDescriptor service) => service.ServiceType == typeof(HybridCache)
-        && (service.IsKeyedService ? service.KeyedImplementationFactory?.Target?.GetType() : service.ImplementationType)?.Assembly
-            == typeof(HybridCacheOptions).Assembly;
+    private static bool IsDefault(ServiceDescriptor service)
+    {
+        if (service.ServiceType != typeof(HybridCache))
+        {
+            return false;
+        }
+
+        var implementation = service.IsKeyedService ? service.KeyedImplementationFactory?.Target?.GetType() : service.ImplementationType;
+        return implementation?.Assembly == typeof(HybridCacheOptions).Assembly;
+    }
 
     private static ILogger Logger(IServiceProvider provider) => provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.Caching");
 

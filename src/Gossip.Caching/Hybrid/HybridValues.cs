@@ -16,7 +16,8 @@ internal sealed class HybridValues(IServiceProvider services, TimeProvider time,
     /// <summary>Marks a null value, because any bytes can be a real value. The application's tags have a prefix, so they never equal it.</summary>
     private const string NullTag = "null";
 
-    /// <summary>Begins a tag with the expiry on the application's own clock, which owners do not follow. System clocks need not agree, so get none.</summary>
+    /// <summary>Begins a tag with the expiry on a custom <see cref="TimeProvider"/>, which owners do not follow.</summary>
+    /// <remarks>With the system clock there is no such tag, because the nodes' clocks need not agree.</remarks>
     private const char ExpiryTag = '@';
 
     private readonly ConcurrentDictionary<Type, object> _serializers = new();
@@ -50,9 +51,16 @@ internal sealed class HybridValues(IServiceProvider services, TimeProvider time,
     }
 
     /// <summary>Gets the time that remains to an item from its owners.</summary>
-    public TimeSpan LifetimeOf(in CacheItem item) => time != TimeProvider.System && Array.Find(item.Tags, static tag => tag is [ExpiryTag, ..]) is { } expiry
-        ? TimeSpan.FromTicks(Math.Min(item.Lifetime.Ticks, long.Parse(expiry.AsSpan(1), CultureInfo.InvariantCulture) - time.GetUtcNow().UtcTicks))
-        : item.Lifetime;
+    public TimeSpan LifetimeOf(in CacheItem item)
+    {
+        if (time == TimeProvider.System || Array.Find(item.Tags, static tag => tag is [ExpiryTag, ..]) is not { } expiry)
+        {
+            return item.Lifetime;
+        }
+
+        var remaining = long.Parse(expiry.AsSpan(1), CultureInfo.InvariantCulture) - time.GetUtcNow().UtcTicks;
+        return TimeSpan.FromTicks(Math.Min(item.Lifetime.Ticks, remaining));
+    }
 
     public static HybridValue<T> Reused<T>(T value, string[] tags, int size) => new(() => value, tags, size);
 

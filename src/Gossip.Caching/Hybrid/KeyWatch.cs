@@ -31,6 +31,9 @@ internal sealed class KeyWatch(string key, long term)
         }
     }
 
+    /// <summary>Whether the term is the same, and no invalidation of the key or the tags has arrived besides those of the caller's own writes.</summary>
+    public bool IsUnchanged(long currentTerm, string[] tags, int ownWrites = 0) => term == currentTerm && Writes == ownWrites && !IsAnyRemoved(tags);
+
     public bool IsAnyRemoved(string[] tags)
     {
         lock (_removedTags)

@@ -35,9 +35,14 @@ internal sealed class LocalCopies : IDisposable
     /// <param name="sizeLimit">The limit for the serialized sizes alone.</param>
     public LocalCopies(ClusterCache cache, TimeProvider time, long cacheBytes, long? sizeLimit)
     {
-        (_cache, _time, _maxBytes, _maxSize) = (cache, time, Math.Max(cacheBytes / 4, MinBytes), sizeLimit ?? long.MaxValue);
+        _cache = cache;
+        _time = time;
+        _maxBytes = Math.Max(cacheBytes / 4, MinBytes);
+        _maxSize = sizeLimit ?? long.MaxValue;
         cache.Invalidated += Invalidate;
     }
+
+    private bool IsOverLimit => _bytes > _maxBytes || _size > _maxSize;
 
     public HybridValue<T>? Find<T>(string key)
     {
@@ -78,7 +83,8 @@ internal sealed class LocalCopies : IDisposable
         var copy = new Copy(watch.Key, value, _cache.Term, _time.GetUtcNow(), lifetime);
         lock (_lock)
         {
-            if (copy.Term == watch.Term && (copy.Term != 0 || isLocalOnly) && watch.Writes == ownWrites && !watch.IsAnyRemoved(value.Tags))
+            var mayKeep = copy.Term != 0 || isLocalOnly;
+            if (mayKeep && watch.IsUnchanged(copy.Term, value.Tags, ownWrites))
             {
                 Add(copy);
             }
@@ -106,8 +112,12 @@ internal sealed class LocalCopies : IDisposable
         Invalidate(Wildcard);
     }
 
-    private static void Link<T>(Dictionary<string, HashSet<T>> index, string name, T item) =>
-        (CollectionsMarshal.GetValueRefOrAddDefault(index, name, out _) ??= []).Add(item);
+    private static void Link<T>(Dictionary<string, HashSet<T>> index, string name, T item)
+    {
+        ref var items = ref CollectionsMarshal.GetValueRefOrAddDefault(index, name, out _);
+        items ??= [];
+        items.Add(item);
+    }
 
     private static void Unlink<T>(Dictionary<string, HashSet<T>> index, string name, T item)
     {
@@ -202,7 +212,7 @@ internal sealed class LocalCopies : IDisposable
     /// <summary>The second-chance algorithm, with which a hit only sets a flag.</summary>
     private void Evict()
     {
-        for (var chances = _evictionOrder.Count; (_bytes > _maxBytes || _size > _maxSize) && _evictionOrder.First is { } oldest; chances--)
+        for (var chances = _evictionOrder.Count; IsOverLimit && _evictionOrder.First is { } oldest; chances--)
         {
             if (oldest.Value.IsUsed && chances > 0)
             {
@@ -232,14 +242,16 @@ internal sealed class LocalCopies : IDisposable
 
     private void Count(long bytes, long size)
     {
-        (_bytes, _size) = (_bytes + bytes, _size + size);
+        _bytes += bytes;
+        _size += size;
         Interlocked.Add(ref _unreported, bytes);
     }
 
     /// <summary>Runs outside the lock, because the cache has locks of its own.</summary>
     private void Report()
     {
-        if (Interlocked.Exchange(ref _unreported, 0) is not 0 and var bytes)
+        var bytes = Interlocked.Exchange(ref _unreported, 0);
+        if (bytes != 0)
         {
             _cache.Reserve(bytes);
         }

@@ -21,10 +21,14 @@ internal sealed class SharedLoads(ClusterCache cache, LocalCopies copies)
             }
 
             var value = await WaitAsync(load, cancellationToken).ConfigureAwait(false);
+            if (isNew || isSecond)
+            {
+                return value; // the load began after this call
+            }
 
             // Without a lease, an earlier load may have missed a removal. Its callers share a second load, which begins after their calls.
             var isTrusted = load.Watch.Term != 0 || id.Flags.HasFlag(HybridCacheEntryFlags.DisableDistributedCache);
-            if (isNew || isSecond || (isTrusted && !load.Watch.IsAnyRemoved(value.Tags)))
+            if (isTrusted && !load.Watch.IsAnyRemoved(value.Tags))
             {
                 return value;
             }
@@ -35,13 +39,14 @@ internal sealed class SharedLoads(ClusterCache cache, LocalCopies copies)
     {
         lock (_loads)
         {
-            if (_loads.TryGetValue(id, out var load) && load.Watch.Term == term && load.Watch.Writes == 0 && !load.Watch.IsAnyRemoved(tags))
+            if (_loads.TryGetValue(id, out var load) && load.Watch.IsUnchanged(term, tags))
             {
                 load.Callers++;
                 return (load, false);
             }
 
-            _loads[id] = load = new Load(id, new KeyWatch(id.Key, term));
+            load = new Load(id, new KeyWatch(id.Key, term));
+            _loads[id] = load;
             copies.Watch(load.Watch);
             return (load, true);
         }
@@ -85,7 +90,8 @@ internal sealed class SharedLoads(ClusterCache cache, LocalCopies copies)
     {
         lock (_loads)
         {
-            if (--load.Callers == 0)
+            load.Callers--;
+            if (load.Callers == 0)
             {
                 Close(load);
             }

@@ -2,7 +2,7 @@ using Gossip.Wire;
 
 namespace Gossip.Caching;
 
-/// <summary>All that a node tells another one, at each beat and at each change. A later status replaces all earlier ones, so none is repeated.</summary>
+/// <summary>The only message of cache membership: heartbeat, lease and vote. A later status replaces all earlier ones, so none is retried.</summary>
 [WireMessage]
 internal sealed partial record NodeStatus
 {
@@ -10,9 +10,9 @@ internal sealed partial record NodeStatus
     [Field(1)]
     public ulong Application { get; init; }
 
-    /// <summary>The id of the seat that the sender has or asks for.</summary>
+    /// <summary>The id that the sender has as a member, or asks for as a non-member.</summary>
     [Field(2, IsFixed = true)]
-    public ulong SeatId { get; init; }
+    public ulong MemberId { get; init; }
 
     /// <summary>The sender's clock. It rises with each status.</summary>
     [Field(3, Max = CacheWire.Large)]
@@ -22,7 +22,7 @@ internal sealed partial record NodeStatus
     [Field(4, Max = CacheWire.Large)]
     public TimeSpan Echo { get; init; }
 
-    /// <summary>Whether the sender promises to leave the receiver its seat for a lease from <see cref="Echo"/> on.</summary>
+    /// <summary>Whether the sender grants a lease: it will not vote to remove the receiver for that time, counted from <see cref="Echo"/>.</summary>
     [Field(5)]
     public bool Grants { get; init; }
 
@@ -43,7 +43,7 @@ internal sealed partial record NodeStatus
     [Field(10)]
     public Proposal? Accepted { get; init; }
 
-    /// <summary>The seats of its table that the sender finds slow or silent.</summary>
+    /// <summary>The members of its table that the sender finds slow or silent.</summary>
     [Field(11)]
     public ulong Suspects { get; init; }
 
@@ -52,19 +52,19 @@ internal sealed partial record NodeStatus
 
     /// <summary>Whether the sender has copied all partitions that its table gives it.</summary>
     [Field(13)]
-    public bool IsFilled { get; init; }
+    public bool HasCopied { get; init; }
 
     [Field(14)]
     public bool IsStopping { get; init; }
 
-    /// <summary>Whether the sender has lately lost a seat, and wants none yet.</summary>
+    /// <summary>Whether the sender has recently left a table, and does not want to rejoin yet.</summary>
     [Field(15)]
-    public bool IsResting { get; init; }
+    public bool IsBackingOff { get; init; }
 
     [Field(16, Max = GossipCacheOptions.MaxCopies)]
     public int Copies { get; init; }
 
-    /// <summary>Grows with the writes of the sender's cache. Of two caches with equally many seats that meet, the heavier stays.</summary>
+    /// <summary>Grows with the writes of the sender's cache. Of two caches with equally many members that meet, the heavier stays.</summary>
     [Field(17, Max = CacheWire.Large)]
     public long Weight { get; init; }
 
@@ -72,9 +72,9 @@ internal sealed partial record NodeStatus
     [Field(18, Max = CacheWire.Large)]
     public TimeSpan Delay { get; init; }
 
-    /// <summary>The oldest seat of a cache that has yielded to another one. All seats of its table follow.</summary>
+    /// <summary>The id of the oldest member of a cache that has yielded to another one, or 0. All members of its table leave too.</summary>
     [Field(19)]
-    public ulong Yielded { get; init; }
+    public ulong YieldedBy { get; init; }
 
     private bool IsWellFormed() => Table is null || Table.Id == TableId;
 }

@@ -4,55 +4,67 @@ using Gossip.Wire;
 
 namespace Gossip.Caching;
 
-/// <summary>Says which nodes keep which keys. Each request names its table, and a node with another table refuses it.</summary>
-/// <param name="Origin">The seat that began this cache.</param>
+/// <summary>Reports which nodes keep which keys. Each request names its table, and a node with another table refuses it.</summary>
+/// <param name="Origin">The id of the member that bootstrapped this cache.</param>
 /// <param name="Number">Rises by one with each change.</param>
 /// <param name="Id">Tells this table from all others, also from one with its number on the other side of a split.</param>
-/// <param name="Seats">The nodes that have a lease and a vote, the oldest first.</param>
+/// <param name="Members">The nodes that have a lease and a vote, the oldest first.</param>
 /// <param name="Partitions">The owners of each partition.</param>
-/// <param name="Ties">How often seats went on that were no majority, so that the others may have gone on too.</param>
+/// <param name="Ties">How often members without a majority have removed the others, which may have gone on as a second cache.</param>
 [WireMessage]
 internal sealed partial record PartitionTable(
     [Field(1, IsFixed = true)] ulong Origin,
     [Field(2, Max = CacheWire.Large)] long Number,
     [Field(3, IsFixed = true, IsRequired = true)] ulong Id,
-    [Field(4, MaxCount = PartitionTable.MaxSeats)] ImmutableArray<Seat> Seats,
+    [Field(4, MaxCount = PartitionTable.MaxMembers)] ImmutableArray<CacheMember> Members,
     [Field(5, MaxCount = PartitionTable.Size)] ImmutableArray<Partition> Partitions,
     [Field(6, Max = CacheWire.Large)] long Ties = 0)
 {
     public const int Size = 256;
 
-    /// <summary>A set of seats is one number. Further nodes stay guests.</summary>
-    public const int MaxSeats = 64;
+    /// <summary>A set of members is a mask of 64 bits. Further nodes stay non-members.</summary>
+    public const int MaxMembers = 64;
 
     public ulong All => Where(static _ => true);
 
-    public static PartitionTable Found(Seat seat) =>
-        new(seat.Id, Number: 1, seat.Id, [seat], [.. Enumerable.Repeat(new Partition(seat.Bit, seat.Bit), Size)]);
+    public static PartitionTable Bootstrap(CacheMember member) =>
+        new(member.Id, Number: 1, member.Id, [member], [.. Enumerable.Repeat(new Partition(member.Bit, member.Bit), Size)]);
 
-    public static int CountOf(ulong seats) => BitOperations.PopCount(seats);
+    public static int CountOf(ulong members) => BitOperations.PopCount(members);
 
-    public Seat? Find(ulong seatId) => Seats.FirstOrDefault(seat => seat.Id == seatId);
+    public CacheMember? Find(ulong memberId) => Members.FirstOrDefault(member => member.Id == memberId);
 
-    public bool Has(ulong seatId) => Find(seatId) is not null;
+    public bool Has(ulong memberId) => Find(memberId) is not null;
 
-    public ulong Where(Func<Seat, bool> condition) => Seats.Aggregate(0UL, (set, seat) => condition(seat) ? set | seat.Bit : set);
+    public bool HasNode(NodeInstance node) => Members.Any(member => member.Node == node);
 
-    public IEnumerable<Seat> In(ulong seats) => Seats.Where(seat => (seats & seat.Bit) != 0);
+    public ulong Where(Func<CacheMember, bool> condition) => Members.Aggregate(0UL, (set, member) => condition(member) ? set | member.Bit : set);
 
-    public PartitionTable Without(ulong seats) => seats == 0 ? this : this with
+    public IEnumerable<CacheMember> In(ulong members) => Members.Where(member => (members & member.Bit) != 0);
+
+    public PartitionTable Without(ulong members) => members == 0 ? this : this with
     {
-        Seats = [.. In(~seats)],
-        Partitions = [.. Partitions.Select(partition => new Partition(partition.Readers & ~seats, partition.Writers & ~seats))],
+        Members = [.. In(~members)],
+        Partitions = [.. Partitions.Select(partition => new Partition(partition.Readers & ~members, partition.Writers & ~members))],
     };
 
-    private bool IsWellFormed() => All is not 0 and var all && CountOf(all) == Seats.Length && Partitions.Length == Size
-        && Partitions.All(partition => (partition.Readers & ~partition.Writers) == 0 && (partition.Writers & ~all) == 0);
+    private bool IsWellFormed()
+    {
+        var all = All;
+        var hasDistinctSlots = CountOf(all) == Members.Length;
+        if (all == 0 || !hasDistinctSlots || Partitions.Length != Size)
+        {
+            return false;
+        }
+
+        // Each reader is a writer, and each writer is a member.
+        return Partitions.All(partition => (partition.Readers & ~partition.Writers) == 0 && (partition.Writers & ~all) == 0);
+    }
 }
 
-/// <summary>The owners of a partition, as sets of <see cref="Seat.Bit"/>.</summary>
-/// <param name="Readers">Those that have all its entries, and serve reads.</param>
-/// <param name="Writers">Those that each write must reach: the readers, those that still copy, and those that may not know that they read no more.</param>
+/// <summary>The owners of a partition, as sets of <see cref="CacheMember.Bit"/>.</summary>
+/// <param name="Readers">The owners that have all its entries, and serve reads.</param>
+/// <param name="Writers">The owners that each write must reach: readers, new owners that still copy, and old owners that may still serve reads.</param>
 [WireMessage]
 internal readonly partial record struct Partition([Field(1)] ulong Readers, [Field(2)] ulong Writers)
 {
@@ -60,10 +72,10 @@ internal readonly partial record struct Partition([Field(1)] ulong Readers, [Fie
     public ulong Sources => Readers != 0 ? Readers : Writers;
 }
 
-/// <summary>One stay of a node in the table. A node that returns has dropped its entries, and has another id.</summary>
+/// <summary>A node in the partition table, from its admission to its removal. A node that returns has dropped its entries, and has another id.</summary>
 [WireMessage]
-internal sealed partial record Seat(
-    [Field(1, IsFixed = true)] ulong Id, [Field(2)] NodeId NodeId, [Field(3)] ulong Generation, [Field(4, Max = PartitionTable.MaxSeats - 1)] int Slot)
+internal sealed partial record CacheMember(
+    [Field(1, IsFixed = true)] ulong Id, [Field(2)] NodeId NodeId, [Field(3)] ulong Generation, [Field(4, Max = PartitionTable.MaxMembers - 1)] int Slot)
 {
     public ulong Bit => 1UL << Slot;
 

@@ -19,15 +19,16 @@ internal enum Presence
     Left,
 }
 
-/// <summary>What this node knows of another node of the cache.</summary>
+/// <summary>What this node knows of another node of the cache: its latest status, and whether it is slow, silent or gone.</summary>
 internal sealed class Peer(NodeInstance node)
 {
-    /// <summary>The last 20 beats.</summary>
+    /// <summary>The last 20 heartbeats.</summary>
     private const uint Window = (1 << 20) - 1;
 
-    private const int SlowBeats = 8;
+    private const int SlowHeartbeats = 8;
 
-    private uint _lateBeats;
+    /// <summary>A bit for each heartbeat in the window, set if the peer was late.</summary>
+    private uint _lateHeartbeats;
 
     public NodeInstance Node => node;
 
@@ -38,37 +39,39 @@ internal sealed class Peer(NodeInstance node)
     /// <summary>The table that <see cref="Status"/> names, if this node has seen it.</summary>
     public PartitionTable? Table { get; private set; }
 
-    public TimeSpan HeardAt { get; private set; }
+    public TimeSpan ReceivedAt { get; private set; }
 
-    /// <summary>The latest time from which it may count a lease that this node has granted.</summary>
+    /// <summary>The latest possible start of a lease that this node has granted to the peer.</summary>
     public TimeSpan GrantedAt { get; set; }
 
-    public int QuietBeats { get; private set; }
+    public int MissedHeartbeats { get; private set; }
 
     /// <summary>When this node last came out of a pause in which the peer could have gone on without it.</summary>
     public TimeSpan PausedUntil { get; set; }
 
-    /// <summary>Whether it ended while it was in touch with this node, and so no longer counts towards a majority.</summary>
-    public bool IsExcused { get; private set; }
+    /// <summary>Whether the peer ended while in contact with this node. It then cannot be the other side of a split.</summary>
+    public bool HasEndedInContact { get; private set; }
 
+    /// <summary>Whether the peer has acknowledged no status since this node's pause, and so may have removed this node.</summary>
     public bool MayHaveGoneOn => PausedUntil > Status.Echo;
 
     public bool IsPresent => Presence is Presence.Suspected or Presence.Running;
 
     public bool HasEnded => Presence >= Presence.Crashed;
 
-    public bool IsSilent => QuietBeats >= CacheTiming.SilentBeats;
+    public bool IsSilent => MissedHeartbeats >= CacheTiming.SilentHeartbeats;
 
-    public bool IsHeard => HeardAt != default && !IsSilent && !HasEnded;
+    public bool IsReachable => ReceivedAt != default && !IsSilent && !HasEnded;
 
-    public bool IsSuspect => IsSilent || BitOperations.PopCount(_lateBeats) >= SlowBeats;
+    public bool IsSuspect => IsSilent || BitOperations.PopCount(_lateHeartbeats) >= SlowHeartbeats;
 
-    public bool IsPrompt => BitOperations.PopCount(_lateBeats) <= SlowBeats / 2;
+    public bool IsPrompt => BitOperations.PopCount(_lateHeartbeats) <= SlowHeartbeats / 2;
 
-    public bool IsSeated => Table?.Has(Status.SeatId) == true;
+    public bool IsMember => Table?.Has(Status.MemberId) == true;
 
-    /// <summary>A starved node finds no other one starved. It would take the only copy of the entries, and may be killed next.</summary>
-    public bool IsStarved(TimeSpan ownDelay) => ownDelay <= CacheTiming.Beat && Status.Delay > CacheTiming.Beat + (ownDelay * 4);
+    /// <summary>Whether the peer's thread pool is far slower than this node's.</summary>
+    /// <remarks>A node that is starved itself accuses no peer. It would be left with the only copy of the entries, and may be killed next.</remarks>
+    public bool IsStarved(TimeSpan ownDelay) => ownDelay <= CacheTiming.Heartbeat && Status.Delay > CacheTiming.Heartbeat + (ownDelay * 4);
 
     public void OnPresence(TimeSpan now, Presence presence)
     {
@@ -80,11 +83,11 @@ internal sealed class Peer(NodeInstance node)
 
         if (presence < Presence.Crashed)
         {
-            IsExcused = false;
+            HasEndedInContact = false;
         }
-        else if (!IsExcused)
+        else if (!HasEndedInContact)
         {
-            IsExcused = !MayHaveGoneOn && now - Status.Echo <= CacheTiming.Lost;
+            HasEndedInContact = !MayHaveGoneOn && now - Status.Echo <= CacheTiming.Lost;
         }
 
         Presence = presence;
@@ -92,16 +95,42 @@ internal sealed class Peer(NodeInstance node)
 
     public void OnStatus(TimeSpan now, NodeStatus status, PartitionTable? own)
     {
-        Table = own?.Id == status.TableId ? own : Table?.Id == status.TableId ? Table : status.Table;
-        _lateBeats = HeardAt == default ? 0 : _lateBeats;
-        (Status, HeardAt, QuietBeats) = (status, now, 0);
+        // A status leaves its table out if the receiver is known to have it.
+        if (own?.Id == status.TableId)
+        {
+            Table = own;
+        }
+        else if (Table?.Id != status.TableId)
+        {
+            Table = status.Table;
+        }
+
+        if (ReceivedAt == default)
+        {
+            _lateHeartbeats = 0; // the wait for the first status is no sign of slowness
+        }
+
+        Status = status;
+        ReceivedAt = now;
+        MissedHeartbeats = 0;
+    }
+
+    /// <summary>The peer counts its lease from the sending of its latest status, which was before this node received it.</summary>
+    public void OnLeaseGranted()
+    {
+        if (ReceivedAt > GrantedAt)
+        {
+            GrantedAt = ReceivedAt;
+        }
     }
 
     /// <summary>A peer is late only in comparison with this node, so equally busy nodes do not count as slow.</summary>
-    public void OnBeat(TimeSpan now, TimeSpan interval, TimeSpan ownDelay)
+    public void OnHeartbeat(TimeSpan now, TimeSpan interval, TimeSpan ownDelay)
     {
-        var isLate = now - HeardAt > interval * 1.25 || now - Status.Echo > interval * 2.5 || IsStarved(ownDelay);
-        _lateBeats = ((_lateBeats << 1) | (isLate ? 1U : 0)) & Window;
-        QuietBeats = Math.Min(QuietBeats + 1, CacheTiming.HopelessBeats);
+        var isStatusLate = now - ReceivedAt > interval * 1.25;
+        var isEchoLate = now - Status.Echo > interval * 2.5;
+        var isLate = isStatusLate || isEchoLate || IsStarved(ownDelay);
+        _lateHeartbeats = ((_lateHeartbeats << 1) | (isLate ? 1U : 0)) & Window;
+        MissedHeartbeats = Math.Min(MissedHeartbeats + 1, CacheTiming.GiveUpHeartbeats);
     }
 }

@@ -3,91 +3,160 @@ using System.Numerics;
 
 namespace Gossip.Caching;
 
-/// <summary>Plans the next table: who loses a seat, who gets one, and the next step of each partition towards its owners.</summary>
+/// <summary>Plans the next table: which members are expelled, which nodes are admitted, and the next step of each partition towards its owners.</summary>
+/// <remarks>Each <see cref="ulong"/> is a set of members, made of their <see cref="CacheMember.Bit"/>.</remarks>
 internal sealed class Placement
 {
-    private (Seat[] Seats, int Copies, ulong[] Owners) _wanted = ([], 0, []);
+    // The last result of ChooseOwners with its arguments, because the coordinator plans at each status.
+    private ulong[] _owners = [];
+    private CacheMember[] _candidates = [];
+    private int _copies;
 
     /// <summary>Returns null if the table should stay as it is.</summary>
-    public PartitionTable? Plan(Council council, NodeStatus own, IEnumerable<Peer> peers)
+    public PartitionTable? Plan(QuorumView quorum, NodeStatus own, IEnumerable<Peer> peers)
     {
-        var (table, sick, filled) = (council.Table, council.FindSick(own.Suspects), Saying(static status => status.IsFilled));
-        if (FindExpelled(council, sick, filled) is not 0 and var expelled)
+        var table = quorum.Table;
+        var unhealthy = quorum.FindUnhealthy(own.Suspects);
+        var copied = FindMembers(quorum, own, static status => status.HasCopied);
+        var expelled = FindExpelled(quorum, unhealthy, copied);
+        if (expelled != 0)
         {
-            // Without a majority, all silent seats go at once. Otherwise the halves of a split could keep each other in different tables.
-            var silent = council.Others(static peer => peer.IsSilent || peer.HasEnded) & ~council.Released;
-            return council.IsMajority(table.All & ~silent) ? table.Without(expelled)
-                : (silent & ~expelled) == 0 ? table.Without(expelled) with { Ties = table.Ties + 1 }
-                : null;
+            return Expel(quorum, expelled);
         }
 
-        // A seat must see each step of a partition. If it missed one, it could serve or keep entries that writes no longer reach.
-        if (Saying(static _ => true) != table.All || council.Others(static peer => peer.HasEnded || peer.QuietBeats >= CacheTiming.ShortBeats) != 0)
+        if (!MayMovePartitions(quorum, own))
         {
             return null;
         }
 
-        if (council.IsDisputed(own.Suspects))
-        {
-            return null; // this seat and another coordinator would move the same partitions back and forth
-        }
-
-        var stopping = Saying(static status => status.IsStopping);
+        var stopping = FindMembers(quorum, own, static status => status.IsStopping);
         var next = Admit(table, peers, isUrgent: (table.All & ~stopping) == 0);
-        if (((next.All & ~(stopping | sick)) is not 0 and var well ? well : next.All & ~stopping) is not (not 0 and var keepers))
+        var staying = next.All & ~stopping;
+        if (staying == 0)
         {
             return null; // while all nodes stop, they keep the entries for their last requests
         }
 
-        var owners = ChooseOwners([.. next.In(keepers)], council.Statuses.Append(own).Max(static status => status.Copies));
-        ImmutableArray<Partition> partitions = [.. table.Partitions.Select((partition, i) => Advance(partition, owners[i], filled))];
-        var idle = stopping & ~partitions.Aggregate(0UL, static (writers, partition) => writers | partition.Writers);
-        return idle == 0 && next.All == table.All && partitions.SequenceEqual(table.Partitions) ? null : (next with { Partitions = partitions }).Without(idle);
+        var healthy = staying & ~unhealthy;
+        var candidates = healthy != 0 ? healthy : staying;
+        var copies = quorum.Statuses.Append(own).Max(static status => status.Copies);
+        var owners = ChooseOwners([.. next.In(candidates)], copies);
+        ImmutableArray<Partition> partitions = [.. table.Partitions.Select((partition, i) => Advance(partition, owners[i], copied))];
 
-        ulong Saying(Func<NodeStatus, bool> condition) => council.Saying(condition) | (condition(own) ? council.Own.Bit : 0);
+        var handedOver = stopping & ~WritersOf(partitions);
+        var hasSameMembers = handedOver == 0 && next.All == table.All;
+        if (hasSameMembers && partitions.SequenceEqual(table.Partitions))
+        {
+            return null;
+        }
+
+        return (next with { Partitions = partitions }).Without(handedOver);
     }
 
-    /// <summary>A sick seat with the last copy of a partition hands that over first, or gets some time to return.</summary>
-    private static ulong FindExpelled(Council council, ulong sick, ulong filled)
+    /// <summary>Finds the members whose status meets a condition, including this one.</summary>
+    private static ulong FindMembers(QuorumView quorum, NodeStatus own, Func<NodeStatus, bool> condition) =>
+        quorum.Reporting(condition) | (condition(own) ? quorum.Own.Bit : 0);
+
+    private static ulong WritersOf(IEnumerable<Partition> partitions) => partitions.Aggregate(0UL, static (all, partition) => all | partition.Writers);
+
+    /// <summary>An unhealthy member with the last copy of a partition hands that over first, or gets some time to return.</summary>
+    private static ulong FindExpelled(QuorumView quorum, ulong unhealthy, ulong copied)
     {
-        if (sick == 0 || sick == council.Table.All)
+        if (unhealthy == 0 || unhealthy == quorum.Table.All)
         {
             return 0;
         }
 
-        var needed = council.Table.Partitions.Where(partition => ((partition.Readers | (partition.Writers & filled)) & ~sick) == 0)
-            .Aggregate(0UL, static (seats, partition) => seats | partition.Writers)
-            & sick & ~(council.Ended | council.Others(static peer => peer.QuietBeats >= CacheTiming.LostBeats));
-
-        return sick & ~needed;
+        var endangered = quorum.Table.Partitions.Where(partition => (FindFullCopies(partition, copied) & ~unhealthy) == 0);
+        var lost = quorum.Ended | quorum.Others(static peer => peer.MissedHeartbeats >= CacheTiming.LostHeartbeats);
+        var needed = WritersOf(endangered) & ~lost;
+        return unhealthy & ~needed;
     }
 
-    private static PartitionTable Admit(PartitionTable table, IEnumerable<Peer> peers, bool isUrgent) => peers
-        .Where(peer => peer is { IsHeard: true, QuietBeats: < CacheTiming.ShortBeats, Status.IsStopping: false } && peer.Status.TableId == table.Id
-            && (isUrgent || peer is { IsPrompt: true, Status.IsResting: false }) && table.Seats.All(seat => seat.Node != peer.Node))
-        .Take(PartitionTable.MaxSeats - table.Seats.Length)
-        .Aggregate(table, static (next, peer) => next with
-        {
-            Seats = next.Seats.Add(new(peer.Status.SeatId, peer.Node.Id, peer.Node.Generation, BitOperations.TrailingZeroCount(~next.All))),
-        });
+    private static ulong FindFullCopies(Partition partition, ulong copied) => partition.Readers | (partition.Writers & copied);
 
-    /// <summary>A move takes three tables: the new owner gets the writes and copies, then it takes over the reads, then the old one is released.</summary>
-    private static Partition Advance(Partition partition, ulong owners, ulong filled)
+    private static PartitionTable? Expel(QuorumView quorum, ulong expelled)
     {
-        var writers = partition.Sources | owners;
-        var readers = partition.Readers | (partition.Writers & writers & filled);
-        return new((readers & owners) == owners ? owners : readers, writers);
-    }
-
-    /// <summary>Rendezvous hashing, which moves only the partitions that a seat gains or loses.</summary>
-    private ulong[] ChooseOwners(Seat[] seats, int copies)
-    {
-        if (copies != _wanted.Copies || !seats.SequenceEqual(_wanted.Seats))
+        var table = quorum.Table;
+        var silent = quorum.Others(static peer => peer.IsSilent || peer.HasEnded) & ~quorum.Released;
+        if (quorum.IsMajority(table.All & ~silent))
         {
-            _wanted = (seats, copies, [.. Enumerable.Range(0, PartitionTable.Size).Select(partition => seats
-                .OrderBy(seat => KeySpace.Mix(seat.Id ^ KeySpace.Mix((ulong)partition))).Take(copies).Aggregate(0UL, static (set, seat) => set | seat.Bit))]);
+            return table.Without(expelled);
         }
 
-        return _wanted.Owners;
+        // Without a majority, all silent members go at once. Otherwise the halves of a split could keep each other in different tables.
+        if ((silent & ~expelled) != 0)
+        {
+            return null;
+        }
+
+        return table.Without(expelled) with { Ties = table.Ties + 1 };
+    }
+
+    private static bool MayMovePartitions(QuorumView quorum, NodeStatus own)
+    {
+        // A member must see each step of a partition. If it missed one, it could serve or keep entries that writes no longer reach.
+        var haveAllThisTable = FindMembers(quorum, own, static _ => true) == quorum.Table.All;
+        if (!haveAllThisTable || quorum.Others(static peer => peer.HasEnded || peer.MissedHeartbeats >= CacheTiming.GraceHeartbeats) != 0)
+        {
+            return false;
+        }
+
+        // A disputed coordinator and its rival would move the same partitions back and forth.
+        return !quorum.IsDisputed(own.Suspects);
+    }
+
+    private static PartitionTable Admit(PartitionTable table, IEnumerable<Peer> peers, bool isUrgent)
+    {
+        var next = table;
+        var freeSlots = PartitionTable.MaxMembers - table.Members.Length;
+        foreach (var peer in peers.Where(peer => MayJoin(table, peer, isUrgent)).Take(freeSlots))
+        {
+            var slot = BitOperations.TrailingZeroCount(~next.All);
+            var member = new CacheMember(peer.Status.MemberId, peer.Node.Id, peer.Node.Generation, slot);
+            next = next with { Members = next.Members.Add(member) };
+        }
+
+        return next;
+    }
+
+    private static bool MayJoin(PartitionTable table, Peer peer, bool isUrgent)
+    {
+        var isResponding = peer.IsReachable && peer.MissedHeartbeats < CacheTiming.GraceHeartbeats;
+        var wantsToJoin = !peer.Status.IsStopping && peer.Status.TableId == table.Id;
+        if (!isResponding || !wantsToJoin || table.HasNode(peer.Node))
+        {
+            return false;
+        }
+
+        // When all members stop, a slow successor is better than losing the entries.
+        return isUrgent || (peer.IsPrompt && !peer.Status.IsBackingOff);
+    }
+
+    /// <summary>A move takes three tables: the new owner gets the writes and copies, then it takes over the reads, then the old one is released.</summary>
+    private static Partition Advance(Partition partition, ulong owners, ulong copied)
+    {
+        var writers = partition.Sources | owners;
+        var readers = partition.Readers | (partition.Writers & writers & copied);
+        var areOwnersReady = (readers & owners) == owners;
+        return new(areOwnersReady ? owners : readers, writers);
+    }
+
+    /// <summary>Rendezvous hashing, which moves only the partitions that a member gains or loses.</summary>
+    private static ulong OwnersOf(int partition, CacheMember[] candidates, int copies) => candidates
+        .OrderBy(member => KeySpace.Mix(member.Id ^ KeySpace.Mix((ulong)partition)))
+        .Take(copies)
+        .Aggregate(0UL, static (set, member) => set | member.Bit);
+
+    private ulong[] ChooseOwners(CacheMember[] candidates, int copies)
+    {
+        if (copies != _copies || !candidates.SequenceEqual(_candidates))
+        {
+            _candidates = candidates;
+            _copies = copies;
+            _owners = [.. Enumerable.Range(0, PartitionTable.Size).Select(partition => OwnersOf(partition, candidates, copies))];
+        }
+
+        return _owners;
     }
 }

@@ -1,16 +1,18 @@
 namespace Gossip.Caching;
 
 /// <summary>
-/// Chooses the successor of one table among its seats, by single-decree Paxos (Lamport, "Paxos Made Simple"). Its messages are fields of
-/// <see cref="NodeStatus"/>. It needs no disk, because a seat ends with its process.
+/// Chooses the successor of one table among its members, by single-decree Paxos (Lamport, "Paxos Made Simple"). Its messages are fields of
+/// <see cref="NodeStatus"/>. It needs no disk, because a member ends with its process.
 /// </summary>
-internal sealed class TableVote(Council council)
+internal sealed class TableVote(QuorumView quorum)
 {
     private long _ownBallot;
-    private int _idleBeats;
-    private Proposal? _offer;
+    private int _idleHeartbeats;
 
-    public Council Council => council;
+    /// <summary>The proposal of the promised ballot. This member accepts it once the members that it removes have no lease.</summary>
+    private Proposal? _pending;
+
+    public QuorumView Quorum => quorum;
 
     public long Promised { get; private set; }
 
@@ -18,28 +20,38 @@ internal sealed class TableVote(Council council)
 
     public Proposal? Accepted { get; private set; }
 
-    public void OnBeat() => _idleBeats = Math.Min(_idleBeats + 1, CacheTiming.HopelessBeats);
+    /// <summary>A ballot is a round and the slot of its proposer, so no two members use the same ballot.</summary>
+    private long Round => Promised / PartitionTable.MaxMembers;
 
-    /// <summary>Grants end with the first acceptance, so no lease of a table begins after its successor was chosen.</summary>
-    public bool MayGrant(ulong seatId) => Accepted is null && council.Table.Has(seatId) && _offer?.Table.Has(seatId) != false;
+    public void OnHeartbeat() => _idleHeartbeats = Math.Min(_idleHeartbeats + 1, CacheTiming.GiveUpHeartbeats);
+
+    /// <summary>Whether this member may renew the lease of another one, given the set of members that are denied a lease.</summary>
+    public bool MayGrantLease(ulong memberId, ulong denied)
+    {
+        // Grants end with the first acceptance, so no lease of a table begins after its successor was chosen.
+        if (Accepted is not null || quorum.Table.Find(memberId) is not { } member)
+        {
+            return false;
+        }
+
+        var isBeingRemoved = _pending is not null && !_pending.Table.Has(memberId);
+        return !isBeingRemoved && (member.Bit & denied) == 0;
+    }
 
     /// <summary>Acts on the latest statuses. Returns the next table once it is chosen.</summary>
     /// <param name="now">This node's clock.</param>
     /// <param name="plan">Gives the table that this node wants next, or null.</param>
     public PartitionTable? Step(TimeSpan now, Func<PartitionTable?> plan)
     {
-        var statuses = council.Statuses.ToList();
-        statuses.ForEach(status => Promise(status.Promised));
-
-        // Each further ballot gets more time, so two coordinators cannot outbid each other for ever.
-        var round = Promised / PartitionTable.MaxSeats;
-
-        // A plan from the first statuses under a new table may be void once the rest arrives. The vote would end in an equal table, and so would the next one.
-        var isInformed = _idleBeats > 0 || statuses.Count == council.Table.Seats.Length - 1;
-        if (council.IsCoordinator
-            && (Promised == 0 ? isInformed && plan() is not null : Promised != _ownBallot && _idleBeats >= CacheTiming.ShortBeats + round))
+        var statuses = quorum.Statuses.ToList();
+        foreach (var status in statuses)
         {
-            Promise(_ownBallot = ((round + 1) * PartitionTable.MaxSeats) + council.Own.Slot);
+            Promise(status.Promised);
+        }
+
+        if (quorum.IsCoordinator && ShouldPrepare(statuses, plan))
+        {
+            Prepare();
         }
 
         if (Promised == 0)
@@ -47,36 +59,102 @@ internal sealed class TableVote(Council council)
             return null;
         }
 
-        if (Promised == _ownBallot && Proposed is null && council.IsQuorum(council.Own.Bit | council.Saying(status => status.Promised == Promised)))
+        var awaitsPromises = Promised == _ownBallot && Proposed is null;
+        if (awaitsPromises && quorum.IsQuorum(FindPromisers()))
         {
-            var earlier = statuses.Select(static status => status.Accepted).Append(Accepted).OfType<Proposal>().MaxBy(static proposal => proposal.Ballot);
-            Proposed = (earlier?.Table ?? Succeed(plan())) is { } next ? new(Promised, next) : null;
+            Propose(statuses, plan);
         }
 
-        _offer ??= Proposed ?? statuses.Select(static status => status.Proposed ?? status.Accepted).FirstOrDefault(proposal => proposal?.Ballot == Promised);
-        if (_offer is { } offer && (council.Table.Where(seat => !offer.Table.Has(seat.Id)) & MayHaveLease(now)) == 0)
-        {
-            Accepted = offer;
-        }
-
-        return Accepted is { } accepted && council.IsQuorum(council.Own.Bit | council.Saying(status => status.Accepted?.Ballot == accepted.Ballot))
-            ? accepted.Table
-            : null;
+        Accept(now, statuses);
+        return Learn();
     }
 
-    private ulong MayHaveLease(TimeSpan now) => council.Others(peer => now - peer.GrantedAt < CacheTiming.LeaseWait) & ~council.Released;
+    private bool ShouldPrepare(List<NodeStatus> statuses, Func<PartitionTable?> plan)
+    {
+        if (Promised != 0)
+        {
+            // Each further round gets more time, so two coordinators cannot outbid each other for ever.
+            return Promised != _ownBallot && _idleHeartbeats >= CacheTiming.GraceHeartbeats + Round;
+        }
 
-    /// <summary>A majority ends a vote that has lost its reason with an equal table. Two halves must not, or each would wait for the other to follow.</summary>
-    private PartitionTable? Succeed(PartitionTable? plan) =>
-        plan is null && !council.IsMajority(council.Own.Bit | council.Saying(status => status.Promised == Promised))
-            ? null
-            : (plan ?? council.Table) with { Number = council.Table.Number + 1, Id = KeySpace.Mix(council.Table.Id + (ulong)Promised) | 1 };
+        // A plan from only the first statuses under a new table may prove needless. Each such vote would end in an equal table, and start the next.
+        var isInformed = _idleHeartbeats > 0 || statuses.Count == quorum.Table.Members.Length - 1;
+        return isInformed && plan() is not null;
+    }
 
+    /// <summary>Phase 1a. The other members read the ballot in this member's status.</summary>
+    private void Prepare()
+    {
+        _ownBallot = ((Round + 1) * PartitionTable.MaxMembers) + quorum.Own.Slot;
+        Promise(_ownBallot);
+    }
+
+    /// <summary>Phase 1b.</summary>
     private void Promise(long ballot)
     {
         if (ballot > Promised)
         {
-            (Promised, Proposed, _offer, _idleBeats) = (ballot, null, null, 0);
+            Promised = ballot;
+            Proposed = null;
+            _pending = null;
+            _idleHeartbeats = 0;
         }
+    }
+
+    /// <summary>Phase 2a. A table that a member has accepted may already be chosen, so it takes the place of this member's plan.</summary>
+    private void Propose(List<NodeStatus> statuses, Func<PartitionTable?> plan)
+    {
+        var accepted = statuses.Select(static status => status.Accepted).Append(Accepted).OfType<Proposal>();
+        var next = accepted.MaxBy(static proposal => proposal.Ballot)?.Table ?? CreateSuccessor(plan());
+        if (next is not null)
+        {
+            Proposed = new Proposal(Promised, next);
+        }
+    }
+
+    /// <summary>Phase 2b. It waits for the leases of the members that the proposal removes, because they could still serve old values.</summary>
+    private void Accept(TimeSpan now, List<NodeStatus> statuses)
+    {
+        _pending ??= Proposed ?? FindProposal(statuses);
+        if (_pending is not { } proposal)
+        {
+            return;
+        }
+
+        var removed = quorum.Table.Where(member => !proposal.Table.Has(member.Id));
+        var leased = quorum.Others(peer => now - peer.GrantedAt < CacheTiming.LeaseWait) & ~quorum.Released;
+        if ((removed & leased) == 0)
+        {
+            Accepted = proposal;
+        }
+    }
+
+    /// <summary>Returns the table that a quorum has accepted, or null.</summary>
+    private PartitionTable? Learn()
+    {
+        if (Accepted is not { } accepted)
+        {
+            return null;
+        }
+
+        var acceptors = quorum.Own.Bit | quorum.Reporting(status => status.Accepted?.Ballot == accepted.Ballot);
+        return quorum.IsQuorum(acceptors) ? accepted.Table : null;
+    }
+
+    private ulong FindPromisers() => quorum.Own.Bit | quorum.Reporting(status => status.Promised == Promised);
+
+    private Proposal? FindProposal(List<NodeStatus> statuses) =>
+        statuses.Select(static status => status.Proposed ?? status.Accepted).FirstOrDefault(proposal => proposal?.Ballot == Promised);
+
+    private PartitionTable? CreateSuccessor(PartitionTable? plan)
+    {
+        // A majority ends a vote that has become needless with an unchanged table. Halves of a split must not, or each would wait for the other to follow.
+        if (plan is null && !quorum.IsMajority(FindPromisers()))
+        {
+            return null;
+        }
+
+        var id = KeySpace.Mix(quorum.Table.Id + (ulong)Promised) | 1; // never 0, which stands for no table
+        return (plan ?? quorum.Table) with { Number = quorum.Table.Number + 1, Id = id };
     }
 }

@@ -52,7 +52,7 @@ internal sealed class CacheScript(GossipTestCluster cluster, GossipCacheOptions 
         return _containers[^1];
     }
 
-    public static bool IsSettled(CacheNode node, int nodes, int copies) => node.Keeper.Leased?.Table is { } table && table.Seats.Length == nodes
+    public static bool IsSettled(CacheNode node, int nodes, int copies) => node.Manager.Leased?.Table is { } table && table.Members.Length == nodes
         && table.Partitions.All(partition => partition.Readers == partition.Writers && PartitionTable.CountOf(partition.Readers) == Math.Min(nodes, copies));
 
     /// <param name="name">The node.</param>
@@ -61,7 +61,7 @@ internal sealed class CacheScript(GossipTestCluster cluster, GossipCacheOptions 
     {
         await cluster.AddAsync(name, cancellationToken: Token);
         Attach(name, clockError);
-        await cluster.UntilAsync(() => _nodes[name].Keeper.Leased?.Table.Seats.Length == _nodes.Count, cancellationToken: Token);
+        await cluster.UntilAsync(() => _nodes[name].Manager.Leased?.Table.Members.Length == _nodes.Count, cancellationToken: Token);
     }
 
     /// <summary>Adds a node that cannot reach another one.</summary>

@@ -26,7 +26,7 @@ public sealed class CacheWireTests
         var status = new NodeStatus
         {
             Application = 1,
-            SeatId = 2,
+            MemberId = 2,
             Sent = new(3),
             Echo = new(4),
             Grants = true,
@@ -48,19 +48,19 @@ public sealed class CacheWireTests
         var (random, refused) = (new Random(1), 0);
         for (var run = 0; run < 300; run++)
         {
-            var rosters = Enumerable.Range(1, 3).Select(static i => new Roster(new(new NodeId((UInt128)i), 1), application: 0, copies: 2)).ToList();
+            var memberships = Enumerable.Range(1, 3).Select(static i => new CacheMembership(new(new NodeId((UInt128)i), 1), application: 0, copies: 2)).ToList();
             var mail = new Queue<(NodeInstance From, NodeInstance To, NodeStatus Status)>();
-            for (var beat = 0; beat < 8; beat++)
+            for (var heartbeat = 0; heartbeat < 8; heartbeat++)
             {
-                var now = TimeSpan.FromMinutes(1) + (beat * CacheTiming.Beat);
-                rosters.ForEach(roster => Step(roster, () =>
+                var now = TimeSpan.FromMinutes(1) + (heartbeat * CacheTiming.Heartbeat);
+                memberships.ForEach(membership => Step(membership, () =>
                 {
-                    roster.OnMembers(rosters.Except([roster]).Select(static other => other.Self), static _ => Presence.Running, isAlone: false);
-                    roster.OnBeat(writes: 0);
+                    membership.OnClusterView(memberships.Except([membership]).Select(static other => other.Self), static _ => Presence.Running, isAlone: false);
+                    membership.OnHeartbeat(writes: 0);
                 }));
                 for (var count = 0; count < 200 && mail.TryDequeue(out var letter); count++)
                 {
-                    var (bytes, to) = (CacheWire.Encode(letter.Status).Encoded.ToArray(), rosters.Find(roster => roster.Self == letter.To));
+                    var (bytes, to) = (CacheWire.Encode(letter.Status).Encoded.ToArray(), memberships.Find(membership => membership.Self == letter.To));
                     bytes[random.Next(Math.Min(bytes.Length, 250))] ^= (byte)(random.Next(20) == 0 ? random.Next(256) : 0);
                     if (!NodeStatus.TryRead(bytes, out var status))
                     {
@@ -72,11 +72,11 @@ public sealed class CacheWireTests
                     }
                 }
 
-                void Step(Roster roster, Action change)
+                void Step(CacheMembership membership, Action change)
                 {
-                    roster.Begin(now);
+                    membership.Begin(now);
                     change();
-                    roster.End().ForEach(sent => mail.Enqueue((roster.Self, sent.To, sent.Status)));
+                    membership.End().ForEach(sent => mail.Enqueue((membership.Self, sent.To, sent.Status)));
                 }
             }
         }

@@ -90,7 +90,7 @@ public sealed class ClusterCacheTests
 
         // Node a must not hear of the higher stamps, or it would write above them at once.
         var keys = Enumerable.Range(0, Keys).Select(static key => $"{key}").ToList();
-        var link = script.Nodes["a"].Keeper.Link!;
+        var link = script.Nodes["a"].Manager.Link!;
         foreach (var key in keys.Where(key => (link.PartitionOf(KeySpace.Key(KeySpace.Distributed, key)).Writers & link.OwnBit) == 0))
         {
             await script.SetAsync("c", key, "earlier");
@@ -188,7 +188,7 @@ public sealed class ClusterCacheTests
     }
 
     [Fact]
-    [Real] // after the cut, the two seats move partitions back and forth until the next beat, which needs a network that takes time
+    [Real] // after the cut, the two members move partitions back and forth until the next heartbeat, which needs a network that takes time
     public async Task Node_that_was_cut_off_drops_its_entries_if_a_node_that_knew_of_writes_has_gone()
     {
         await using var script = await CacheScript.StartAsync("abc", new() { Copies = 1 });
@@ -224,7 +224,7 @@ public sealed class ClusterCacheTests
         await using var script = await CacheScript.StartAsync("ab");
         await script.SetAsync("a", "key", "old");
         await script.Cluster.RunAsync(script.Cluster["b"].LeaveAsync(Token), Token);
-        await script.Cluster.UntilAsync(() => script.Nodes["b"].Keeper.HasEnded, cancellationToken: Token);
+        await script.Cluster.UntilAsync(() => script.Nodes["b"].Manager.HasEnded, cancellationToken: Token);
         Assert.Contains("has left", (await Assert.ThrowsAsync<GossipCacheException>(() => script.GetAsync("b", "key"))).Message, StringComparison.Ordinal);
     }
 
@@ -349,8 +349,8 @@ public sealed class ClusterCacheTests
     {
         await using var script = await CacheScript.StartAsync("a");
         var node = script.Nodes["a"];
-        var server = new CacheServer(node.Entries, node.Keeper, script.Cluster.Time);
-        var (table, item, random, refused) = (node.Keeper.Link!.Table.Id, new CacheItem("key", new byte[9]) { Tags = ["tag"], Stamp = 5 }, new Random(1), 0);
+        var server = new CacheServer(node.Entries, node.Manager, script.Cluster.Time);
+        var (table, item, random, refused) = (node.Manager.Link!.Table.Id, new CacheItem("key", new byte[9]) { Tags = ["tag"], Stamp = 5 }, new Random(1), 0);
         var requests = Array.ConvertAll(Enum.GetValues<Operation>(), operation => CacheWire.Encode(new CacheRequest(operation, table, [item], 1, 1)).Encoded);
         for (var i = 0; i < 8000; i++)
         {

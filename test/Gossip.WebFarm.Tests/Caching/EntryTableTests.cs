@@ -9,11 +9,11 @@ public sealed class EntryTableTests
     private const int Budget = 1 << 20, PageBudget = Budget / 2;
     private const string Key = "hkey", Tag = "Htag";
 
-    private static readonly Seat Own = new(Current, default, Generation: 1, Slot: 0);
+    private static readonly CacheMember Own = new(Current, default, Generation: 1, Slot: 0);
 
     private readonly EntryTable _table = new(new(Budget, PageBudget), TimeProvider.System);
 
-    public EntryTableTests() => _table.Enter(PartitionTable.Found(Own), Own);
+    public EntryTableTests() => _table.Install(PartitionTable.Bootstrap(Own), Own);
 
     [Fact]
     public void Ten_times_the_budget_evicts_what_was_used_longest_ago()
@@ -60,7 +60,7 @@ public sealed class EntryTableTests
         var mark = _table.Position;
         _table.Write(Current, CacheItem.Removal(removed) with { Stamp = 1 });
 
-        _table.TakeOver(Current, askedAt: 0, Item(Key, stamp: 2));
+        _table.TakeOver(Current, requestedAt: 0, Item(Key, stamp: 2));
         Assert.Equal((Outcome.Outdated, false), (_table.Fill(Current, Item(Key, stamp: 3), mark), Has(Key)));
         Assert.Equal((Outcome.Done, true), (_table.Fill(Current, Item(Key, stamp: 3), _table.Position), Has(Key)));
     }
@@ -73,7 +73,7 @@ public sealed class EntryTableTests
         _table.Write(Current, CacheItem.Removal("hlarge") with { Stamp = 2 });
         Assert.Equal(1, _table.Evictions);
 
-        _table.TakeOver(Current, askedAt: 0, Item(Key, stamp: 1), Item("hother", stamp: 1));
+        _table.TakeOver(Current, requestedAt: 0, Item(Key, stamp: 1), Item("hother", stamp: 1));
 
         Assert.Equal((false, true), (Has(Key), Has("hother")));
     }
@@ -81,9 +81,9 @@ public sealed class EntryTableTests
     [Fact]
     public void Full_table_takes_over_an_entry_only_if_that_was_used_more_recently_than_its_own()
     {
-        _table.TakeOver(Current, askedAt: 0, Item("down", stamp: 1, size: Budget - 1000) with { Idle = TimeSpan.FromHours(1) });
-        _table.TakeOver(Current, askedAt: 0, Item("dcolder", stamp: 1) with { Idle = TimeSpan.FromHours(2) });
-        _table.TakeOver(Current, askedAt: 0, Item("dsession", stamp: 1));
+        _table.TakeOver(Current, requestedAt: 0, Item("down", stamp: 1, size: Budget - 1000) with { Idle = TimeSpan.FromHours(1) });
+        _table.TakeOver(Current, requestedAt: 0, Item("dcolder", stamp: 1) with { Idle = TimeSpan.FromHours(2) });
+        _table.TakeOver(Current, requestedAt: 0, Item("dsession", stamp: 1));
 
         Assert.Equal((false, false, true), (Has("down"), Has("dcolder"), Has("dsession")));
     }

@@ -18,7 +18,7 @@ internal static class CacheStories
         ["throttle"] = EachOfThree(static farm => farm.ThrottleAsync),
         ["cut-off"] = EachOfThree(static farm => farm.CutOffAsync),
         ["cut-link"] = EachOfThree(static farm => farm.CutLinkAsync),
-        ["pause-and-join"] = EachOfThree(static farm => (sick, seconds) => Task.WhenAll(farm.PauseAsync(sick, seconds), farm.AddAsync())),
+        ["pause-and-join"] = EachOfThree(static farm => (unhealthy, seconds) => Task.WhenAll(farm.PauseAsync(unhealthy, seconds), farm.AddAsync())),
         ["deploy-behind-cut"] = On(3, Slow, static farm => Task.WhenAll(farm.CutOffAsync(farm[0], 30), RollLaterAsync(farm))),
         ["rolling"] = On(3, Quick, static farm => farm.RollAsync()),
         ["rolling-one"] = On(1, Quick, static farm => farm.RollAsync()),
@@ -26,7 +26,7 @@ internal static class CacheStories
         ["slow-heir"] = On(3, patience: null, HandOverToSlowAsync),
         ["five-to-two"] = On(5, Quick, static farm => farm.StopAsync(farm[0], farm[1], farm[2])),
         ["four-to-two-in-a-pause"] = On(4, patience: null, PauseWhileOthersLeaveAsync),
-        ["two-of-three-crash"] = On(3, Slow, static farm => Task.WhenAll(new[] { farm[0], farm[1] }.Select(sick => farm.CrashAsync(sick, 5)))),
+        ["two-of-three-crash"] = On(3, Slow, static farm => Task.WhenAll(new[] { farm[0], farm[1] }.Select(unhealthy => farm.CrashAsync(unhealthy, 5)))),
         ["older-of-two-crashes"] = On(2, Slow, static farm => farm.CrashAsync(farm[0], 5)),
         ["older-of-two-pauses"] = On(2, 5.5, static farm => farm.PauseAsync(farm[0], 10)),
         ["younger-of-two-pauses"] = On(2, Slow, static farm => farm.PauseAsync(farm[1], 10)),
@@ -35,10 +35,10 @@ internal static class CacheStories
         ["four-are-split"] = On(4, 5.5, static farm => HalveAsync(farm, [farm[1], farm[2]]), copies: 3),
         ["older-of-two-starves"] = On(2, Slow, static farm => farm.StarveAsync([farm[0]], 10)),
         ["younger-of-two-starves"] = On(2, Slow, static farm => farm.StarveAsync([farm[1]], 10)),
-        ["two-starve"] = On(2, Quick, static farm => DemandSameSeatsAsync(farm.Running, farm.StarveAsync(farm.Running, 20))),
-        ["three-starve"] = On(3, Quick, static farm => DemandSameSeatsAsync(farm.Running, farm.StarveAsync(farm.Running, 20))),
+        ["two-starve"] = On(2, Quick, static farm => DemandSameMembersAsync(farm.Running, farm.StarveAsync(farm.Running, 20))),
+        ["three-starve"] = On(3, Quick, static farm => DemandSameMembersAsync(farm.Running, farm.StarveAsync(farm.Running, 20))),
         ["two-starve-and-one-crashes"] = On(2, Slow, StarveAndCrashAsync),
-        ["statuses-of-two-hang"] = On(2, patience: null, static farm => DemandSameSeatsAsync(farm.Running, farm.DelayStatusesAsync(15, 15, 15))),
+        ["statuses-of-two-hang"] = On(2, patience: null, static farm => DemandSameMembersAsync(farm.Running, farm.DelayStatusesAsync(15, 15, 15))),
         ["statuses-of-two-are-blocked"] = On(2, patience: null, BlockStatusesAsync),
         ["statuses-of-three-are-late"] = On(3, patience: null, static farm => farm.DelayStatusesAsync(0, 2, 15)),
         ["all-are-slow"] = On(3, patience: null, static farm => Task.WhenAll(farm.Running.Select(process => farm.ThrottleAsync(process, 10)))),
@@ -115,27 +115,27 @@ internal static class CacheStories
         await farm.StopAsync(old);
     }
 
-    /// <summary>A node that loses its seat drops what it has copied, and the handover begins anew.</summary>
+    /// <summary>A node that is expelled drops what it has copied, and the handover begins anew.</summary>
     private static async Task HandOverToSlowAsync(Farm farm)
     {
         var old = farm.Running;
         await farm.AddAsync();
-        var (heir, keeper) = (farm.Running[^1], farm.Running[^1].Get<CacheNode>().Keeper);
-        await Task.WhenAll(farm.ThrottleAsync(heir, 6), farm.StopAsync(old));
-        Demand(keeper.Ask(static roster => roster.LastSeatEnd) is null, "stopping nodes have unseated their heir");
+        var (successor, manager) = (farm.Running[^1], farm.Running[^1].Get<CacheNode>().Manager);
+        await Task.WhenAll(farm.ThrottleAsync(successor, 6), farm.StopAsync(old));
+        Demand(manager.Read(static membership => membership.LastLeaveReason) is null, "stopping nodes have unseated their heir");
     }
 
     /// <summary>The oldest node misses the table that releases two stopping nodes. It then learns from gossip first that half of its table has ended.</summary>
     private static async Task PauseWhileOthersLeaveAsync(Farm farm)
     {
         var (oldest, other) = (farm[0], farm[3]);
-        var keeper = oldest.Get<CacheNode>().Keeper;
-        var staying = keeper.Link!.Table.Seats[0].Bit | keeper.Link.Table.Seats[3].Bit;
+        var manager = oldest.Get<CacheNode>().Manager;
+        var staying = manager.Link!.Table.Members[0].Bit | manager.Link.Table.Members[3].Bit;
         var stopping = farm.StopAsync(farm[1], farm[2]);
-        await farm.World.UntilAsync(5, () => keeper.Link.Table.Partitions.All(partition => partition.Readers == staying));
+        await farm.World.UntilAsync(5, () => manager.Link.Table.Partitions.All(partition => partition.Readers == staying));
         await farm.World.PassAsync(1.5); // the release waits for their leases
-        Demand(keeper.Link.Table.Seats.Length == 4, "the pause comes too late");
-        await DemandSameSeatsAsync([other], Task.WhenAll(stopping, farm.PauseAsync(oldest, 3), farm.World.PassAsync(6)));
+        Demand(manager.Link.Table.Members.Length == 4, "the pause comes too late");
+        await DemandSameMembersAsync([other], Task.WhenAll(stopping, farm.PauseAsync(oldest, 3), farm.World.PassAsync(6)));
     }
 
     private static async Task HalveAsync(Farm farm, List<NodeProcess> half)
@@ -171,35 +171,35 @@ internal static class CacheStories
     {
         var (both, starving) = (farm.Running.OrderBy(_ => farm.World.Random.NextUInt64()).ToList(), farm.StarveAsync(farm.Running, 20));
         await farm.World.PassAsync(14);
-        await DemandSameSeatsAsync(both[1..], Task.WhenAll(starving, farm.CrashAsync(both[0], 5)));
+        await DemandSameMembersAsync(both[1..], Task.WhenAll(starving, farm.CrashAsync(both[0], 5)));
     }
 
-    private static async Task DemandSameSeatsAsync(List<NodeProcess> processes, Task fault)
+    private static async Task DemandSameMembersAsync(List<NodeProcess> processes, Task fault)
     {
-        var before = processes.ConvertAll(SeatOf);
+        var before = processes.ConvertAll(MemberOf);
         await fault;
-        Demand(before.SequenceEqual(processes.Select(SeatOf)), "overload has cost a node its entries");
-        Demand(processes is [_] || processes.TrueForAll(static process => process.Get<CacheNode>().Keeper.Link!.Table.Ties == 0), "overload has split the cache");
+        Demand(before.SequenceEqual(processes.Select(MemberOf)), "overload has cost a node its entries");
+        Demand(processes is [_] || processes.TrueForAll(static process => process.Get<CacheNode>().Manager.Link!.Table.Ties == 0), "overload has split the cache");
 
-        static Seat? SeatOf(NodeProcess process) => process.Get<CacheNode>().Keeper.Link!.Own;
+        static CacheMember? MemberOf(NodeProcess process) => process.Get<CacheNode>().Manager.Link!.Own;
     }
 
     /// <summary>Gossip works, as behind a firewall that lets only datagrams pass. That is a split, and no reason to drop the entries.</summary>
     private static async Task BlockStatusesAsync(Farm farm)
     {
-        var (keepers, block) = (farm.Running.ConvertAll(static process => process.Get<CacheNode>().Keeper), farm.BlockStatusesAsync(70));
-        var terms = keepers.ConvertAll(static keeper => keeper.Term);
+        var (managers, block) = (farm.Running.ConvertAll(static process => process.Get<CacheNode>().Manager), farm.BlockStatusesAsync(70));
+        var terms = managers.ConvertAll(static manager => manager.Term);
         await farm.World.PassAsync(65);
-        Demand(terms.SequenceEqual(keepers.Select(static keeper => keeper.Term)), "a node does not go on with its entries");
+        Demand(terms.SequenceEqual(managers.Select(static manager => manager.Term)), "a node does not go on with its entries");
         await block;
     }
 
     private static async Task WriteBeforePauseAsync(Farm farm)
     {
-        var (sick, well) = (farm[1], farm[0].Get<IDistributedCache>());
-        var (write, pause) = (sick.Get<IDistributedCache>().SetStringAsync("ann", "signed in"), farm.PauseAsync(sick, 6));
+        var (unhealthy, well) = (farm[1], farm[0].Get<IDistributedCache>());
+        var (write, pause) = (unhealthy.Get<IDistributedCache>().SetStringAsync("ann", "signed in"), farm.PauseAsync(unhealthy, 6));
         await farm.World.PassAsync(2.5);
-        var waiting = sick.Get<IDistributedCache>().SetStringAsync("ann", "signed in");
+        var waiting = unhealthy.Get<IDistributedCache>().SetStringAsync("ann", "signed in");
         await well.RemoveAsync("ann");
         await Task.WhenAll(pause, write, waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Demand(await well.GetAsync("ann") is null && waiting.Exception?.InnerException is GossipCacheException, "a write has outlived the lease");
@@ -217,7 +217,7 @@ internal static class CacheStories
     /// <summary>Two hosts vanish, which the third cannot tell from its own isolation.</summary>
     private static async Task LoseMajorityAsync(Farm farm)
     {
-        var (last, lost) = (farm[2].Get<CacheNode>().Keeper, new[] { farm[0], farm[1] });
+        var (last, lost) = (farm[2].Get<CacheNode>().Manager, new[] { farm[0], farm[1] });
         var cuts = Task.WhenAll(lost.Select(process => farm.CutOffAsync(process, 65)));
         await Task.WhenAll(lost.Select(process => farm.CrashAsync(process, 10)));
         Demand(last.Term == 0 && CacheHealth.Of(last).Status == HealthStatus.Unhealthy, "a minority serves, or is ready");

@@ -5,7 +5,7 @@ namespace Gossip.World;
 /// <summary>Knows which nodes the faults have struck, and so where the cache's promises end: with all copies, with the majority, or in an even split.</summary>
 internal sealed class Casualties(NodeWorld world)
 {
-    /// <summary>How long a node may still lose its seat after its fault, and how long two halves need to meet.</summary>
+    /// <summary>How long a node may still be expelled after its fault, and how long two halves need to meet.</summary>
     private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<NodeProcess, TimeSpan> _strickenUntil = [], _awayUntil = [];
@@ -13,7 +13,7 @@ internal sealed class Casualties(NodeWorld world)
     private TimeSpan _splitUntil;
 
     private IEnumerable<PartitionTable> Tables => world.Processes.Where(static process => process.IsRunning)
-        .Select(static process => process.Get<CacheNode>().Keeper.Link?.Table).OfType<PartitionTable>().DistinctBy(static table => table.Id);
+        .Select(static process => process.Get<CacheNode>().Manager.Link?.Table).OfType<PartitionTable>().DistinctBy(static table => table.Id);
 
     public void Strike(NodeProcess process, double seconds)
     {
@@ -23,18 +23,18 @@ internal sealed class Casualties(NodeWorld world)
         Observe();
     }
 
-    /// <summary>Records a cut. It is an even split if it parts the seats in halves, with or without those of nodes that are ending.</summary>
+    /// <summary>Records a cut. It is an even split if it parts the members in halves, with or without those of nodes that are ending.</summary>
     public void CutOff(List<NodeProcess> side, double seconds)
     {
         side.ForEach(process => Strike(process, seconds));
         var (others, end) = (world.Processes.FindAll(process => process.IsRunning && !side.Contains(process)), _strickenUntil[side[0]]);
-        if (end > _splitUntil && Tables.Any(table => CountSeats(table, side) is var near && CountSeats(table, others) <= near && 2 * near <= table.Seats.Length))
+        if (end > _splitUntil && Tables.Any(table => CountMembers(table, side) is var near && CountMembers(table, others) <= near && 2 * near <= table.Members.Length))
         {
             _splitUntil = end;
             world.Excuses.Add("a cut parted the cache in halves");
         }
 
-        static int CountSeats(PartitionTable table, List<NodeProcess> processes) => processes.Count(process => table.Seats.Any(seat => seat.Node == process.Node.Instance));
+        static int CountMembers(PartitionTable table, List<NodeProcess> processes) => processes.Count(process => table.Members.Any(member => member.Node == process.Node.Instance));
     }
 
     public bool IsStricken(NodeProcess process, TimeSpan since) => process.HasCrashed || _strickenUntil.GetValueOrDefault(process) >= since;
@@ -49,11 +49,11 @@ internal sealed class Casualties(NodeWorld world)
         var stricken = _strickenUntil.Keys.Where(process => IsStricken(process, now)).ToDictionary(static process => process.Node.Instance);
         foreach (var table in Tables)
         {
-            var seats = table.Where(seat => stricken.TryGetValue(seat.Node, out var process) && (process.HasCrashed || _awayUntil.GetValueOrDefault(process) >= now));
-            var isOutvoted = 2 * PartitionTable.CountOf(seats) > table.Seats.Length && table.In(seats).Any(seat => !stricken[seat.Node].HasCrashed);
-            for (var i = 0; seats != 0 && i < _lostAt.Length; i++)
+            var members = table.Where(member => stricken.TryGetValue(member.Node, out var process) && (process.HasCrashed || _awayUntil.GetValueOrDefault(process) >= now));
+            var isOutvoted = 2 * PartitionTable.CountOf(members) > table.Members.Length && table.In(members).Any(member => !stricken[member.Node].HasCrashed);
+            for (var i = 0; members != 0 && i < _lostAt.Length; i++)
             {
-                _lostAt[i] = isOutvoted || (table.Partitions[i].Readers is not 0 and var readers && (readers & ~seats) == 0) ? now : _lostAt[i];
+                _lostAt[i] = isOutvoted || (table.Partitions[i].Readers is not 0 and var readers && (readers & ~members) == 0) ? now : _lostAt[i];
             }
         }
     }

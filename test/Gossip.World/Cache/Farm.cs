@@ -31,8 +31,8 @@ internal sealed class Farm
 
     public List<NodeProcess> Healthy => Running.FindAll(process => !_casualties.IsStricken(process, World.Time.Now));
 
-    /// <summary>Gets an instance by the age of its seat. The first is the coordinator.</summary>
-    public NodeProcess this[int rank] => Running.Single(process => process.Node.Instance == KeeperOf(Running[0]).Link!.Table.Seats[rank].Node);
+    /// <summary>Gets an instance by its age in the table. The first is the coordinator.</summary>
+    public NodeProcess this[int rank] => Running.Single(process => process.Node.Instance == ManagerOf(Running[0]).Link!.Table.Members[rank].Node);
 
     public async Task StartAsync(int count)
     {
@@ -91,7 +91,7 @@ internal sealed class Farm
         {
             // Each pool gets its next thread at another time.
             var (start, end) = (World.Time.Now + TimeSpan.FromSeconds(World.Between(0, 0.5)), World.Time.Now + TimeSpan.FromSeconds(seconds + World.Between(0, 0.5)));
-            process.Get<CacheNode>().Watch.QueueForPool = work =>
+            process.Get<CacheNode>().Heartbeats.QueueForPool = work =>
                 World.Time.After(World.Time.Now > start && World.Time.Now < end ? World.Between(TimeSpan.FromSeconds(0.3), end - World.Time.Now + TimeSpan.FromSeconds(0.4)) : default, work);
         }
 
@@ -140,21 +140,21 @@ internal sealed class Farm
     public Task CutLinkAsync(NodeProcess process, double seconds) =>
         _faults.CutAsync([process.Machine], [World.Pick(Running.FindAll(other => other != process)).Machine], seconds);
 
-    /// <summary>Demands that all instances get a seat, and each partition its copies, and reads all entries.</summary>
+    /// <summary>Demands that all instances become members and each partition gets its copies, and reads all entries.</summary>
     public async Task SettleAsync()
     {
-        if (!await World.UntilAsync(150, () => Running is var all && all.TrueForAll(process => KeeperOf(process).Leased?.Table is { } table
-            && table.Seats.Length == all.Count && table.Id == KeeperOf(all[0]).Link?.Table.Id
+        if (!await World.UntilAsync(150, () => Running is var all && all.TrueForAll(process => ManagerOf(process).Leased?.Table is { } table
+            && table.Members.Length == all.Count && table.Id == ManagerOf(all[0]).Link?.Table.Id
             && table.Partitions.All(partition => partition.Readers == partition.Writers && PartitionTable.CountOf(partition.Readers) == Math.Min(Copies, all.Count)))))
         {
-            throw new ViolationException("progress", string.Join("; ", Running.Select(static process => $"{process}: {CacheHealth.Of(KeeperOf(process)).Description}")));
+            throw new ViolationException("progress", string.Join("; ", Running.Select(static process => $"{process}: {CacheHealth.Of(ManagerOf(process)).Description}")));
         }
 
         await Users.ReadAllAsync(Running[^1]);
         World.Result = $"{Users.Reads} reads, longest wait {Users.LongestWait:F2} s";
     }
 
-    private static SeatKeeper KeeperOf(NodeProcess process) => process.Get<CacheNode>().Keeper;
+    private static MembershipManager ManagerOf(NodeProcess process) => process.Get<CacheNode>().Manager;
 
     private async Task<List<NodeProcess>> LaunchAsync(int count)
     {
@@ -182,7 +182,7 @@ internal sealed class Farm
         for (Queue<long> numbers = []; !World.IsOver; await World.PassAsync(0.05))
         {
             _casualties.Observe();
-            numbers.Enqueue(Math.Max(numbers.LastOrDefault(), World.Processes.Max(static process => process.IsRunning ? KeeperOf(process).Link?.Table.Number : 0) ?? 0));
+            numbers.Enqueue(Math.Max(numbers.LastOrDefault(), World.Processes.Max(static process => process.IsRunning ? ManagerOf(process).Link?.Table.Number : 0) ?? 0));
             if (numbers.Count > 20 && numbers.Last() - numbers.Dequeue() is > MaxTablesPerSecond and var tables)
             {
                 throw new ViolationException("calm", $"the cache has made {tables} tables in a second");

@@ -5,7 +5,7 @@ using Xunit;
 namespace Gossip.WebFarm.Tests.Caching;
 
 /// <summary>Tests which side of a split goes on. A letter stands for a node, the oldest first: on this Side, Absent, Running or Crashed.</summary>
-public sealed class CouncilTests
+public sealed class QuorumViewTests
 {
     /// <summary>Each case also meets the conditions of later rows, so that the order counts.</summary>
     [Fact]
@@ -37,48 +37,48 @@ public sealed class CouncilTests
     [InlineData("SAA", 60, "Minority waits")]
     public void Wait_without_a_majority_depends_on_the_rest(string nodes, int silence, string expected) => Assert.Equal(expected, Judge(nodes, silence));
 
-    /// <summary>Four seats, of which the oldest judges. Each set has a bit for each seat.</summary>
+    /// <summary>Four members, of which the oldest judges. Each set has a bit for each member.</summary>
     [Theory]
     [InlineData(0b0110, 0b0000, true)]
     [InlineData(0b0110, 0b0010, true)]
     [InlineData(0b0110, 0b1110, true)]
     [InlineData(0b0110, 0b0110, false)]
     [InlineData(0b0010, 0b0000, false)]
-    public void Seat_that_half_suspect_is_disputed_unless_the_blame_is_mutual(ulong accusers, ulong suspects, bool isDisputed)
+    public void Member_that_half_suspect_is_disputed_unless_the_blame_is_mutual(ulong accusers, ulong suspects, bool isDisputed)
     {
-        var seats = Enumerable.Range(0, 4).Select(static slot => new Seat((ulong)slot + 1, default, Generation: (ulong)slot + 1, slot)).ToList();
-        var own = seats[0];
-        var table = PartitionTable.Found(own) with { Seats = [.. seats] };
-        var peers = seats.ToDictionary(static seat => seat.Node, static seat => new Peer(seat.Node));
-        foreach (var seat in table.In(accusers))
+        var members = Enumerable.Range(0, 4).Select(static slot => new CacheMember((ulong)slot + 1, default, Generation: (ulong)slot + 1, slot)).ToList();
+        var own = members[0];
+        var table = PartitionTable.Bootstrap(own) with { Members = [.. members] };
+        var peers = members.ToDictionary(static member => member.Node, static member => new Peer(member.Node));
+        foreach (var member in table.In(accusers))
         {
-            var status = new NodeStatus { TableId = table.Id, SeatId = seat.Id, Suspects = own.Bit };
-            peers[seat.Node].OnStatus(TimeSpan.FromSeconds(1), status, table);
+            var status = new NodeStatus { TableId = table.Id, MemberId = member.Id, Suspects = own.Bit };
+            peers[member.Node].OnStatus(TimeSpan.FromSeconds(1), status, table);
         }
 
-        Assert.Equal(isDisputed, new Council(table, own, node => peers[node]).IsDisputed(suspects));
+        Assert.Equal(isDisputed, new QuorumView(table, own, node => peers[node]).IsDisputed(suspects));
     }
 
     private static string Judge(string nodes, int silence, bool wasPaused = false)
     {
-        var seats = Enumerable.Range(0, nodes.Length).Select(static slot => new Seat((ulong)slot + 1, default, Generation: (ulong)slot + 1, slot)).ToList();
-        var table = PartitionTable.Found(seats[0]) with { Seats = [.. seats] };
-        var side = table.Where(seat => nodes[seat.Slot] == 'S');
-        var peers = seats.ToDictionary(static seat => seat.Node, static seat => new Peer(seat.Node));
+        var members = Enumerable.Range(0, nodes.Length).Select(static slot => new CacheMember((ulong)slot + 1, default, Generation: (ulong)slot + 1, slot)).ToList();
+        var table = PartitionTable.Bootstrap(members[0]) with { Members = [.. members] };
+        var side = table.Where(member => nodes[member.Slot] == 'S');
+        var peers = members.ToDictionary(static member => member.Node, static member => new Peer(member.Node));
         var now = TimeSpan.FromSeconds(silence);
-        foreach (var seat in table.In(~side))
+        foreach (var member in table.In(~side))
         {
-            var peer = peers[seat.Node];
-            peer.OnPresence(TimeSpan.Zero, Enum.GetValues<Presence>().Single(presence => $"{presence}"[0] == nodes[seat.Slot]));
+            var peer = peers[member.Node];
+            peer.OnPresence(TimeSpan.Zero, Enum.GetValues<Presence>().Single(presence => $"{presence}"[0] == nodes[member.Slot]));
             peer.PausedUntil = wasPaused ? now : TimeSpan.Zero;
-            for (var time = CacheTiming.Beat; time <= now; time += CacheTiming.Beat)
+            for (var time = CacheTiming.Heartbeat; time <= now; time += CacheTiming.Heartbeat)
             {
-                peer.OnBeat(time, CacheTiming.Beat, ownDelay: TimeSpan.Zero);
+                peer.OnHeartbeat(time, CacheTiming.Heartbeat, ownDelay: TimeSpan.Zero);
             }
         }
 
-        var council = new Council(table, table.In(side).First(), node => peers[node]);
-        var outcome = council.IsQuorum(side) ? "goes on" : "waits";
-        return $"{council.Judge(side)} {outcome}";
+        var quorum = new QuorumView(table, table.In(side).First(), node => peers[node]);
+        var outcome = quorum.IsQuorum(side) ? "goes on" : "waits";
+        return $"{quorum.Judge(side)} {outcome}";
     }
 }

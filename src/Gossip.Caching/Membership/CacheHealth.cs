@@ -1,0 +1,40 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Gossip.Caching;
+
+/// <summary>Reports what keeps the cache from working on this node, and what to do.</summary>
+internal static class CacheHealth
+{
+    /// <summary>A node is unhealthy only when its own calls fail. A fault elsewhere must not take the whole farm out of service.</summary>
+    public static HealthCheckResult Of(MembershipManager manager)
+    {
+        if (manager.HasEnded)
+        {
+            return HealthCheckResult.Unhealthy("The gossip node has left the cluster.");
+        }
+
+        return manager.Read<HealthCheckResult?>(static membership => Of(membership)) ?? HealthCheckResult.Degraded("The gossip node has not started.");
+    }
+
+    private static string? DescribeSuspects(CacheMembership membership)
+    {
+        var table = membership.Table;
+        var relevant = membership.Peers.Where(peer => table is null || table.HasNode(peer.Node));
+        var names = relevant.Where(static peer => peer.IsSuspect).Select(static peer => peer.Node.Id.DisplayName).ToList();
+        return names.Count == 0 ? null : $"These nodes are slow or silent: {string.Join(", ", names)}. 'gossip doctor' seeks the cause.";
+    }
+
+    private static HealthCheckResult Of(CacheMembership membership)
+    {
+        var blame = DescribeSuspects(membership);
+        return membership switch
+        {
+            { OutageHeartbeats: >= CacheTiming.LostHeartbeats } => HealthCheckResult.Unhealthy(
+                $"This node reaches no majority of the cache's nodes, so its calls fail. If they stay silent for a minute, it begins an empty cache. {blame}"),
+            { State: MembershipState.Searching } => HealthCheckResult.Degraded($"This node is looking for the other nodes of the cache. {blame}"),
+            { State: MembershipState.NonMember, LastLeaveReason: LeaveReason.Expelled } => HealthCheckResult.Degraded(
+                "This node keeps no entries for now, because it was slow or cut off. Check its processor, thread pool and network."),
+            _ => blame is null ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(blame),
+        };
+    }
+}

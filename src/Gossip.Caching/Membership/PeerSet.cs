@@ -1,0 +1,62 @@
+namespace Gossip.Caching;
+
+/// <summary>The other nodes that run this application's cache, whether they are members of its table or not.</summary>
+internal sealed class PeerSet(NodeInstance self)
+{
+    private readonly Dictionary<NodeInstance, Peer> _peers = [];
+
+    public NodeInstance Self => self;
+
+    public IEnumerable<Peer> All => _peers.Values;
+
+    /// <summary>Whether gossip knows no other node, with or without a cache.</summary>
+    public bool IsAlone { get; set; }
+
+    /// <summary>Whether another node could take this node's entries.</summary>
+    public bool HasSuccessor => All.Any(static peer => !peer.Status.IsStopping && (peer.IsReachable || peer.IsPresent));
+
+    public bool IsAnyServing => All.Any(static peer => peer.IsReachable && peer.Status.HasLease);
+
+    public Peer GetOrAdd(NodeInstance node)
+    {
+        if (!_peers.TryGetValue(node, out var peer))
+        {
+            peer = new Peer(node);
+            _peers.Add(node, peer);
+        }
+
+        return peer;
+    }
+
+    /// <summary>Takes gossip's view, and forgets the nodes that are gone. Members of the table stay, because quorums count them.</summary>
+    public void Refresh(TimeSpan now, IEnumerable<NodeInstance> announced, Func<NodeInstance, Presence> presenceOf, PartitionTable? table)
+    {
+        foreach (var node in announced.Union(_peers.Keys).ToList())
+        {
+            var peer = GetOrAdd(node);
+            peer.OnPresence(now, presenceOf(node));
+            var isGone = !peer.IsPresent && !peer.IsReachable;
+            if (isGone && table?.HasNode(node) != true)
+            {
+                _peers.Remove(node);
+            }
+        }
+    }
+
+    public void OnOwnPause(TimeSpan now)
+    {
+        foreach (var peer in All)
+        {
+            peer.PausedUntil = now;
+        }
+    }
+
+    /// <summary>Makes this node wait for a whole lease before it votes to remove any member of a table.</summary>
+    public void AssumeFreshLeases(TimeSpan now, PartitionTable table)
+    {
+        foreach (var member in table.Members.Where(member => member.Node != self))
+        {
+            GetOrAdd(member.Node).GrantedAt = now;
+        }
+    }
+}

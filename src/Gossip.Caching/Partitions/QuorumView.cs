@@ -1,0 +1,204 @@
+namespace Gossip.Caching;
+
+/// <summary>The members of one table as one of them sees them: which are healthy, and which sets of them are a quorum.</summary>
+/// <remarks>Each <see cref="ulong"/> is a set of members, made of their <see cref="CacheMember.Bit"/>.</remarks>
+internal sealed class QuorumView(PartitionTable table, CacheMember own, Func<NodeInstance, Peer> peerOf)
+{
+    public PartitionTable Table => table;
+
+    public CacheMember Own => own;
+
+    /// <summary>The members whose process has ended, or that have left the table.</summary>
+    public ulong Ended => Others(static peer => peer.HasEnded) | Departed;
+
+    /// <summary>The members that have certainly stopped serving, so that a vote need not wait for their leases.</summary>
+    public ulong Released => Others(static peer => peer.Presence == Presence.Left) | Departed | Reporting(HasAcceptedItsRemoval);
+
+    /// <summary>The latest statuses that the other members sent under this table.</summary>
+    public IEnumerable<NodeStatus> Statuses => table.In(Reporting(static _ => true)).Select(member => peerOf(member.Node).Status);
+
+    /// <summary>Whether this is the oldest member that seems healthy, and so proposes tables. Two coordinators at once only cost time.</summary>
+    public bool IsCoordinator
+    {
+        get
+        {
+            var unhealthy = Ended | Others(static peer => peer.IsSuspect || peer.MissedHeartbeats > CacheTiming.GraceHeartbeats);
+            return OldestOf(~unhealthy) == own && !IsMajority(AccusersOf(own));
+        }
+    }
+
+    /// <summary>Whether so many members have ended while out of contact that the others cannot form a quorum.</summary>
+    private bool IsQuorumLost => Ended != 0
+        && !AwaitsStatusAfterPause
+        && Judge(Remaining) is QuorumFinding.Minority or QuorumFinding.RestIsRunning or QuorumFinding.RestMayHaveGoneOn;
+
+    /// <summary>Whether a remaining member has not answered since this node's pause. It may have a later table, without the ended members.</summary>
+    private bool AwaitsStatusAfterPause => Overlap(Remaining, Others(static peer => peer.MayHaveGoneOn && !peer.IsSilent));
+
+    private ulong Remaining => table.All & ~Ended;
+
+    /// <summary>The members whose node reports a later member id, and so has left this table.</summary>
+    private ulong Departed => table.Where(member => member != own && HasDeparted(member));
+
+    public ulong Others(Func<Peer, bool> condition) => table.Where(member => member != own && condition(peerOf(member.Node)));
+
+    /// <summary>Finds the other members whose latest status names this table, and meets a condition.</summary>
+    public ulong Reporting(Func<NodeStatus, bool> condition) => table.Where(member => member != own && Reports(member, condition));
+
+    public bool IsMajority(ulong members) => 2 * PartitionTable.CountOf(members) > table.Members.Length;
+
+    /// <summary>Whether these members may choose the next table without the rest.</summary>
+    public bool IsQuorum(ulong members) => Judge(members) is QuorumFinding.Majority or QuorumFinding.RestIsSilent;
+
+    /// <summary>Whether a member without a lease should stop waiting for a quorum, and drop its entries.</summary>
+    public bool ShouldGiveUp(int outageHeartbeats) => IsQuorumLost || (outageHeartbeats == CacheTiming.GiveUpHeartbeats && !ReachesMajority());
+
+    /// <summary>Finds the first <see cref="QuorumFinding"/> that applies to one side of a split.</summary>
+    public QuorumFinding Judge(ulong side)
+    {
+        if (IsMajority(side))
+        {
+            return QuorumFinding.Majority;
+        }
+
+        var rest = FindRest(side);
+        if (side == 0 || PartitionTable.CountOf(side) < PartitionTable.CountOf(rest))
+        {
+            return QuorumFinding.Minority;
+        }
+
+        if (rest != 0 && Includes(Others(IsOnlyLate), rest))
+        {
+            return QuorumFinding.RestIsRunning;
+        }
+
+        if (Overlap(rest, Departed | Others(static peer => peer.MayHaveGoneOn)))
+        {
+            return QuorumFinding.RestMayHaveGoneOn;
+        }
+
+        var heartbeats = CountHeartbeatsToWait(side, rest);
+        if (Overlap(rest, Others(peer => peer.MissedHeartbeats < heartbeats)))
+        {
+            return QuorumFinding.Waiting;
+        }
+
+        return QuorumFinding.RestIsSilent;
+    }
+
+    /// <summary>Finds the members that have ended, or that half of the remaining ones suspect.</summary>
+    /// <param name="suspects">The members that this one suspects.</param>
+    public ulong FindUnhealthy(ulong suspects)
+    {
+        var accused = Statuses.Aggregate(suspects, static (all, status) => all | status.Suspects);
+        return Ended | table.Where(member => Includes(accused, member.Bit) && HasEnoughAccusers(member, suspects));
+    }
+
+    /// <summary>Whether exactly half of the members suspect this one, and not just mutually. They may then find it unhealthy, while it does not.</summary>
+    public bool IsDisputed(ulong suspects)
+    {
+        var remaining = Remaining;
+        var count = PartitionTable.CountOf(remaining);
+        var accusers = AccusersOf(own);
+        var isAccusedByHalf = 2 * PartitionTable.CountOf(accusers) == count;
+        var suspectsMost = 2 * PartitionTable.CountOf(suspects & remaining) > count;
+        var trustsAnAccuser = !Includes(suspects, accusers);
+        return isAccusedByHalf && (suspectsMost || trustsAnAccuser);
+    }
+
+    /// <summary>Finds the starved members that no partition depends on. They get no new lease, so the old one runs out while they are judged.</summary>
+    public ulong FindDispensable(TimeSpan ownDelay)
+    {
+        var starved = Others(peer => peer.IsStarved(ownDelay));
+        if (starved == 0)
+        {
+            return 0;
+        }
+
+        var areNeeded = table.Partitions.Any(partition => Includes(starved, partition.Readers));
+        return areNeeded ? 0 : starved;
+    }
+
+    /// <summary>Gets the end of the lease that a majority has granted, if this node grants it too.</summary>
+    public TimeSpan FindLeaseEnd()
+    {
+        var neededGrants = table.Members.Length / 2;
+        if (neededGrants == 0)
+        {
+            return TimeSpan.MaxValue;
+        }
+
+        var ends = Statuses.Where(static status => status.Grants).Select(static status => status.Echo + CacheTiming.Lease);
+        return ends.OrderDescending().ElementAtOrDefault(neededGrants - 1);
+    }
+
+    private static bool Includes(ulong members, ulong part) => (members & part) == part;
+
+    private static bool Overlap(ulong members, ulong others) => (members & others) != 0;
+
+    private static bool HasAcceptedItsRemoval(NodeStatus status) => status.Accepted is { } next && !next.Table.Has(status.MemberId);
+
+    /// <summary>A silent node that gossip finds running is probably overloaded. After 30 s, a firewall that passes only datagrams is likelier.</summary>
+    private static bool IsOnlyLate(Peer peer) => peer.Presence == Presence.Running && peer.MissedHeartbeats < CacheTiming.GiveUpHeartbeats / 2;
+
+    private bool ReachesMajority()
+    {
+        var reachable = Reporting(static _ => true) & Others(static peer => peer.IsReachable);
+        return IsMajority(own.Bit | reachable);
+    }
+
+    private CacheMember OldestOf(ulong members) => table.In(members).First();
+
+    private bool Reports(CacheMember member, Func<NodeStatus, bool> condition)
+    {
+        var status = peerOf(member.Node).Status;
+        return status.TableId == table.Id && status.MemberId == member.Id && condition(status);
+    }
+
+    /// <summary>A node's ids count up, so an earlier status is not taken for a later one.</summary>
+    private bool HasDeparted(CacheMember member)
+    {
+        var latestId = peerOf(member.Node).Status.MemberId;
+        return latestId != 0 && unchecked((long)(latestId - member.Id)) > 0;
+    }
+
+    /// <summary>Finds the members that could be the other side of a split.</summary>
+    private ulong FindRest(ulong side)
+    {
+        var readers = table.Partitions.Aggregate(0UL, static (all, partition) => all | partition.Readers);
+        var unused = Departed & ~readers;
+        var endedInContact = Others(static peer => peer.HasEndedInContact);
+        return table.All & ~(side | unused | endedInContact);
+    }
+
+    /// <summary>The half without the oldest member waits longer, so that it can learn that the other half has gone on.</summary>
+    private int CountHeartbeatsToWait(ulong side, ulong rest)
+    {
+        var isLarger = PartitionTable.CountOf(side) > PartitionTable.CountOf(rest);
+        var hasOldest = Includes(side, OldestOf(side | rest).Bit);
+        return isLarger || hasOldest ? CacheTiming.SilentHeartbeats : CacheTiming.LostHeartbeats;
+    }
+
+    /// <summary>Finds the reachable members that suspect a member.</summary>
+    private ulong AccusersOf(CacheMember member) => Others(static peer => peer.IsReachable) & Reporting(status => Includes(status.Suspects, member.Bit));
+
+    private bool HasEnoughAccusers(CacheMember member, ulong suspects)
+    {
+        var accusers = PartitionTable.CountOf(AccusersOf(member));
+        var isSuspectedHere = Includes(suspects, member.Bit);
+        if (isSuspectedHere)
+        {
+            accusers++;
+        }
+
+        var remaining = PartitionTable.CountOf(Remaining);
+        if (2 * accusers != remaining)
+        {
+            return 2 * accusers > remaining;
+        }
+
+        // If two halves suspect each other, either could be the slow one.
+        var isMutual = isSuspectedHere && Includes(AccusersOf(own), member.Bit);
+        return member != own && !isMutual;
+    }
+}
