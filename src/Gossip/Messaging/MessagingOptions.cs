@@ -186,8 +186,8 @@ public sealed class MessagingOptions
         HashSet<int> ids = [];
         foreach (var compressor in Compressors)
         {
-            if (compressor is null || compressor.Id is <= PayloadCompression.None or > byte.MaxValue
-                || (compressor.Id == BrotliCompressor.BrotliId && compressor is not BrotliCompressor) || !ids.Add(compressor.Id))
+            var takesBrotliId = compressor is { Id: BrotliCompressor.BrotliId } and not BrotliCompressor;
+            if (compressor is not { Id: > PayloadCompression.None and <= byte.MaxValue } || takesBrotliId || !ids.Add(compressor.Id))
             {
                 throw new ArgumentException(
                     $"{nameof(Compressors)} has a null, duplicate or wrongly numbered entry (name '{compressor?.Name}', number {compressor?.Id}). "

@@ -259,7 +259,8 @@ public sealed partial class GossipKeys
     {
         var answers = await Task.WhenAll(SendToMembersAsync(cluster, request, cancellationToken), cluster.SendToClientsAsync(request, cancellationToken))
             .ConfigureAwait(false);
-        var (members, clients) = (answers[0], answers[1]);
+        var members = answers[0];
+        var clients = answers[1];
 
         // A silent member does not list its clients either, and is reported only once.
         var failed = members.Where(static member => !member.Succeeded).Select(static member => member.Member);

@@ -137,8 +137,13 @@ public sealed partial class GossipKeys
         {
             var key = Find(ring, keyOrId);
             removed = key is not null;
-            return key is null ? ring
-                : key != ring.Primary ? ring.Without(key)
+            if (key is null)
+            {
+                return ring;
+            }
+
+            return key != ring.Primary
+                ? ring.Without(key)
                 : throw new GossipKeyException($"Key {key} is this node's primary key. Make another key the primary one first.");
         });
         return removed;
@@ -146,8 +151,15 @@ public sealed partial class GossipKeys
 
     /// <summary>Lists the ids of the keys, without any secret.</summary>
     /// <returns>For example <c>keys 5c*, 9e</c>. The star marks the primary key.</returns>
-    public override string ToString() =>
-        _ring.Primary is null ? "no keys" : "keys " + string.Join(", ", Ids.Select((id, index) => index == 0 ? id + "*" : id));
+    public override string ToString()
+    {
+        if (_ring.Primary is null)
+        {
+            return "no keys";
+        }
+
+        return "keys " + string.Join(", ", Ids.Select((id, index) => index == 0 ? id + "*" : id));
+    }
 
     private static RingKey? Find(KeyRing ring, string keyOrId)
     {

@@ -31,7 +31,8 @@ internal readonly record struct KeyRequest(KeyAction Action, Bits128 Fingerprint
     /// <param name="problem">The reason why this node cannot execute the request, to be sent in the reply. Null if there is no such reason.</param>
     public static bool TryRead(ReadOnlySpan<byte> source, out KeyRequest request, out string? problem)
     {
-        (request, problem) = (default, null);
+        request = default;
+        problem = null;
         if (!KeyRequestFields.TryRead(source, out var read) || read.Action is < KeyAction.List or > KeyAction.Remove
             || read.Fingerprint.Length != (read.Action == KeyAction.List ? 0 : RingKey.FingerprintSize)
             || (read.Action == KeyAction.Install) != RingKey.IsValidSize(read.Key.Length))

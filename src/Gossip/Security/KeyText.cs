@@ -66,11 +66,21 @@ internal static class KeyText
         }
     }
 
-    private static GossipCipher ReadCipher(ReadOnlySpan<char> name) =>
-        name.Equals(AesName, StringComparison.OrdinalIgnoreCase) ? GossipCipher.Aes256Gcm
-        : name.Equals(ChaChaName, StringComparison.OrdinalIgnoreCase) ? GossipCipher.ChaCha20Poly1305
-        : throw new GossipKeyException(
+    private static GossipCipher ReadCipher(ReadOnlySpan<char> name)
+    {
+        if (name.Equals(AesName, StringComparison.OrdinalIgnoreCase))
+        {
+            return GossipCipher.Aes256Gcm;
+        }
+
+        if (name.Equals(ChaChaName, StringComparison.OrdinalIgnoreCase))
+        {
+            return GossipCipher.ChaCha20Poly1305;
+        }
+
+        throw new GossipKeyException(
             $"A key has an unknown cipher before its colon. Use '{ChaChaName}{Separator}' or '{AesName}{Separator}', or the key alone for AES-256-GCM.");
+    }
 
     /// <summary>
     /// Decodes base64 without its trailing '=' padding, which some tools strip. Text that has only hexadecimal digits is refused, because it is probably a

@@ -22,10 +22,15 @@ internal sealed class LinkRouter(LinkDialer socketDialer, LinkDialer webDialer, 
 
     private readonly ConcurrentDictionary<NodeEndpoint, long> _blocked = new();
 
-    public ILinkOpening Dial(NodeEndpoint peer) =>
-        peer.Web is null ? socketDialer(peer)
-        : peer.HasSocket ? new LinkDial(peer, OpenAsync)
-        : webDialer(peer);
+    public ILinkOpening Dial(NodeEndpoint peer)
+    {
+        if (peer.Web is null)
+        {
+            return socketDialer(peer);
+        }
+
+        return peer.HasSocket ? new LinkDial(peer, OpenAsync) : webDialer(peer);
+    }
 
     private bool IsBlocked(in NodeEndpoint peer) =>
         _blocked.TryGetValue(peer, out var since) && options.TimeProvider.Since(since) < BlockedPortLifetime;

@@ -68,9 +68,12 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
             throw CreateUnknownHostException(address, error);
         }
 
-        return endpoints.Length == 0 ? throw CreateUnknownHostException(address, null)
-            : address.Web is null ? endpoints
-            : [.. endpoints.Select(endpoint => endpoint with { Web = address.Web })];
+        if (endpoints.Length == 0)
+        {
+            throw CreateUnknownHostException(address, null);
+        }
+
+        return address.Web is null ? endpoints : [.. endpoints.Select(endpoint => endpoint with { Web = address.Web })];
     }
 
     /// <summary>Like <see cref="ResolveAsync"/>, but fails instead of leaving endpoints out.</summary>

@@ -112,9 +112,16 @@ internal sealed class SocketTransport : ITransport
     /// <remarks>
     /// The operating system may refuse a batch, for example because the network card cannot segment it. The datagrams are then sent one by one.
     /// </remarks>
-    public bool TrySendDatagrams(in NodeEndpoint to, ReadOnlySpan<byte> packets, int size) =>
-        (size < packets.Length && size <= _options.MaxDatagramSize && to.HasSocket && _datagramLink?.TrySendBatch(to, packets, size) == true)
-        || ITransport.TrySendEach(this, to, packets, size);
+    public bool TrySendDatagrams(in NodeEndpoint to, ReadOnlySpan<byte> packets, int size)
+    {
+        var isBatch = size < packets.Length && size <= _options.MaxDatagramSize && to.HasSocket;
+        if (isBatch && _datagramLink?.TrySendBatch(to, packets, size) == true)
+        {
+            return true;
+        }
+
+        return ITransport.TrySendEach(this, to, packets, size);
+    }
 
     public bool TrySendFrame(in NodeEndpoint to, ReadOnlySpan<byte> packet) => TryQueueFrame(to, new(packet));
 

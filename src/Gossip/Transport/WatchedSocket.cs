@@ -45,7 +45,8 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
         };
         try
         {
-            (socket.NoDelay, socket.Blocking) = (true, false);
+            socket.NoDelay = true;
+            socket.Blocking = false;
             KeepAlive.TurnOn(socket);
             Remote = NodeEndpoint.From((IPEndPoint)socket.RemoteEndPoint!);
             LocalPort = ((IPEndPoint)socket.LocalEndPoint!).Port;
@@ -114,7 +115,9 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
     public ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         _received.Reset();
-        (_buffer, _cancellation, _reader) = (buffer, cancellationToken, Strand.Current(Scheduler.OwnThreads));
+        _buffer = buffer;
+        _cancellation = cancellationToken;
+        _reader = Strand.Current(Scheduler.OwnThreads);
         _registration = cancellationToken.UnsafeRegister(static resume => ((Action)resume!)(), _resume);
         Receive(_mayHaveBytes);
         return new ValueTask<int>(this, _received.Version);
@@ -288,7 +291,8 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
         }
         catch (ObjectDisposedException)
         {
-            (_emptyReadError, _isEmptyReadPending) = (SocketError.OperationAborted, 0);
+            _emptyReadError = SocketError.OperationAborted;
+            _isEmptyReadPending = 0;
         }
 
         return false;

@@ -41,9 +41,12 @@ internal sealed partial record ClientMessage(
     public byte[] Encode() => WireEncoding.Encode(this, Write, Payload.Length + (Clients.Length * ClientSize) + FixedSize);
 
     /// <summary>Refuses reserved type numbers, so that no node can make a member send the library's own messages.</summary>
-    private bool IsWellFormed() =>
-        Type is (>= MessageTypeNumber.FirstLibrary and <= MessageTypeNumber.Max) or >= MessageTypeNames.First
-        && Codec is > 0 and <= MessageTypeRegistry.MaxCodec && Enum.IsDefined(Delivery) && Enum.IsDefined(WhenFull);
+    private bool IsWellFormed()
+    {
+        var isOpenType = Type is (>= MessageTypeNumber.FirstLibrary and <= MessageTypeNumber.Max) or >= MessageTypeNames.First;
+        var hasKnownOptions = Enum.IsDefined(Delivery) && Enum.IsDefined(WhenFull);
+        return isOpenType && hasKnownOptions && Codec is > 0 and <= MessageTypeRegistry.MaxCodec;
+    }
 }
 
 /// <summary>The reply to a <see cref="ClientMessage"/>. It leaves out clients that are not connected to the member.</summary>

@@ -34,7 +34,8 @@ internal sealed class DatagramInbox
     {
         var first = new WireReader(messages);
         var isPacked = messages.Length > BurstBytes && first.Next() && first.Position <= messages.Length / 2;
-        if ((isPacked || _burst.IsRunning || _intake.HasBacklog) && !_intake.IsStopping)
+        var isBusy = isPacked || _burst.IsRunning || _intake.HasBacklog;
+        if (isBusy && !_intake.IsStopping)
         {
             _burst.Enqueue(origin with { IsAdmitted = true }, header, messages, isPacked);
         }
@@ -65,13 +66,16 @@ internal sealed class DatagramInbox
 
             if (run.Count > 0 && Envelope.StartsWithType(reader.Bytes, run.Type)) // saves reading the whole message twice
             {
-                (run.End, run.Count, number) = (reader.Position, run.Count + 1, number + 1);
+                run.End = reader.Position;
+                run.Count++;
+                number++;
                 continue;
             }
 
             var isValid = Envelope.TryReadShort(reader.Bytes, MessageMode.BestEffort, number++, header.Created, out var envelope)
                 && envelope.Mode == MessageMode.BestEffort;
-            if (isValid && !isQueued && (origin.IsAdmitted || !_intake.IsStopping) && _intake.FindInline(envelope, batch) is not null)
+            var mayJoinRun = !isQueued && (origin.IsAdmitted || !_intake.IsStopping);
+            if (isValid && mayJoinRun && _intake.FindInline(envelope, batch) is not null)
             {
                 run = (run.Count == 0 ? start : run.Start, reader.Position, run.Count + 1, envelope.Type);
                 continue;

@@ -44,7 +44,8 @@ internal sealed class DatagramOutbox(INodeContext host, NodeInstance target, Mes
                         return true;
                     }
 
-                    (_isCollecting, _member) = (true, member);
+                    _isCollecting = true;
+                    _member = member;
                     break;
                 }
             }
@@ -84,7 +85,8 @@ internal sealed class DatagramOutbox(INodeContext host, NodeInstance target, Mes
                     return true;
                 }
 
-                (batch, member) = (_packer.Take(), _member!);
+                batch = _packer.Take();
+                member = _member!;
             }
 
             counters.Packed.Add(batch.Messages);

@@ -66,7 +66,10 @@ internal sealed class DatagramPacker(INodeContext host, NodeInstance target, ulo
     public DatagramBatch Take()
     {
         var batch = new DatagramBatch(_buffer, _end, _start == 0 ? _end : _datagramSize, _messages);
-        (_buffer, _start, _end, _messages) = ([], 0, 0, 0);
+        _buffer = [];
+        _start = 0;
+        _end = 0;
+        _messages = 0;
         return batch;
     }
 
@@ -94,7 +97,9 @@ internal sealed class DatagramPacker(INodeContext host, NodeInstance target, ulo
         }
 
         _buffer.AsSpan(_end..next).Clear();
-        (_start, _end, _datagramSize) = (next, end, size);
+        _start = next;
+        _end = end;
+        _datagramSize = size;
         _lastDatagram++;
         return true;
     }

@@ -147,7 +147,8 @@ internal sealed class DatagramQueue(
             _read = next.Messages.Array;
             if (!hasNext)
             {
-                (_isRunning, _free) = (false, default);
+                _isRunning = false;
+                _free = default;
                 return false;
             }
 

@@ -53,7 +53,9 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     {
         _messages[0] = message;
         Group = group;
-        (Count, HasBatch, HasLeftGates) = (1, false, false);
+        Count = 1;
+        HasBatch = false;
+        HasLeftGates = false;
         Volatile.Write(ref _next, 0);
     }
 
@@ -65,7 +67,8 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     {
         _messages = _messages.Length > 1 ? _messages : new InboundMessage[HandlerGate.MaxBatchCount];
         Count = gate.TakeBatch(_messages);
-        (HasBatch, Settled) = (true, 0);
+        HasBatch = true;
+        Settled = 0;
         Volatile.Write(ref _next, 0);
         return Count > 0;
     }

@@ -70,7 +70,8 @@ internal sealed class HandlerTable(HandlerQueue queue, MessageTypeRegistry types
     {
         lock (_gate)
         {
-            var (key, all) = (Key(entry.Type, verb), Find(entry.Type, verb));
+            var key = Key(entry.Type, verb);
+            var all = Find(entry.Type, verb);
             var others = Array.FindAll(all, handler => handler != entry);
             return others.Length < all.Length && (others.Length == 0 ? _handlers.TryRemove(key, out _) : _handlers.TryUpdate(key, others, all));
         }

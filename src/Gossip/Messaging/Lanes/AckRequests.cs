@@ -18,7 +18,9 @@ internal sealed class AckRequests(LaneOutbox outbox)
     /// <summary>Asks now, and plans the next request. Returns true when another connection should be tried.</summary>
     public bool Ask(long now)
     {
-        (MustAsk, AskAt) = (true, now + RetrySchedule.AfterNoAnswer(++_unanswered + 1).Ticks);
+        _unanswered++;
+        MustAsk = true;
+        AskAt = now + RetrySchedule.AfterNoAnswer(_unanswered + 1).Ticks;
         return _unanswered >= MaxUnanswered;
     }
 

@@ -32,8 +32,16 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, LaneCont
         lane.AnswerBytes < context.Limits.ReplyBytesPerNode && lane.CountedAnswerBytes / FlowLimits.ShareFactor <= Math.Max(0, context.FreeReplyBytes);
 
     /// <summary>Whether <see cref="TryEnd"/> is worth calling. A hint, which a host may read while another thread uses the lane.</summary>
-    public bool MayEnd(bool mayDefer) =>
-        Volatile.Read(ref _unsent) is > 0 and var unsent && (!mayDefer || WakeAt == long.MaxValue || unsent % AnswersPerClockRead == 1);
+    public bool MayEnd(bool mayDefer)
+    {
+        var unsent = Volatile.Read(ref _unsent);
+        if (unsent <= 0)
+        {
+            return false;
+        }
+
+        return !mayDefer || WakeAt == long.MaxValue || unsent % AnswersPerClockRead == 1;
+    }
 
     public void AddHandled(ulong sequence)
     {

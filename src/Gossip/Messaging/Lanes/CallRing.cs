@@ -43,8 +43,15 @@ internal sealed class CallRing
     }
 
     /// <summary>Finds the call whose first message has this number.</summary>
-    public PendingCall? Find(ulong number) =>
-        _slots[Index(number)].Call is { } call && call.Number == number ? call : _overflow.Count > 0 && _overflow.TryGetValue(number, out var old) ? old : null;
+    public PendingCall? Find(ulong number)
+    {
+        if (_slots[Index(number)].Call is { } call && call.Number == number)
+        {
+            return call;
+        }
+
+        return _overflow.Count > 0 && _overflow.TryGetValue(number, out var old) ? old : null;
+    }
 
     /// <summary>Records an answer to consecutive messages, and moves the calls that it completes to <paramref name="ended"/>.</summary>
     /// <returns>The number of messages for which this was the first answer.</returns>

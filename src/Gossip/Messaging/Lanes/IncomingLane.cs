@@ -71,13 +71,19 @@ internal sealed class IncomingLane(LaneOutbox outbox)
 
         if (header.Lane > _id)
         {
-            (_id, _receivedUpTo, _highestStamp, _finished) = (header.Lane, 0, 0, 0);
+            _id = header.Lane;
+            _receivedUpTo = 0;
+            _highestStamp = 0;
+            _finished = 0;
         }
 
-        var arrival = header.Number == 0 ? LaneArrival.NoFrame
-            : header.Number == _receivedUpTo + 1 ? LaneArrival.Next
-            : header.Number <= _receivedUpTo ? LaneArrival.Duplicate
-            : LaneArrival.OutOfOrder;
+        var arrival = header.Number switch
+        {
+            0 => LaneArrival.NoFrame,
+            var number when number == _receivedUpTo + 1 => LaneArrival.Next,
+            var number when number <= _receivedUpTo => LaneArrival.Duplicate,
+            _ => LaneArrival.OutOfOrder,
+        };
         _highestStamp = Math.Max(_highestStamp, header.Stamp);
         _unacknowledgedBytes += size + LaneFrame.Overhead;
         MustAcknowledge |= header.IsAckRequested || arrival is LaneArrival.Duplicate or LaneArrival.OutOfOrder
@@ -98,7 +104,8 @@ internal sealed class IncomingLane(LaneOutbox outbox)
     {
         if (now >= AcknowledgeAt)
         {
-            (MustAcknowledge, AcknowledgeAt) = (true, long.MaxValue);
+            MustAcknowledge = true;
+            AcknowledgeAt = long.MaxValue;
         }
     }
 

@@ -31,7 +31,8 @@ internal sealed class LaneBackoff(LaneOutbox outbox)
     {
         if (Failures > 0)
         {
-            (Failures, ResumeAt) = (0, long.MinValue);
+            Failures = 0;
+            ResumeAt = long.MinValue;
         }
     }
 

@@ -89,7 +89,8 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
             return false;
         }
 
-        var (number, deadline) = (lane.Add(message, MessageMode.Reliable, time), time.Now + timeout.Ticks);
+        var number = lane.Add(message, MessageMode.Reliable, time);
+        var deadline = time.Now + timeout.Ticks;
         Count++;
         window.OnSent();
         context.Counters.Sent.Add();
@@ -102,7 +103,11 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
         }
 
         var call = _sparePosts.TryPop(out var spare) ? spare : new PostedCall();
-        (call.Number, call.Deadline, call.Length, call.Unanswered, _lastPosted) = (number, deadline, 1, 1, number);
+        call.Number = number;
+        call.Deadline = deadline;
+        call.Length = 1;
+        call.Unanswered = 1;
+        _lastPosted = number;
         _started.Add(call);
         ScheduleTimeout(call);
         return true;

@@ -427,8 +427,16 @@ internal sealed class LaneEngine
         _ackRequests.Stop();
     }
 
-    private bool HasWork(long now) =>
-        !IsClosed && (_in.MustAcknowledge || _ackRequests.MustAsk || Answers.HasDueReceipts || (now >= _backoff.ResumeAt && _out.HasNext));
+    private bool HasWork(long now)
+    {
+        if (IsClosed)
+        {
+            return false;
+        }
+
+        var hasControlWork = _in.MustAcknowledge || _ackRequests.MustAsk || Answers.HasDueReceipts;
+        return hasControlWork || (now >= _backoff.ResumeAt && _out.HasNext);
+    }
 
     /// <summary>Asks the host to send, unless it is already doing so or there is nothing to send.</summary>
     private void RequestTransmission(LaneUrgency urgency, long now)

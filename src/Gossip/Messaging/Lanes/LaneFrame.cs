@@ -122,7 +122,11 @@ internal sealed class LaneFrame(int size)
     {
         if (!IsSending)
         {
-            (Skipped, Messages, Calls, End, AnswerSize) = (Skipped + Messages, 0, 0, HeaderRoom, 0);
+            Skipped += Messages;
+            Messages = 0;
+            Calls = 0;
+            End = HeaderRoom;
+            AnswerSize = 0;
             ReturnBuffer(HeaderRoom);
         }
     }

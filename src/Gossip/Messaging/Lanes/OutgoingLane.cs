@@ -92,7 +92,9 @@ internal sealed class OutgoingLane(ulong id)
         var created = 0UL;
         if (frame.Calls == 0)
         {
-            (frame.FirstCall, frame.Opened, frame.Created) = (_lastCall + 1, time.Now, (ulong)time.UtcTicks);
+            frame.FirstCall = _lastCall + 1;
+            frame.Opened = time.Now;
+            frame.Created = (ulong)time.UtcTicks;
         }
         else if (time.Now - frame.Opened >= TimeSpan.TicksPerMillisecond)
         {
@@ -269,10 +271,13 @@ internal sealed class OutgoingLane(ulong id)
         _lastNumber = 0;
         foreach (var frame in _frames)
         {
-            (frame.Number, frame.Attempts, frame.Failures) = (++_lastNumber, 0, 0);
+            frame.Number = ++_lastNumber;
+            frame.Attempts = 0;
+            frame.Failures = 0;
         }
 
-        (Id, IsEstablished) = (next, false);
+        Id = next;
+        IsEstablished = false;
         Rewind();
         return _frames.Sum(static frame => frame.Messages + frame.Skipped);
     }
@@ -286,12 +291,24 @@ internal sealed class OutgoingLane(ulong id)
     }
 
     /// <summary>Marks all unacknowledged frames as unsent, so that they are sent again.</summary>
-    public void Rewind() => (_framesInFlight, _bytesInFlight, _rewindStamp) = (0, 0, _lastStamp);
+    public void Rewind()
+    {
+        _framesInFlight = 0;
+        _bytesInFlight = 0;
+        _rewindStamp = _lastStamp;
+    }
+
+    private bool CanAppend(LaneFrame frame, int size)
+    {
+        var fits = frame.Free.Length >= size && frame.Size + size <= SharedFrameSize;
+
+        // The calls of a frame have consecutive numbers, and Restart may have removed those after it.
+        return fits && (frame.Calls == 0 || frame.FirstCall + (ulong)frame.Calls == _lastCall + 1);
+    }
 
     private LaneFrame GetWritableFrame(int size)
     {
-        if (_frames.Count > _framesInFlight && _frames[^1] is { Attempts: 0 } last && last.Free.Length >= size && last.Size + size <= SharedFrameSize
-            && (last.Calls == 0 || last.FirstCall + (ulong)last.Calls == _lastCall + 1)) // Restart may have removed the calls after this frame
+        if (_frames.Count > _framesInFlight && _frames[^1] is { Attempts: 0 } last && CanAppend(last, size))
         {
             return last;
         }

@@ -18,8 +18,14 @@ internal sealed class LabelSet<T>(Func<T, string> createLabel)
     private readonly ConcurrentDictionary<T, string> _labels = new();
     private int _count;
 
-    public string GetLabel(T value) =>
-        _labels.TryGetValue(value, out var label) ? label
-        : Volatile.Read(ref _count) >= Max || Interlocked.Increment(ref _count) > Max ? Other
-        : _labels.GetOrAdd(value, createLabel);
+    public string GetLabel(T value)
+    {
+        if (_labels.TryGetValue(value, out var label))
+        {
+            return label;
+        }
+
+        var isFull = Volatile.Read(ref _count) >= Max || Interlocked.Increment(ref _count) > Max;
+        return isFull ? Other : _labels.GetOrAdd(value, createLabel);
+    }
 }

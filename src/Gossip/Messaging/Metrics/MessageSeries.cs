@@ -45,7 +45,8 @@ internal sealed class MessageSeries(INodeContext host, Histogram<double> duratio
         var now = host.TimeProvider.GetTicks();
         if (now >= _secondEndsAt)
         {
-            (_secondEndsAt, _sampledUpTo) = (now + TimeSpan.TicksPerSecond, Count + FullRate);
+            _secondEndsAt = now + TimeSpan.TicksPerSecond;
+            _sampledUpTo = Count + FullRate;
         }
 
         var all = new TagList(tags) { host.Meter.NodeTag };

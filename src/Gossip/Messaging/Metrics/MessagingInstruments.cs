@@ -69,10 +69,22 @@ internal sealed class MessagingInstruments
     public string LabelOf(string topic) => _topics.GetLabel(topic);
 
     /// <summary>Gets the series of an application message, or null without a listener.</summary>
-    public MessageSeries? Find(MessageOperation operation, int type, string? topic) =>
-        !IsEnabled || type < MessageTypeNumber.FirstLibrary ? null
-        : _latest[(int)operation] is { } latest && latest.Type == type && latest.Topic == topic ? latest
-        : _latest[(int)operation] = LookUp(operation, type, topic);
+    public MessageSeries? Find(MessageOperation operation, int type, string? topic)
+    {
+        if (!IsEnabled || type < MessageTypeNumber.FirstLibrary)
+        {
+            return null;
+        }
+
+        if (_latest[(int)operation] is { } latest && latest.Type == type && latest.Topic == topic)
+        {
+            return latest;
+        }
+
+        var series = LookUp(operation, type, topic);
+        _latest[(int)operation] = series;
+        return series;
+    }
 
     private MessageSeries LookUp(MessageOperation operation, int type, string? topic)
     {

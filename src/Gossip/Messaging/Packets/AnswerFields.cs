@@ -109,7 +109,8 @@ internal ref partial struct AnswerFields
         };
         if (kind == MessageKind.Reply && answer is { Outcome: SendOutcome.Handled, Reply: var reply })
         {
-            (fields.Codec, fields.Compression) = ((int)reply.Kind, reply.CompressorId);
+            fields.Codec = (int)reply.Kind;
+            fields.Compression = reply.CompressorId;
             (fields.PartsId, fields.PartsCount) = answer.Parts;
             (fields.Number, fields.Name) = MessageTypeNames.Split(reply.ReplyType ?? 0);
             fields.Payload = reply.Encoded.Span;

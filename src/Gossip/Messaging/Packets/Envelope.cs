@@ -199,11 +199,21 @@ internal ref partial struct Envelope
     {
         envelope = default;
         var isRead = TryParseSimple(source, ref envelope)
-            || (TryRead(source, out envelope) && envelope.Address.Sequence is var own && (own == 0 || own == sequence));
+            || (TryRead(source, out envelope) && Agrees(envelope.Address.Sequence, sequence));
         envelope.Address = new DeliveryAddress(default, sequence);
-        envelope.Mode = envelope.Mode == default ? mode : envelope.Mode;
-        envelope.CreatedTicks = envelope.CreatedTicks == 0 ? created : envelope.CreatedTicks;
+        if (envelope.Mode == default)
+        {
+            envelope.Mode = mode;
+        }
+
+        if (envelope.CreatedTicks == 0)
+        {
+            envelope.CreatedTicks = created;
+        }
+
         return isRead && envelope.IsValid;
+
+        static bool Agrees(ulong written, ulong implied) => written == 0 || written == implied;
     }
 
     /// <summary>Whether a message begins with the given type. Only names, and numbers below 16 384, are recognised.</summary>
@@ -231,7 +241,9 @@ internal ref partial struct Envelope
             return false;
         }
 
-        (envelope.Number, envelope.Name, envelope.Codec) = (type, name, codec);
+        envelope.Number = type;
+        envelope.Name = name;
+        envelope.Codec = codec;
         envelope.Payload = source;
         return true;
     }

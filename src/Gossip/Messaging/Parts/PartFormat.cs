@@ -31,7 +31,9 @@ internal static class PartFormat
     /// </summary>
     public static bool TryRead(ReadOnlyMemory<byte> payload, out ulong id, out int index, out ReadOnlyMemory<byte> part)
     {
-        (id, index, part) = (0, 0, default);
+        id = 0;
+        index = 0;
+        part = default;
         if (payload.Length != IdSize + IndexSize + PartSize)
         {
             return false;

@@ -25,13 +25,26 @@ internal static class MessageTypeNames
     /// <summary>The names that this process has used, for errors and logs. No other node can add to them.</summary>
     private static readonly ConcurrentDictionary<int, string> Known = new();
 
-    public static string Of(Type type) =>
-        type.IsArray ? $"{Of(type.GetElementType()!)}[{new string(',', type.GetArrayRank() - 1)}]"
-        : Nullable.GetUnderlyingType(type) is { } underlying ? Of(underlying)
-        : type.IsConstructedGenericType ? $"{Of(type.GetGenericTypeDefinition())}[{string.Join(',', type.GenericTypeArguments.Select(Of))}]"
-        : type.CustomAttributes.FirstOrDefault(static found => found.AttributeType.FullName is "Orleans.AliasAttribute")?.ConstructorArguments
-            is [{ Value: string alias }] ? alias
-        : type.FullName!;
+    public static string Of(Type type)
+    {
+        if (type.IsArray)
+        {
+            return $"{Of(type.GetElementType()!)}[{new string(',', type.GetArrayRank() - 1)}]";
+        }
+
+        if (Nullable.GetUnderlyingType(type) is { } underlying)
+        {
+            return Of(underlying);
+        }
+
+        if (type.IsConstructedGenericType)
+        {
+            return $"{Of(type.GetGenericTypeDefinition())}[{string.Join(',', type.GenericTypeArguments.Select(Of))}]";
+        }
+
+        var attribute = type.CustomAttributes.FirstOrDefault(static found => found.AttributeType.FullName is "Orleans.AliasAttribute");
+        return attribute?.ConstructorArguments is [{ Value: string alias }] ? alias : type.FullName!;
+    }
 
     public static bool IsOfFramework(Type type) => type.IsArray || type.Namespace.AsSpan() is "System" || type.Namespace.AsSpan().StartsWith("System.");
 

@@ -61,8 +61,15 @@ internal sealed class PayloadCompression
     public bool IsKnown(int compression) => compression == None || _known.ContainsKey(compression);
 
     /// <summary>Gets the uncompressed size of a payload from its size prefix. The result is negative if the prefix is malformed.</summary>
-    public static int GetUncompressedSize(int compression, ReadOnlySpan<byte> source) =>
-        compression == None ? source.Length : BinaryPrimitives.TryReadInt32LittleEndian(source, out var size) ? size : -1;
+    public static int GetUncompressedSize(int compression, ReadOnlySpan<byte> source)
+    {
+        if (compression == None)
+        {
+            return source.Length;
+        }
+
+        return BinaryPrimitives.TryReadInt32LittleEndian(source, out var size) ? size : -1;
+    }
 
     /// <summary>
     /// Gets the number of bytes that a payload needs after decompression. The result is capped at the largest allowed decompressed size, because

@@ -51,8 +51,13 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
 
     public override void Check(IMessageCodec candidate)
     {
+        if (MessagePayload.IsBuiltInType<T>())
+        {
+            return;
+        }
+
         // Orleans' serializer is not asked yet: it may need services that depend on the node.
-        if (!MessagePayload.IsBuiltInType<T>() && PlanFor(candidate) is { Refusal: { } refusal } plan && (plan.IsAlone || types.Orleans is null))
+        if (PlanFor(candidate) is { Refusal: { } refusal } plan && (plan.IsAlone || types.Orleans is null))
         {
             throw new MessageTypeException(
                 isRegistered ? $"{typeof(T)} cannot be registered with codec '{candidate.Name}'. {refusal.Message}" : refusal.Message, refusal);
@@ -100,7 +105,8 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         }
 
         // A struct gets no names here, so that posting it allocates nothing.
-        return !plan.IsAlone && !typeof(T).IsValueType && !MessageTypeNames.IsOfFramework(value!.GetType()) && NamesOf(value) is [_, ..] names
+        var mayHaveNames = !plan.IsAlone && !typeof(T).IsValueType && !MessageTypeNames.IsOfFramework(value!.GetType());
+        return mayHaveNames && NamesOf(value) is [_, ..] names
             ? new(new PayloadBundle(MessagePayload.From(value, plan.Codec, plan.Contract), Orleans: default, names))
             : MessagePayload.Borrow(value, plan.Codec, plan.Contract, out buffer);
     }
@@ -179,23 +185,29 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
 
     private MessagePayload WriteBoth(T value, Plan plan, TypeCheckingCodec orleans)
     {
-        var (names, writtenBefore, obstacle) = (NamesOf(value), OrleansMembers.Written, plan.Obstacle);
+        var names = NamesOf(value);
+        var writtenBefore = OrleansMembers.Written;
+        var obstacle = plan.Obstacle;
         var hiddenBefore = JsonValueConverter.Hidden;
         var writesBoth = plan.WritesBoth && types.Rules.WritesBothForms;
         MessagePayload? common = null, exact = null;
         int? firstObject = null;
         try
         {
-            common = obstacle is not null ? null
-                : writesBoth ? MessagePackCodec.Default.EncodeBesideOrleans(value, plan.Contract, types.WithHarmlessConverters, out firstObject)
-                : MessagePayload.From(value, plan.Codec, plan.Contract);
+            if (obstacle is null)
+            {
+                common = writesBoth
+                    ? MessagePackCodec.Default.EncodeBesideOrleans(value, plan.Contract, types.WithHarmlessConverters, out firstObject)
+                    : MessagePayload.From(value, plan.Codec, plan.Contract);
+            }
         }
         catch (PayloadException e)
         {
             obstacle = e.Message; // only the object shows a derived type or a cycle
         }
 
-        var mayNeedOrleans = common is null || plan.OrleansCarriesMore || (plan.HoldsObjects && OrleansMembers.Written != writtenBefore);
+        var holdsOrleansObject = plan.HoldsObjects && OrleansMembers.Written != writtenBefore;
+        var mayNeedOrleans = common is null || plan.OrleansCarriesMore || holdsOrleansObject;
         try
         {
             exact = writesBoth || mayNeedOrleans ? orleans.Write(value, namesType: names.Length > 0) : null;
@@ -281,7 +293,8 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
     {
         var listed = CurrentPlan.Contract?.PolymorphismOptions?.DerivedTypes.Select(static each => each.DerivedType);
         var found = types.FindByName(name) ?? types.FormatOf(listed?.FirstOrDefault(type => MessageTypeNames.NumberOf(type) == name));
-        return !CurrentPlan.IsAlone && found is { Codec: null } && found != this && typeof(T).IsAssignableFrom(found.Type) ? found : null;
+        var isDerived = found is { Codec: null } && found != this && typeof(T).IsAssignableFrom(found.Type);
+        return isDerived && !CurrentPlan.IsAlone ? found : null;
     }
 
     private TypeCheckingCodec? OrleansBeside(Plan plan) =>

@@ -37,12 +37,12 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
     /// </summary>
     public bool TryRelay(ReadOnlySpan<byte> packet)
     {
-        if (bytesPerSecond == 0 || TargetOf(packet) is not { } target || !IsPresent(target) || ChooseRelay(host.View, target) is not { } member)
+        if (bytesPerSecond == 0 || TargetOf(packet) is not { } target || !IsPresent(target))
         {
             return false;
         }
 
-        return TrySend(connection: null, member, MessageKind.Relay, target, packet);
+        return ChooseRelay(host.View, target) is { } member && TrySend(connection: null, member, MessageKind.Relay, target, packet);
     }
 
     /// <summary>Relays a probe. Unless the target answers through the same member, the next probe tries another one.</summary>
@@ -66,6 +66,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
         }
 
         var origin = frame.Header.Sender;
+        var isRelayedHere = frame.Target == host.Self && origin != header.Sender;
         switch (kind)
         {
             case MessageKind.Relay when origin == header.Sender:
@@ -75,7 +76,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
                 }
 
                 break;
-            case MessageKind.Relayed when host.MayRelay && frame.Target == host.Self && origin != header.Sender && IsPresent(origin):
+            case MessageKind.Relayed when host.MayRelay && isRelayedHere && IsPresent(origin):
                 RememberRoute(origin.Id, header.Sender.Id);
                 onRelayed(frame.Header, frame.Packet, new RelayedConnection(connection, this, origin));
                 break;

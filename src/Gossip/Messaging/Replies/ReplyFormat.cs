@@ -11,22 +11,47 @@ internal readonly struct ReplyFormat<T>(MessageTypeRegistry types)
         typeof(T) == typeof(MessageReply) || MessagePayload.IsBuiltInType<T>() ? types.NumberOrNull<T>() : types.NumberOf<T>();
 
     /// <summary>Null has no type, and is MessagePack's nil with every codec.</summary>
-    public MessagePayload Encode(T value) =>
-        value is null ? MessagePayload.FromValue(null).AsReply(MessageTypeNumber.Unregistered, headers: null)
-        : value is MessageReply reply ? reply.Encode(types)
-        : (_number is null ? types.EncodeValue(value) : types.Encode(value)).Payload.AsReply(_number ?? MessageTypeNumber.Unregistered, headers: null);
+    public MessagePayload Encode(T value)
+    {
+        if (value is null)
+        {
+            return MessagePayload.FromValue(null).AsReply(MessageTypeNumber.Unregistered, headers: null);
+        }
+
+        if (value is MessageReply reply)
+        {
+            return reply.Encode(types);
+        }
+
+        var encoded = _number is null ? types.EncodeValue(value) : types.Encode(value);
+        return encoded.Payload.AsReply(_number ?? MessageTypeNumber.Unregistered, headers: null);
+    }
 
     /// <summary>Whether a reply is known to be a <typeparamref name="T"/>.</summary>
     public bool Matches(in MessagePayload reply) => MessagePayload.BuiltInKind<T>() is { } kind ? reply.Kind == kind : reply.ReplyType == _number;
 
-    public T Decode(in MessagePayload reply) =>
-        typeof(T) == typeof(MessageReply) ? (T)(object)MessageReply.Of(reply, types)
-        : reply is { Kind: PayloadKind.MessagePack, ReplyType: MessageTypeNumber.Unregistered, Encoded.Span: [MessagePackCode.Nil] } ? Null()
-        : reply.ReplyType is not { } actual || Matches(reply) ? types.Decode<T>(reply)
-        : throw new PayloadException(
+    public T Decode(in MessagePayload reply)
+    {
+        if (typeof(T) == typeof(MessageReply))
+        {
+            return (T)(object)MessageReply.Of(reply, types);
+        }
+
+        if (reply is { Kind: PayloadKind.MessagePack, ReplyType: MessageTypeNumber.Unregistered, Encoded.Span: [MessagePackCode.Nil] })
+        {
+            return Null();
+        }
+
+        if (reply.ReplyType is not { } actual || Matches(reply))
+        {
+            return types.Decode<T>(reply);
+        }
+
+        throw new PayloadException(
             $"The reply is {types.Find(actual)?.ToString() ?? "of a type that this node has not registered"} (message type {actual}), but {typeof(T)}"
             + $"{(_number is null ? "" : $" (message type {_number})")} was expected. Give each type the same name or number on all nodes. "
             + $"If the handler answers with several types, request a {nameof(MessageReply)}.");
+    }
 
     private static T Null() =>
         default(T) is null ? default! : throw new PayloadException($"The handler answered null, but {typeof(T)} was expected. Request a nullable type.");

@@ -34,8 +34,16 @@ internal sealed class BestEffortNumbers(INodeContext host)
 
             // A forgotten target can return, for example after a partition. Numbering starts above all forgotten numbers, so that none is reused.
             numbers ??= _targets[target.Id] = new Numbers(target, _highestForgotten);
-            (sequence, sent) = numbers.Target == target ? (isDatagram ? ++numbers.LastDatagram : ++numbers.LastFrame, numbers.Sent) : (0, null);
-            return sent is not null;
+            if (numbers.Target != target)
+            {
+                sequence = 0;
+                sent = null;
+                return false;
+            }
+
+            sequence = isDatagram ? ++numbers.LastDatagram : ++numbers.LastFrame;
+            sent = numbers.Sent;
+            return true;
         }
     }
 

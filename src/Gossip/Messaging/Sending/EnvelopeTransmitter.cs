@@ -12,8 +12,11 @@ internal sealed class EnvelopeTransmitter(INodeContext host)
     /// <summary>
     /// Whether a message travels as a datagram. This is decided before the message is numbered, because datagrams and frames are numbered separately.
     /// </summary>
-    public bool FitsDatagram(ClusterMember? to, int bodySize) =>
-        to is not null && !host.Transport.StreamOnly && !to.TcpOnly && MaxPacketSize(bodySize) <= host.MaxDatagramSize;
+    public bool FitsDatagram(ClusterMember? to, int bodySize)
+    {
+        var hasDatagrams = to is { TcpOnly: false } && !host.Transport.StreamOnly;
+        return hasDatagrams && MaxPacketSize(bodySize) <= host.MaxDatagramSize;
+    }
 
     /// <summary>Sends a datagram with one message. Returns false when this host could not send it.</summary>
     public bool TrySendDatagram(in NodeEndpoint to, in DeliveryAddress address, ReadOnlySpan<byte> body)

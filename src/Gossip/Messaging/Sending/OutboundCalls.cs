@@ -48,7 +48,8 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
     {
         messaging.ThrowIfStopping();
         var series = _instruments.Find(MessageOperation.Send, type, topic: null);
-        var isObserved = !_outbound.IsEmpty || GossipTracing.HasListeners || series is { IsSampleDue: true } || messaging.Hosted.AddsHeaders(type);
+        var isMeasured = GossipTracing.HasListeners || series is { IsSampleDue: true };
+        var isObserved = !_outbound.IsEmpty || isMeasured || messaging.Hosted.AddsHeaders(type);
         var isPosted = _sender.TryPost(to, type, payload, messaging.Hosted.WithDefaults(type, (SendOptions?)null).Timeout, isObserved);
         if (isPosted == true)
         {

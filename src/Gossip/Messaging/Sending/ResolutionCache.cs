@@ -21,9 +21,14 @@ internal class ResolutionCache<TKey, TValue>(IEqualityComparer<TKey>? comparer =
     public Generation For(object? state, long changes)
     {
         var current = _current;
-        return current is not null && current.State == state && current.Changes == changes && current.Weight < MaxWeight
-            ? current
-            : _current = new Generation(state, changes, comparer);
+        if (current is { Weight: < MaxWeight } && current.State == state && current.Changes == changes)
+        {
+            return current;
+        }
+
+        var next = new Generation(state, changes, comparer);
+        _current = next;
+        return next;
     }
 
     internal sealed class Generation(object? state, long changes, IEqualityComparer<TKey>? comparer)

@@ -87,10 +87,15 @@ public sealed class SendResult
 
     /// <summary>Formats the outcome at each target, for people and logs.</summary>
     /// <returns>For example <c>362a2e4f@4833: Handled, 9a1b22c0@4911: NoHandler (no handler for message type 200)</c>.</returns>
-    public override string ToString() =>
-        SkippedSender ? $"no target, because no other member matches: {OnlySender}"
-        : IsEmpty ? "no target"
-        : string.Join(", ", Targets.Select(static target => Describe(target.Target, target.Outcome, target.Error)));
+    public override string ToString()
+    {
+        if (SkippedSender)
+        {
+            return $"no target, because no other member matches: {OnlySender}";
+        }
+
+        return IsEmpty ? "no target" : string.Join(", ", Targets.Select(static target => Describe(target.Target, target.Outcome, target.Error)));
+    }
 
     internal TargetResult? FirstFailure => Succeeded || IsEmpty ? null : Targets.First(static target => !target.Succeeded);
 

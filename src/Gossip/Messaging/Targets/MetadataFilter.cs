@@ -14,7 +14,9 @@ public sealed class MetadataFilter
     private MetadataFilter(string key, string criterion, Func<string, bool>? condition)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
-        (Key, _criterion, _condition) = (key, criterion, condition);
+        Key = key;
+        _criterion = criterion;
+        _condition = condition;
     }
 
     /// <summary>The key, which is case-sensitive.</summary>

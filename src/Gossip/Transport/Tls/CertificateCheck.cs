@@ -126,12 +126,15 @@ internal sealed class CertificateCheck(TlsOptions options)
     {
         var allFlags = chain?.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, static (sum, status) => sum | status.Status)
             ?? X509ChainStatusFlags.PartialChain;
-        return Has(X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid) ? TlsVerdict.Untrusted
-            : Has(X509ChainStatusFlags.Revoked) ? TlsVerdict.Revoked
-            : Has(X509ChainStatusFlags.NotValidForUsage) ? TlsVerdict.WrongUsage
-            : Has(X509ChainStatusFlags.NotTimeValid) ? TlsVerdict.NotTimeValid
-            : Has(X509ChainStatusFlags.RevocationStatusUnknown | X509ChainStatusFlags.OfflineRevocation) ? TlsVerdict.NoRevocationList
-            : TlsVerdict.Rejected;
+        return allFlags switch
+        {
+            _ when Has(X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid) => TlsVerdict.Untrusted,
+            _ when Has(X509ChainStatusFlags.Revoked) => TlsVerdict.Revoked,
+            _ when Has(X509ChainStatusFlags.NotValidForUsage) => TlsVerdict.WrongUsage,
+            _ when Has(X509ChainStatusFlags.NotTimeValid) => TlsVerdict.NotTimeValid,
+            _ when Has(X509ChainStatusFlags.RevocationStatusUnknown | X509ChainStatusFlags.OfflineRevocation) => TlsVerdict.NoRevocationList,
+            _ => TlsVerdict.Rejected,
+        };
 
         bool Has(X509ChainStatusFlags flags) => (allFlags & flags) != X509ChainStatusFlags.NoError;
     }

@@ -52,10 +52,15 @@ internal sealed class TlsIntroduction(SslStream stream, NodeEndpoint remote, Nod
         return peer;
     }
 
-    private TlsVerdict GetVerdict(NodeId peer) =>
-        verdict != TlsVerdict.Accepted ? verdict
-        : !peer.IsNone && check.IsValidForNode(Certificate, peer) ? TlsVerdict.Accepted
-        : TlsVerdict.WrongNode;
+    private TlsVerdict GetVerdict(NodeId peer)
+    {
+        if (verdict != TlsVerdict.Accepted)
+        {
+            return verdict;
+        }
+
+        return !peer.IsNone && check.IsValidForNode(Certificate, peer) ? TlsVerdict.Accepted : TlsVerdict.WrongNode;
+    }
 
     private NodeId EnsurePeerAccepted(TlsVerdict localVerdict, NodeId peer) => localVerdict == TlsVerdict.Accepted ? peer
         : throw TlsRefusedException.CertificateRefused(

@@ -71,7 +71,8 @@ internal readonly record struct HttpSegment(HttpSegmentKind Kind, Bits128 Sessio
     /// <summary>Reads the header, which includes the length of the payload.</summary>
     public static bool TryReadHeader(ReadOnlySpan<byte> bytes, out HttpSegment header, out int length)
     {
-        (header, length) = (default, 0);
+        header = default;
+        length = 0;
         if (bytes.Length < HeaderSize || bytes[0] != Version || bytes[KindAt] is < (byte)HttpSegmentKind.Open or > (byte)HttpSegmentKind.Close
             || bytes[IsLastAt] > 1)
         {

@@ -23,7 +23,10 @@ internal sealed class ReceiveSequence
     {
         var end = offset + count;
         duplicateCount = (int)Math.Clamp(ByteCount - offset, 0, count);
-        if (offset < 0 || offset > ByteCount || (IsEnded && end > ByteCount) || (isLast && end < ByteCount))
+        var isOutOfRange = offset < 0 || offset > ByteCount;
+        var passesEnd = IsEnded && end > ByteCount;
+        var endsTooEarly = isLast && end < ByteCount;
+        if (isOutOfRange || passesEnd || endsTooEarly)
         {
             return false;
         }
