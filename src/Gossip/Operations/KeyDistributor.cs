@@ -42,7 +42,7 @@ internal sealed class KeyDistributor(INodeContext node, MessagingService message
     public async Task<(KeyReport? Report, GossipException? Error)> SendRequestAsync(
         NodeInstance member, KeyRequest request, CancellationToken cancellationToken)
     {
-        if (node.View.Find(member.Id) is { } known && known.Instance == member && !known.Abilities.TakesKeyChanges)
+        if (node.View.Find(member.Id) is { } known && known.Instance == member && !known.Capabilities.TakesKeyChanges)
         {
             return (null, CreateUnsupportedException(member));
         }

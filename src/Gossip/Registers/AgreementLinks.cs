@@ -112,7 +112,7 @@ internal sealed class AgreementLinks(INodeContext node, NodeInstance self, IRegi
     private bool SendTogether<T>(NodeInstance to, MessageKind kind, ReadOnlySpan<T> messages, Func<T, byte[]> encode)
     {
         var member = messages.Length > 1 ? node.View.Find(to.Id) : null;
-        var limit = member?.Abilities.ReadsAgreementBatches == true ? MaxSharedBytes : 0;
+        var limit = member?.Capabilities.ReadsAgreementBatches == true ? MaxSharedBytes : 0;
         var bodies = new List<byte[]>(messages.Length);
         var bytes = 0;
         var isSent = true;

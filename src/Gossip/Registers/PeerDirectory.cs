@@ -24,7 +24,7 @@ internal sealed class PeerDirectory(RegisterKeys keys)
             if (!member.IsLocal)
             {
                 var peer = GetPeer(member);
-                if (isLarge && peer.Notice is { } notice && !member.Abilities.UsesLargeStore)
+                if (isLarge && peer.Notice is { } notice && !member.Capabilities.UsesLargeStore)
                 {
                     peer = peer with { Notice = notice with { OffersVote = false, IsObserver = true } };
                 }
@@ -81,6 +81,6 @@ internal sealed class PeerDirectory(RegisterKeys keys)
             return (notice, null);
         }
 
-        return keys.TableNotice is { } table && member.Abilities.UsesStore ? (null, ReadNotice(member, table)) : default;
+        return keys.TableNotice is { } table && member.Capabilities.UsesStore ? (null, ReadNotice(member, table)) : default;
     }
 }

@@ -25,14 +25,14 @@ internal sealed class SilenceQuestions(PumpLinks links, NodeIdentity identity, F
         }
 
         // The member can be missing from the view, because a client forgets all members while none answers.
-        var abilities = member?.Abilities ?? PeerAbilities.Current;
-        if (connection.IsLoaded && !abilities.AnswersTrialsEverywhere)
+        var capabilities = member?.Capabilities ?? PeerCapabilities.Current;
+        if (connection.IsLoaded && !capabilities.AnswersTrialsEverywhere)
         {
             // An older node does not answer as OnBypassFrame does. A slow connection to it would look dropped, and each replacement would resend its data.
             return null;
         }
 
-        var trialKind = abilities.AnswersOnBypass ? PacketKind.Bypass : PacketKind.Control;
+        var trialKind = capabilities.AnswersOnBypass ? PacketKind.Bypass : PacketKind.Control;
         return new SilentPeer(node, endpoint, Write(node, PacketKind.Control), Write(node, trialKind));
     }
 

@@ -20,7 +20,7 @@ internal sealed class SiloNotices(INodeContext node, SiloRoster roster, ISubscri
     {
         var notice = new SiloNotice(node.Self, isStopping, isStopping ? 0 : subscriptions.OwnVersion);
         var members = node.View.Present
-            .Where(static member => !member.IsLocal && member.Abilities.UsesSiloNotices)
+            .Where(static member => !member.IsLocal && member.Capabilities.UsesSiloNotices)
             .Select(static member => member.Instance);
         roster.TakeNotice(notice);
         return Task.WhenAll(SendToClientsAsync(notice, cancellationToken), SendAsync(members, notice, cancellationToken));
@@ -42,7 +42,7 @@ internal sealed class SiloNotices(INodeContext node, SiloRoster roster, ISubscri
     private Task SendToClientsAsync(SiloNotice notice, CancellationToken cancellationToken)
     {
         var directory = node.ClientDirectory;
-        var clients = directory.ListResponsive().Where(client => directory.AbilitiesOf(client).UsesSiloNotices);
+        var clients = directory.ListResponsive().Where(client => directory.CapabilitiesOf(client).UsesSiloNotices);
         return SendAsync(clients, notice, cancellationToken);
     }
 

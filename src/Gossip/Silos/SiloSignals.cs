@@ -30,7 +30,7 @@ internal sealed class SiloSignals(INodeContext node, SiloNotices notices)
         }
 
         // A silo that gives no notice may serve at any moment.
-        var givesNotice = member.Abilities.UsesSiloNotices;
+        var givesNotice = member.Capabilities.UsesSiloNotices;
         return givesNotice && SiloMetadata.IsStarting(member) ? SiloState.Starting : SiloState.Serving;
     }
 

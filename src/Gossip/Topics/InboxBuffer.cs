@@ -92,7 +92,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
     }
 
     /// <summary>A reader that leaves the inbox full for a whole timeout has stopped. It must not hold up each further publication for as long.</summary>
-    private TimeSpan TimeLeftOf(RoomWait wait)
+    private TimeSpan TimeLeftOf(CapacityWait wait)
     {
         lock (_gate)
         {

@@ -137,7 +137,7 @@ internal sealed class TopicDelivery
             Topic = publication.Topic,
             PublicationNumber = publication.Number,
             ValueType = publication.ValueType,
-            Wait = message.Arrival.MayWait && LetsHandlersWait ? new RoomWait(message.Arrival.Deadline, message.Arrival.Timeout) : default,
+            Wait = message.Arrival.MayWait && LetsHandlersWait ? new CapacityWait(message.Arrival.Deadline, message.Arrival.Timeout) : default,
         };
         var ungrouped = publication.GroupsOnly ? [] : Match(publication.Topic).Ungrouped;
         var groups = publication.GroupRecipients;

@@ -36,7 +36,7 @@ public sealed class SiloRuleTests
         var member = new ClusterMember(NodeId.Derive("test", "a"))
         {
             Metadata = paused is null ? MetadataMap.Empty : new(new Dictionary<string, MetadataValue> { ["gossip.paused"] = paused }),
-            Abilities = new(givesNotice ? NodeFeatures.All : NodeFeatures.Lanes),
+            Capabilities = new(givesNotice ? NodeFeatures.All : NodeFeatures.Lanes),
         };
         var notice = noticeOfStop is { } isStopping ? new SiloNotice(member.Instance, isStopping, 0) : null;
 

@@ -94,6 +94,6 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
         bool HasServingMajority(Configuration voters) =>
             voters.Acceptors.Count(voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving) >= voters.Majority;
 
-        bool MaySupport(NodeId id) => view.Find(id) is not { IsLocal: false } member || member.Abilities.UsesStore;
+        bool MaySupport(NodeId id) => view.Find(id) is not { IsLocal: false } member || member.Capabilities.UsesStore;
     }
 }

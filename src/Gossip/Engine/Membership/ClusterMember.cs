@@ -109,7 +109,7 @@ public sealed record ClusterMember
     public IReadOnlyList<string> Features { get; init; } = [];
 
     /// <summary>What the member can do. The library asks this value, and <see cref="Features"/> is only for display.</summary>
-    internal PeerAbilities Abilities { get; init; }
+    internal PeerCapabilities Capabilities { get; init; }
 
     internal bool Refuses { get; init; }
 

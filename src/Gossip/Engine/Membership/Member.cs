@@ -35,7 +35,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
 
     public NodeFeatures Features { get; set => Set(ref field, value); }
 
-    public PeerAbilities Abilities => new(Features);
+    public PeerCapabilities Capabilities => new(Features);
 
     /// <summary>This node's verdict on the datagrams between it and the member. For the local node, it is the verdict that new members start with.</summary>
     public DatagramVerdict Datagrams { get; set => Set(ref field, value); }

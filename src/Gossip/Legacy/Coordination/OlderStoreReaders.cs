@@ -18,11 +18,11 @@ internal static class OlderStoreReaders
             return StoreReaders.NeedOrleansFirst;
         }
 
-        var hasOlderMember = view.Present.Any(static member => member.Abilities.ReadsOnlyWholeLayout);
+        var hasOlderMember = view.Present.Any(static member => member.Capabilities.ReadsOnlyWholeLayout);
         var hasOlderClient = node.ClientDirectory.Find(NeedsWhole) is not null;
         return storesWholeValues || hasOlderMember || hasOlderClient ? StoreReaders.NeedWhole : StoreReaders.ReadAll;
     }
 
     /// <summary>A client of 0.4 does not show whether it has Orleans, so it gets what its own version wrote.</summary>
-    private static bool NeedsWhole(PeerAbilities client) => client.UsesStore && client.ReadsOnlyWholeLayout && !client.ExpectsSingleForm;
+    private static bool NeedsWhole(PeerCapabilities client) => client.UsesStore && client.ReadsOnlyWholeLayout && !client.ExpectsSingleForm;
 }

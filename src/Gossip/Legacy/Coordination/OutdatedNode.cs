@@ -17,9 +17,9 @@ internal sealed record OutdatedNode(string Name, bool HasSmallStore, bool IsMiss
     [
         .. view.Members
             .Where(member => member.IsPresent || voters?.HasVoterOn(member.Id) == true)
-            .Where(static member => !member.IsLocal && !member.Abilities.UsesLargeStore)
+            .Where(static member => !member.IsLocal && !member.Capabilities.UsesLargeStore)
             .Select(static member =>
-                new OutdatedNode(AgreementPeer.Describe(member.Id, member.Endpoint), member.IsPresent && member.Abilities.UsesStore)),
+                new OutdatedNode(AgreementPeer.Describe(member.Id, member.Endpoint), member.IsPresent && member.Capabilities.UsesStore)),
         .. FindUnknownVoters(view, voters).Select(static voter => new OutdatedNode(voter.DisplayName, HasSmallStore: false, IsMissing: true)),
         .. clients.Where(static client => client.Length > 0).Distinct(StringComparer.Ordinal).Select(static client =>
             new OutdatedNode($"the client {UntrustedText.Clean(client)}", HasSmallStore: true)),

@@ -15,7 +15,7 @@ internal static class LargeContexts
     public static bool IsLarge(IReadOnlyDictionary<string, string>? headers) =>
         headers is not null && (headers.Count > MessageLimits.MaxHeaders || MessageLimits.HeaderBytes(headers) > MessageLimits.MaxHeaderBytes);
 
-    public static bool AreReadByAll(ClusterView view) => view.Present.All(static member => member.Abilities.TakesLargeContexts);
+    public static bool AreReadByAll(ClusterView view) => view.Present.All(static member => member.Capabilities.TakesLargeContexts);
 
     /// <summary>Whether a recipient would drop a message with these headers.</summary>
     public static bool IsTooLargeFor(in Target.Recipient recipient, IReadOnlyDictionary<string, string>? headers, INodeContext host)
@@ -27,12 +27,12 @@ internal static class LargeContexts
 
         if (recipient.Member is { } member)
         {
-            return !member.Abilities.TakesLargeContexts && IsLarge(headers);
+            return !member.Capabilities.TakesLargeContexts && IsLarge(headers);
         }
 
         // A client's first request can arrive before its features, and the handler's message to that client must not fail.
         return IsLarge(headers)
             && host.ClientDirectory.Current.ContainsKey(recipient.Instance.Id)
-            && !host.ClientDirectory.AbilitiesOf(recipient.Instance).TakesLargeContexts;
+            && !host.ClientDirectory.CapabilitiesOf(recipient.Instance).TakesLargeContexts;
     }
 }

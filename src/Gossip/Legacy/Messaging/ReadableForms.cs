@@ -15,11 +15,11 @@ internal enum ReadableForm
 internal static class ReadableForms
 {
     /// <summary>Whether a member is a silo that reads Orleans' form, but no bundle.</summary>
-    public static bool IsSiloWithSingleForm(ClusterMember member) => member.Abilities.ExpectsSingleForm && SiloMetadata.AddressOf(member) is not null;
+    public static bool IsSiloWithSingleForm(ClusterMember member) => member.Capabilities.ExpectsSingleForm && SiloMetadata.AddressOf(member) is not null;
 
     public static ReadableForm OfMember(ClusterMember member)
     {
-        if (member.Abilities.ReadsBothForms)
+        if (member.Capabilities.ReadsBothForms)
         {
             return ReadableForm.Bundle;
         }
@@ -27,7 +27,7 @@ internal static class ReadableForms
         return IsSiloWithSingleForm(member) ? ReadableForm.Single : ReadableForm.Common;
     }
 
-    public static ReadableForm OfClient(PeerAbilities client)
+    public static ReadableForm OfClient(PeerCapabilities client)
     {
         if (client.ReadsBothForms)
         {

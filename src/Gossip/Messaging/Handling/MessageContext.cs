@@ -104,7 +104,7 @@ public sealed class MessageContext
     internal TypeGuards? Guards { get; set; }
 
     /// <summary>Set only for a publication that may wait for room.</summary>
-    internal RoomWait Wait { get; init; }
+    internal CapacityWait Wait { get; init; }
 
     /// <summary>The memory that the message holds in a queue: all forms of its content, and the caller's context.</summary>
     /// <remarks>The context counts only up to the size of one frame's payload, because a queue may have just the room for the largest payload.</remarks>

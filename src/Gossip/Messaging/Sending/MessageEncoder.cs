@@ -89,6 +89,6 @@ internal sealed class MessageEncoder(INodeContext host, LaneTable lanes, Payload
         }
 
         var client = recipient.Instance;
-        return lanes.ReadsBundles(client.Id) ? ReadableForm.Bundle : ReadableForms.OfClient(host.ClientDirectory.AbilitiesOf(client));
+        return lanes.ReadsBundles(client.Id) ? ReadableForm.Bundle : ReadableForms.OfClient(host.ClientDirectory.CapabilitiesOf(client));
     }
 }

@@ -63,21 +63,21 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
         }
     }
 
-    /// <summary>Finds a client by the abilities that it has announced so far.</summary>
-    public ConnectedClient? Find(Func<PeerAbilities, bool> condition)
+    /// <summary>Finds a client by the capabilities that it has announced so far.</summary>
+    public ConnectedClient? Find(Func<PeerCapabilities, bool> condition)
     {
         lock (_gate)
         {
-            return _entries.Values.FirstOrDefault(entry => condition(entry.Abilities))?.Client;
+            return _entries.Values.FirstOrDefault(entry => condition(entry.Capabilities))?.Client;
         }
     }
 
     /// <summary>Gets what this generation of a client can do. A client that is not listed has announced nothing.</summary>
-    public PeerAbilities AbilitiesOf(NodeInstance client)
+    public PeerCapabilities CapabilitiesOf(NodeInstance client)
     {
         lock (_gate)
         {
-            return _entries.TryGetValue(client.Id, out var entry) && entry.Client.Instance == client ? entry.Abilities : default;
+            return _entries.TryGetValue(client.Id, out var entry) && entry.Client.Instance == client ? entry.Capabilities : default;
         }
     }
 
@@ -118,7 +118,7 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
                 entry = Add(new ConnectedClient(client, address.HasSocket ? address.ToIPEndPoint() : null, node.TimeProvider.GetUtcNow()));
             }
 
-            entry.Abilities = entry.Abilities.With(features);
+            entry.Capabilities = entry.Capabilities.With(features);
             entry.UnseenPeriods = 0;
             if (polls || entry.SilentPeriods >= PeriodsUntilQuery)
             {
@@ -217,7 +217,7 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
     {
         public ConnectedClient Client => client;
 
-        public PeerAbilities Abilities { get; set; }
+        public PeerCapabilities Capabilities { get; set; }
 
         public bool Polls { get; set; }
 

@@ -18,7 +18,7 @@ internal sealed class InterestRecipient(NodeInstance node, bool readsChanges)
 
     /// <summary>Creates the recipient for a member.</summary>
     public static InterestRecipient Of(ClusterView view, NodeInstance member) =>
-        new(member, view.Find(member.Id)?.Abilities.ReadsInterestChanges == true);
+        new(member, view.Find(member.Id)?.Capabilities.ReadsInterestChanges == true);
 
     /// <summary>Creates the recipient for one request for subscriptions. A node that sends no position expects them all in the reply.</summary>
     public static InterestRecipient Asking(NodeInstance node, InterestPosition? position) =>

@@ -29,7 +29,7 @@ internal enum TrialState
 internal sealed class SilenceRule
 {
     /// <summary>The silence before the first tick. Nearly all answers are quicker.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan Threshold = TimeSpan.FromMilliseconds(500);
 
     public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 

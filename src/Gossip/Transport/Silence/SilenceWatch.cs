@@ -21,7 +21,7 @@ internal sealed class SilenceWatch(StreamConnection connection, ConnectionTable 
     private bool _isStopped;
 
     /// <summary>Whether this node waits for bytes, and has received none for a while.</summary>
-    public bool IsSilent => _silence is not null && Quiet >= SilenceRule.Patience;
+    public bool IsSilent => _silence is not null && Quiet >= SilenceRule.Threshold;
 
     private TimeSpan Quiet => table.Options.TimeProvider.Since(Volatile.Read(ref _receivedAt));
 
@@ -75,7 +75,7 @@ internal sealed class SilenceWatch(StreamConnection connection, ConnectionTable 
             {
                 _silence = new Silence(table.Options.TimeProvider.GetTicks());
                 _timer ??= CreateTimer();
-                _timer.Change(SilenceRule.Patience, Timeout.InfiniteTimeSpan);
+                _timer.Change(SilenceRule.Threshold, Timeout.InfiniteTimeSpan);
             }
 
             return _silence;

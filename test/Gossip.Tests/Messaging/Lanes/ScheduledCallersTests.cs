@@ -45,7 +45,7 @@ public sealed class ScheduledCallersTests
     {
         Resume(2);
         Assert.True(_callers.TryHold(_write));
-        _time.Advance(ScheduledCallers.Patience);
+        _time.Advance(ScheduledCallers.MaxDelay);
         Resume(2);
 
         _markers.Dequeue().Execute();

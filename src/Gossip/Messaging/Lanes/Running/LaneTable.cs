@@ -74,7 +74,7 @@ internal sealed class LaneTable(
             return peer;
         }
 
-        return recipient.Member?.Abilities.UsesLanes == true ? GetOrCreatePeer(recipient.Instance) : null;
+        return recipient.Member?.Capabilities.UsesLanes == true ? GetOrCreatePeer(recipient.Instance) : null;
     }
 
     public bool HasLane(NodeInstance node) => _peers.TryGetValue(node.Id, out var peer) && peer.Instance == node;
@@ -303,7 +303,7 @@ internal sealed class LaneTable(
     {
         if (!_peers.TryGetValue(client.Id, out var peer) || peer.Instance != client)
         {
-            peer = host.ClientDirectory.AbilitiesOf(client).UsesLanes ? GetOrAdmitPeer(client) : null;
+            peer = host.ClientDirectory.CapabilitiesOf(client).UsesLanes ? GetOrAdmitPeer(client) : null;
         }
 
         // A lane could overtake the messages that began before the client's features arrived.

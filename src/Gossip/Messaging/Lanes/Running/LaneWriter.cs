@@ -15,7 +15,7 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
     private const int MaxFramesPerWrite = 16;
 
     /// <summary>The time after which any caller or reader makes a transmission that still waits for the thread pool.</summary>
-    private static readonly TimeSpan PoolPatience = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxPoolDelay = TimeSpan.FromMilliseconds(20);
 
     private bool _isDeferred; // the transmission is waiting for a pool thread
     private bool _wasHeld; // for scheduled callers, which happens at most once to a transmission
@@ -27,7 +27,7 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
     private bool ExpectsMoreCalls => table.Callers is { IsInBurst: true, HasWaiting: true } || FollowsScheduledCallers;
 
     /// <summary>Whether a deferred transmission has waited too long, or holds up one of the library's own threads.</summary>
-    private bool IsOverdue => lane.Now - _deferredAt > PoolPatience.Ticks || (_wasHeld && !Thread.CurrentThread.IsThreadPoolThread);
+    private bool IsOverdue => lane.Now - _deferredAt > MaxPoolDelay.Ticks || (_wasHeld && !Thread.CurrentThread.IsThreadPoolThread);
 
     /// <summary>Called after each input to the engine.</summary>
     public void Request(LaneUrgency urgency)

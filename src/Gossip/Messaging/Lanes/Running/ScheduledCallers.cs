@@ -15,7 +15,7 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
     : IThreadPoolWorkItem
 {
     /// <summary>The time after which the next marker releases the writes, although slow callers are left or new ones keep coming.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(2);
+    public static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(2);
 
     /// <summary>The time after a burst in which the next one is likely: about a round trip between busy silos.</summary>
     public static readonly TimeSpan BurstGap = TimeSpan.FromMilliseconds(10);
@@ -70,7 +70,7 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
             {
                 _held = [];
                 var now = time.GetTicks();
-                _releaseAt = now + Patience.Ticks;
+                _releaseAt = now + MaxDelay.Ticks;
                 SetAlarm(now);
             }
 

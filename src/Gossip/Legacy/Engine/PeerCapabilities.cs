@@ -4,14 +4,14 @@ namespace Gossip.Engine;
 /// <remarks>
 /// The default value describes a peer that has announced nothing. That includes a client up to 0.3 that has only polled, because its polls name no features.
 /// </remarks>
-internal readonly record struct PeerAbilities
+internal readonly record struct PeerCapabilities
 {
     private readonly ushort _features; // fits into the padding of a ClusterMember
 
-    public PeerAbilities(NodeFeatures features) => _features = (ushort)(features & NodeFeatures.All);
+    public PeerCapabilities(NodeFeatures features) => _features = (ushort)(features & NodeFeatures.All);
 
-    /// <summary>The abilities of this version of the library.</summary>
-    public static PeerAbilities Current => new(NodeFeatures.All);
+    /// <summary>The capabilities of this version of the library.</summary>
+    public static PeerCapabilities Current => new(NodeFeatures.All);
 
     /// <summary>Whether the peer accepts requests to change its encryption keys. Since 0.1.</summary>
     public bool TakesKeyChanges => Has(NodeFeatures.KeyChanges);
@@ -62,7 +62,7 @@ internal readonly record struct PeerAbilities
     public bool TakesLargeContexts => Has(NodeFeatures.LargeContexts);
 
     /// <summary>Adds the features of a further announcement. None is taken away, because a poll may name none.</summary>
-    public PeerAbilities With(NodeFeatures features) => new((NodeFeatures)_features | features);
+    public PeerCapabilities With(NodeFeatures features) => new((NodeFeatures)_features | features);
 
     private bool Has(NodeFeatures feature) => ((NodeFeatures)_features & feature) != NodeFeatures.None;
 }

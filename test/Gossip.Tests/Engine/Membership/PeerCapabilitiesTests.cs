@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Engine.Membership;
 
-public sealed class PeerAbilitiesTests
+public sealed class PeerCapabilitiesTests
 {
     /// <summary>The minor version of each release, and the features that it announces. The first row is a peer that has announced nothing.</summary>
     public static TheoryData<int, ulong> Releases => new() { { 0, 0 }, { 1, 0x3 }, { 2, 0x1F }, { 3, 0x3F }, { 4, 0x7F }, { 5, 0xFF }, { 6, 0x3FF } };
@@ -14,7 +14,7 @@ public sealed class PeerAbilitiesTests
     [MemberData(nameof(Releases))]
     public void Features_of_a_release_give_its_abilities(int minor, ulong features)
     {
-        var peer = new PeerAbilities((NodeFeatures)features);
+        var peer = new PeerCapabilities((NodeFeatures)features);
 
         Assert.Equal(minor >= 1, peer.TakesKeyChanges);
         Assert.Equal(minor >= 2, peer.UsesLanes);
@@ -37,19 +37,19 @@ public sealed class PeerAbilitiesTests
     [MemberData(nameof(Releases))]
     public void Only_silos_and_clients_of_0_4_get_the_single_form(int minor, ulong features)
     {
-        var member = new ClusterMember(default(NodeId)) { Abilities = new((NodeFeatures)features) };
+        var member = new ClusterMember(default(NodeId)) { Capabilities = new((NodeFeatures)features) };
         var silo = member with { Metadata = new(new Dictionary<string, MetadataValue> { [SiloMetadata.AddressKey] = "127.0.0.1:11111@1" }) };
         var withoutOrleans = minor >= 5 ? ReadableForm.Bundle : ReadableForm.Common;
         var withOrleans = minor == 4 ? ReadableForm.Single : withoutOrleans;
 
         Assert.Equal(withoutOrleans, ReadableForms.OfMember(member));
         Assert.Equal(withOrleans, ReadableForms.OfMember(silo));
-        Assert.Equal(withOrleans, ReadableForms.OfClient(member.Abilities));
+        Assert.Equal(withOrleans, ReadableForms.OfClient(member.Capabilities));
     }
 
     [Fact]
-    public void Features_of_later_versions_change_nothing() => Assert.Equal(PeerAbilities.Current, new PeerAbilities((NodeFeatures)ulong.MaxValue));
+    public void Features_of_later_versions_change_nothing() => Assert.Equal(PeerCapabilities.Current, new PeerCapabilities((NodeFeatures)ulong.MaxValue));
 
     [Fact]
-    public void Poll_without_features_takes_no_ability_away() => Assert.Equal(PeerAbilities.Current, PeerAbilities.Current.With(NodeFeatures.None));
+    public void Poll_without_features_takes_no_ability_away() => Assert.Equal(PeerCapabilities.Current, PeerCapabilities.Current.With(NodeFeatures.None));
 }
