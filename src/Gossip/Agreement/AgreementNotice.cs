@@ -87,7 +87,7 @@ internal sealed partial record AgreementNotice
     [Field(41, IsOptional = true)]
     public Guid Loopback { get; init; }
 
-    /// <summary>While the majority may be lost: the members that were gone before. See <see cref="EarlierDeaths"/>.</summary>
+    /// <summary>While the majority may be lost: the members that had died or left while it still worked. See <see cref="EarlierDeaths"/>.</summary>
     [Field(42, MaxCount = EarlierDeaths.MaxAnnounced)]
     public ImmutableArray<AcceptorId> GoneEarlier { get; init; } = [];
 

@@ -55,7 +55,7 @@ internal sealed class AgreementOutbox
 
 /// <summary>
 /// An acceptor's reply, which must not be sent until its record and all earlier records are durable. Even a reply that has no record must wait, because it
-/// can reveal the state that earlier records created.
+/// can reveal the state that earlier records created. <c>AgreementRouter.Send</c> passes it to <c>StorageWriter</c>, which does the waiting.
 /// </summary>
 /// <param name="To">The node that sent the request, or the default value if there was no request.</param>
 /// <param name="Reply">The reply, or null when there is only a record.</param>

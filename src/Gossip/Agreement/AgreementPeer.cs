@@ -19,8 +19,8 @@ internal sealed record AgreementPeer(NodeId Id, NodeEndpoint Address, PeerPresen
     public bool IsRefusing { get; init; }
 
     /// <summary>
-    /// The member's notice about the table, while it has none about the lock store. A node opens the table first, and its first lock store has the same
-    /// <see cref="AgreementNotice.ReplicaId"/>.
+    /// The member's notice about the table, while it has none about the lock store. A node opens the table first, and its first replica of the lock store has
+    /// the same <see cref="AgreementNotice.ReplicaId"/>.
     /// </summary>
     public AgreementNotice? TableNotice { get; init; }
 

@@ -1,6 +1,11 @@
 namespace Gossip.Agreement;
 
 /// <summary>Decides when to advise a manual recovery, and formats the advice. A needless recovery can split the cluster.</summary>
+/// <remarks>
+/// The advice is given if no majority of the voters can serve. A voter that is still opening its storage counts as able to serve, and so does this node while
+/// its storage has failed. The advice is also given while a successor waits for its bootstrap nodes: some are missing, there are too many, or this node is none
+/// of them.
+/// </remarks>
 internal static class RecoveryAdvice
 {
     /// <summary>Gets the advice for a register with these voters. Null if a majority of them serves, or can serve again without a recovery.</summary>

@@ -80,11 +80,11 @@ public sealed partial class GossipNode
         var timeout = _options.Table!.OperationTimeout;
 
         // The table comes first, because a node may need it to find the lock store.
-        var table = await RegisterRecovery.RunAsync(host, timeout, Time, cancellationToken).ConfigureAwait(false);
+        var table = await ManualRecovery.RunAsync(host, timeout, Time, cancellationToken).ConfigureAwait(false);
         try
         {
             return await Coordination.FindHostToRecoverAsync(cancellationToken).ConfigureAwait(false) is { } locks
-                ? new(table, await RegisterRecovery.RunAsync(locks.Agreement, timeout, Time, cancellationToken).ConfigureAwait(false))
+                ? new(table, await ManualRecovery.RunAsync(locks.Agreement, timeout, Time, cancellationToken).ConfigureAwait(false))
                 : new(table, null);
         }
         catch (Exception e) when (table is not null && e is not OperationCanceledException)

@@ -110,7 +110,9 @@ internal sealed class AgreementHost : INodeService, IRegister, IAsyncDisposable
 
     public PacketKind? Packets => PacketKind.Agreement;
 
-    /// <summary>Includes the closing of the files. Otherwise a virtual clock would run past the timeout of the shutdown while the real disk works.</summary>
+    /// <summary>
+    /// Whether the pump has work, or the files are being closed. A virtual clock must not run past the timeout of the shutdown while the real disk works.
+    /// </summary>
     public bool IsBusy => Pump.IsBusy || !_writer.Closing.IsCompleted;
 
     public void Start()

@@ -15,7 +15,10 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
     /// <summary>The slow flushes of this node's disk, which the error of a failed call mentions.</summary>
     public SlowFlushes? Flushes { get; init; }
 
-    /// <summary>Makes a call that <paramref name="begin"/> passes to the engine with the time and a ticket. Throws unless the call is done.</summary>
+    /// <summary>
+    /// Runs a read or a change, and throws if it fails. <paramref name="begin"/> starts it, and gets the engine, the time and a ticket (the number of the
+    /// call).
+    /// </summary>
     public async ValueTask<ClientResult> CallAsync(
         bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken cancellationToken)
     {

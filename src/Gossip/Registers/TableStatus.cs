@@ -90,10 +90,10 @@ public sealed record TableStatus
     internal bool IsPreparing { get; init; }
 }
 
-/// <summary>One voter of the table: a node together with the store (on disk or in memory) that holds its votes.</summary>
+/// <summary>One voter of the table: a node together with the storage (on disk or in memory) that holds its votes.</summary>
 /// <param name="Node">The node.</param>
 /// <param name="Address">The endpoint of the node; null when this node does not know it.</param>
-/// <param name="IsDurable">Whether the store survives a restart of the node; null when this node does not know it.</param>
+/// <param name="IsDurable">Whether the storage survives a restart of the node; null when this node does not know it.</param>
 /// <param name="State">The state of the voter, as this node knows it.</param>
 public sealed record TableVoter(
     NodeId Node, [property: JsonConverter(typeof(GossipJsonConverter))] IPEndPoint? Address, bool? IsDurable, TableVoterState State)

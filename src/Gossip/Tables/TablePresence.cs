@@ -121,7 +121,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     }
 
     /// <summary>Finds the absent bootstrap nodes whose list has no running node. Their seeds can differ from this node's, and they may have none.</summary>
-    /// <remarks>Nodes without options need no call, because they find each other at the default ports. Nor do nodes on a list of all.</remarks>
+    /// <remarks>Nodes without options need no call, because they find each other at the default ports. Nor do nodes with <c>SeedsListAllNodes</c>.</remarks>
     private IEnumerable<NodeEndpoint> FindLoneBootstrapNodes(AgreementEngine engine, ClusterView view, HashSet<Guid> runningLists) =>
         from peer in engine.Peers.Values
         where _table.Setup.Bootstrap.Mode.Listening != Listening.None && peer.Notice is { BootstrapIndex: >= 0, Expect: 0 } notice

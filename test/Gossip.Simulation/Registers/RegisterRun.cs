@@ -51,7 +51,7 @@ internal static class RegisterRun
         return new RegisterResult(setup.Seed, world.Counts, world.Trace.Value, world.Events, violation);
     }
 
-    /// <summary>Draws the world of a seed: its size, stores, network, clocks and start.</summary>
+    /// <summary>Draws the world of a seed: its size, storage, network, clocks and start.</summary>
     public static RegisterSetup Draw(ulong seed)
     {
         var random = new SeededRandom(~seed);
@@ -63,7 +63,7 @@ internal static class RegisterRun
     /// <summary>Draws a world with exact clocks, in which all nodes start at once, and each fault affects one node or link.</summary>
     public static RegisterSetup DrawPlain(ulong seed) => DrawPlain(new SeededRandom(~seed), seed);
 
-    /// <summary>Draws a world of three nodes with durable stores, whose faults are long, and all pass.</summary>
+    /// <summary>Draws a world of three nodes with durable storage, whose faults are long, and all pass.</summary>
     public static RegisterSetup DrawPassingFaults(ulong seed) =>
         DrawPlain(seed) with { Nodes = AnyMajority.Nodes, DurableEvery = 1, HasOnlyPassingFaults = true };
 

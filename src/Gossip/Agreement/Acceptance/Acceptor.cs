@@ -6,7 +6,7 @@ namespace Gossip.Agreement;
 /// </summary>
 /// <remarks>
 /// Pure (no I/O or clocks): a request produces a reply, and a record if the state changed. The caller must make the record durable before it sends that reply
-/// or any later one.
+/// or any later one (see <see cref="GatedReply"/>).
 /// </remarks>
 internal sealed class Acceptor(AcceptorId self)
 {

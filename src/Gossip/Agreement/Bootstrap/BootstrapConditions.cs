@@ -3,7 +3,9 @@ namespace Gossip.Agreement;
 /// <summary>The <see cref="BootstrapCondition"/>s from which each <see cref="BootstrapMode"/> chooses. They apply only to a node with a slot.</summary>
 internal static class BootstrapConditions
 {
-    /// <summary>Nothing shows that another register exists. A report of observers alone is only a delay, because their register may be gone.</summary>
+    /// <summary>
+    /// Nothing shows that another register exists. Reports of observers (nodes that never vote) only delay the bootstrap, because their register may be gone.
+    /// </summary>
     public static BootstrapReason? NoOtherRegister(BootstrapFacts facts) => facts switch
     {
         { Witness.Notice.IsObserver: false } => BootstrapReason.OtherRegister,

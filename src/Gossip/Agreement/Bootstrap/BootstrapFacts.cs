@@ -19,7 +19,7 @@ internal sealed record BootstrapFacts(AgreementSetup Setup, HistoryId Parent, IR
     /// <summary>The time since the first decision about this register.</summary>
     public TimeSpan Age { get; init; }
 
-    /// <summary>For how long this node has been bound, with all conditions met.</summary>
+    /// <summary>For how long this node has held its slot in the vote, with all conditions met.</summary>
     public TimeSpan ReadyFor { get; init; }
 
     /// <summary>For how long only observers have reported another register.</summary>
@@ -28,7 +28,7 @@ internal sealed record BootstrapFacts(AgreementSetup Setup, HistoryId Parent, IR
     /// <summary>A new member that has not said yet whether it knows a register.</summary>
     public AgreementPeer? Unannounced { get; init; }
 
-    /// <summary>A node with a register that has just called this one, and is no member yet.</summary>
+    /// <summary>A node with a register that has just contacted this one, and is no member yet.</summary>
     public NodeEndpoint? Caller { get; init; }
 
     /// <summary>The voters of <see cref="Parent"/>.</summary>

@@ -64,17 +64,17 @@ internal enum LossProof
     /// <summary>Its node announces another replica id, or has left without a data directory.</summary>
     Announced,
 
-    /// <summary>It is announced, or <see cref="EndedProcesses"/> finds the voter's port free.</summary>
+    /// <summary>As <see cref="Announced"/>, or <see cref="EndedProcesses"/> finds the voter's port free.</summary>
     FreePort,
 
-    /// <summary>It is announced, or the voter is one of the <see cref="UnlistedVoters"/>.</summary>
+    /// <summary>As <see cref="Announced"/>, or the voter is one of the <see cref="UnlistedVoters"/>.</summary>
     Unlisted,
 
     /// <summary>An operator says so.</summary>
     Operator,
 }
 
-/// <summary>How long a node that has just started listens for a call from running members.</summary>
+/// <summary>How long a node that has just started waits for a call: running members contact a restarted seed, so that it creates no second register.</summary>
 internal enum Listening
 {
     /// <summary>The node finds all members itself, so they need not call it.</summary>

@@ -19,7 +19,9 @@ internal sealed record BootstrapTiming
     /// </summary>
     public TimeSpan VolatileStartDelay { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The same wait for a node that has an empty data directory, or that creates the register alone. It covers a few calls.</summary>
+    /// <summary>
+    /// The same wait for a node that has an empty data directory, or that creates the register alone. Members try to contact it a few times meanwhile.
+    /// </summary>
     public TimeSpan StartDelay { get; init; }
 
     /// <summary>How long the bootstrap is delayed when only observers (nodes that never vote) report a register. That register may be gone.</summary>

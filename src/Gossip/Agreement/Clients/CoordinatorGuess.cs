@@ -53,8 +53,8 @@ internal sealed class CoordinatorGuess(ClientTiming timing)
 
     /// <summary>
     /// Whether the target of an unanswered change is probably still working: it has decided other changes since, or has just received a burst. It is then
-    /// overloaded, or a message was lost, and a takeover would only add to the voters' load. An urgent change passes all others, so only a recent answer
-    /// excuses its silence.
+    /// overloaded, or a message was lost, and a takeover would only add to the voters' load. An urgent change never waits behind others, so for that change
+    /// only a recent answer shows that the target works.
     /// </summary>
     public bool IsOnlySlow(long now, PendingChange pending, int pendingCount, Configuration? configuration)
     {

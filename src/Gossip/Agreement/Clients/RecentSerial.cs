@@ -1,6 +1,10 @@
 namespace Gossip.Agreement;
 
 /// <summary>Keeps the latest <see cref="RegisterValue.Serial"/> that a client learned, for use as <see cref="Proposal.After"/>.</summary>
+/// <remarks>
+/// The serial keeps a suspended machine or a late packet from repeating a change. The price is that the first new write after a long suspension can be refused
+/// too. Reads and writes renew the serial. After a minute without either, the next write takes one more round.
+/// </remarks>
 internal sealed class RecentSerial
 {
     /// <summary>

@@ -131,7 +131,9 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
         }
     }
 
-    /// <summary>Reads the current value, which includes every change that was decided before this call. A question may get only its answer.</summary>
+    /// <summary>
+    /// Reads the current value, which includes every change that was decided before this call. A read with a question may get an answer instead of the value.
+    /// </summary>
     public void Read(long now, long ticket, long deadline, IQuestion? question = null)
     {
         _reads.Add(ticket, deadline, question);

@@ -15,7 +15,7 @@ internal sealed class Listing(AgreementContext context)
     /// <summary>Why nothing can be decided from the list, or null.</summary>
     public string? Trouble => DescribeTrouble(Read());
 
-    /// <summary>Gets a test for voters that one reading of the list shows to be lost.</summary>
+    /// <summary>Reads the list once, and returns a predicate that says whether a voter is lost according to that list.</summary>
     public Func<AcceptorId, bool> FindLost()
     {
         var list = Read();

@@ -24,7 +24,7 @@ internal interface IRegisterState
     /// <summary>Like <see cref="Apply"/>, but may leave work that no result depends on to <see cref="EndBatch"/>, which does it once for all changes.</summary>
     IRegisterState ApplyInBatch(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result) => Apply(change, out result);
 
-    /// <summary>Gets the state that <see cref="Apply"/> would have led to.</summary>
+    /// <summary>Finishes the deferred work of a batch. The result equals that of calling <see cref="Apply"/> for each change.</summary>
     IRegisterState EndBatch() => this;
 
     /// <summary>Encodes the whole state, which must not be large.</summary>

@@ -4,6 +4,10 @@ namespace Gossip.Agreement;
 /// Proves that the only voter has ended together with its storage, among nodes on one machine. A node announces its replica id after it has bound its port, and
 /// keeps that port until it ends. So storage in memory is gone once its port is free.
 /// </summary>
+/// <remarks>
+/// This node must bind the dead voter's port itself, because a refused connection rules out neither a pause nor a firewall. To rule out a forwarded port, both
+/// nodes must announce the same kernel and network namespace, or outside Linux the same machine name.
+/// </remarks>
 internal sealed class EndedProcesses(AgreementContext context)
 {
     /// <summary>The replica ids of the ended processes. They are remembered, because another process may take the port.</summary>

@@ -38,7 +38,7 @@ internal sealed class StateTransfer
     /// <summary>Whether this node is fetching a state, and so cannot vote on the latest one yet.</summary>
     public bool IsFetching => _receiver.IsFetching;
 
-    /// <summary>Gets a received message as the agreement may see it now, or null if the message must wait for its state.</summary>
+    /// <summary>Gets a received message with its large state in place of the placeholder, or null if that state must be fetched first.</summary>
     public T? Admit<T>(long now, NodeInstance from, T message)
         where T : class
     {

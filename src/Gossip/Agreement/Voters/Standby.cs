@@ -1,8 +1,8 @@
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Keeps a copy of a register on a node that does not vote: beside a single voter, or beside voters that the platform's list can give up. If the voters are
-/// lost, a successor starts from this copy. Pure (no I/O or clocks).
+/// Keeps a copy of a register on a node that does not vote: beside a single voter, or beside voters that the platform may delete
+/// (<see cref="UnlistedVoters"/>). If the voters are lost, a successor starts from this copy. Pure (no I/O or clocks).
 /// </summary>
 /// <remarks>
 /// The standby asks one voter for changes with ordinary queries, which all library versions answer. Writes do not wait for the standby. A single voter is a

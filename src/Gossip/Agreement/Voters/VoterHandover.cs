@@ -1,6 +1,10 @@
 namespace Gossip.Agreement;
 
 /// <summary>Shuts the node down without leaving the register short of a majority of its voters, or of its last copy. Pure (no I/O or clocks).</summary>
+/// <remarks>
+/// A node without a vote, or whose vote no other node can take, stops once its copy is safe (<see cref="CopyRescue"/>). A voter with a data directory stops as
+/// a voter if a majority stays (<see cref="ShutdownQuorumCheck"/>). Any other voter asks to be replaced, and waits.
+/// </remarks>
 internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
 {
     private ShutdownQuorumCheck _quorumCheck = new(context.Setup.VoterTiming);

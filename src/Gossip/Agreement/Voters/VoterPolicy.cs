@@ -7,8 +7,8 @@ namespace Gossip.Agreement;
 /// voter stays on the list until there is a replacement. The same input always gives the same voters.
 /// </summary>
 /// <remarks>
-/// If one of three voters fails, the other two keep working, and tolerate a failure again once it returns. After a reduction to one voter, the next failure
-/// could lose the register.
+/// If one of three voters fails, the other two keep working, and tolerate a failure again once it returns, with no change of the voters. After a reduction to
+/// one voter, the next failure could lose the register.
 /// </remarks>
 internal static class VoterPolicy
 {

@@ -124,7 +124,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
         else
         {
             // Other nodes may not have seen the refused connection that makes a dead voter count as departed. To keep the voters of both registers
-            // the same, the lock acceptor leaves that decision to the table.
+            // the same, the lock store leaves that decision to the table.
             var isKept = peer?.Presence == PeerPresence.Dead && setup.PreferredVoters?.Invoke()?.HasVoterOn(voter.Node) == true;
             _health.SetMissing(voter, now, GetTimeout(peer), peer is not null && !isKept && Departures.HasDeparted(peer));
         }

@@ -59,13 +59,13 @@ internal static class DifferingLists
             return;
         }
 
-        // A store that voted on a wrong list stays bound to it. Its node reports that the directory has to be removed.
+        // An acceptor that voted on a wrong list stays bound to it. Its node reports that the directory has to be removed.
         world.Run(Watched, () => world.Chosen.Epoch > 0);
         foreach (var founder in world.Nodes.Where(node => world.Chosen.Epoch == 0 && IsFounder(node) && Says(node, "remove its data directory")).ToList())
         {
             world.Counts.Count(Happening.DirectoryRemoved);
             founder.Kill();
-            founder.RemoveStore();
+            founder.RemoveStorage();
             founder.Start(isFirst: true);
         }
     }

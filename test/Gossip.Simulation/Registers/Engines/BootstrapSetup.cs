@@ -10,7 +10,7 @@ internal static class BootstrapSetup
 {
     public const string Cluster = "test";
     private const int FirstPort = 7000;
-    private const int StoresOfNode = 100;
+    private const int ReplicasPerNode = 100;
 
     public static ImmutableArray<NodeEndpoint> Endpoints { get; } = [.. Enumerable.Range(0, 9).Select(Endpoint)];
 
@@ -19,8 +19,9 @@ internal static class BootstrapSetup
     /// <summary>Where a node without options listens. The first one has the default port.</summary>
     public static NodeEndpoint DefaultEndpoint(int node) => NodeEndpoint.From(IPAddress.Loopback, (ushort)(GossipAddress.DefaultPort + node));
 
-    /// <summary>A node with a store of its own: no two nodes share one.</summary>
-    public static AcceptorId Acceptor(int node, int store = 1) => new(new NodeId((ulong)node + 1), new Guid((node * StoresOfNode) + store, 0, 0, new byte[8]));
+    /// <summary>A node with a replica id of its own: no two nodes share one.</summary>
+    public static AcceptorId Acceptor(int node, int replica = 1) =>
+        new(new NodeId((ulong)node + 1), new Guid((node * ReplicasPerNode) + replica, 0, 0, new byte[8]));
 
     public static BootstrapPlan Listed(int count) => new(BootstrapMode.Listed, Endpoints[..count]);
 
@@ -28,10 +29,11 @@ internal static class BootstrapSetup
 
     public static BootstrapPlan Plan(BootstrapMode way) => new(way, []);
 
-    public static AgreementSetup Founder(int node, BootstrapPlan plan, bool isDurable = true, bool offersSeat = true, NodeEndpoint? at = null, int store = 1) => new()
+    public static AgreementSetup Founder(
+        int node, BootstrapPlan plan, bool isDurable = true, bool offersSeat = true, NodeEndpoint? at = null, int replica = 1) => new()
     {
-        Self = new NodeInstance(Acceptor(node).Node, (ulong)store),
-        Acceptor = Acceptor(node, store),
+        Self = new NodeInstance(Acceptor(node).Node, (ulong)replica),
+        Acceptor = Acceptor(node, replica),
         Address = at ?? Endpoint(node),
         Cluster = Cluster,
         Format = Notes.None,

@@ -6,7 +6,8 @@ using Gossip.Tables;
 namespace Gossip.Simulation.Registers;
 
 /// <summary>
-/// The agreement engines of several nodes, connected in memory with one clock. Messages take a random time, and gossip brings the notices of other nodes a little later. Tests restart, cut off and stop nodes.
+/// The agreement engines of several nodes, connected in memory with one clock. Messages take a random time, and gossip brings the notices of other nodes a
+/// little later. Tests restart, cut off and stop nodes.
 /// The same seed gives the same run.
 /// </summary>
 internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = null)
@@ -49,15 +50,15 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
 
     public Member this[int node] => Members[node];
 
-    public static AcceptorId Acceptor(int node, int store = 1) => BootstrapSetup.Acceptor(node, store);
+    public static AcceptorId Acceptor(int node, int replica = 1) => BootstrapSetup.Acceptor(node, replica);
 
-    /// <summary>Starts or restarts a node: with its store if that is durable, and otherwise with an empty one.</summary>
+    /// <summary>Starts or restarts a node: with its storage if that is durable, and otherwise with empty storage.</summary>
     public Member Start(int node, BootstrapPlan plan, bool isDurable = false, bool offersSeat = true, bool isClient = false, NodeEndpoint? at = null)
     {
         var before = Members.GetValueOrDefault(node);
         var life = (before?.Life ?? 0) + 1;
-        var store = isDurable ? 1 : life;
-        var setup = BootstrapSetup.Founder(node, plan, isDurable, offersSeat, at, store) with
+        var replica = isDurable ? 1 : life;
+        var setup = BootstrapSetup.Founder(node, plan, isDurable, offersSeat, at, replica) with
         {
             Self = new NodeInstance(Acceptor(node).Node, (ulong)life),
             Format = _format,
@@ -389,7 +390,7 @@ internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = nu
         /// <summary>The nodes that have refused a connection of this one since it last heard of them.</summary>
         public HashSet<int> RefusedBy { get; } = [];
 
-        /// <summary>Its store does not answer.</summary>
+        /// <summary>Its storage does not answer.</summary>
         public bool HasHungDisk { get; set; }
 
         public long GossipAt { get; set; }

@@ -123,7 +123,7 @@ internal sealed class FaultScript(RegisterWorld world)
         Cut((from, to) => (from, to) == (one, other) || (from, to) == (other, one));
     }
 
-    /// <summary>A store cannot be written for a while, as on a full disk.</summary>
+    /// <summary>A node's storage cannot be written for a while, as on a full disk.</summary>
     private void FailDisk()
     {
         var node = Any();
@@ -225,7 +225,7 @@ internal sealed class FaultScript(RegisterWorld world)
         world.Nodes.ForEach(node => Kill(node, While()));
     }
 
-    /// <summary>Crashes a node and restarts it later, if the register can survive the loss of its store.</summary>
+    /// <summary>Crashes a node and restarts it later, if the register can survive the loss of its storage.</summary>
     public bool Kill(RegisterNode node, TimeSpan forSoLong)
     {
         if (!node.IsUp || IsOver || !MayLose([node]))
@@ -257,7 +257,7 @@ internal sealed class FaultScript(RegisterWorld world)
     }
 
     /// <summary>
-    /// Whether these nodes may crash. A majority of stores must remain, or the register is lost. And bootstrap nodes without a disk must not restart
+    /// Whether these nodes may crash. A majority of replicas must remain, or the register is lost. And bootstrap nodes without a disk must not restart
     /// before the first epoch is open, because they do not vote a second time.
     /// </summary>
     public bool MayLose(IReadOnlyCollection<RegisterNode> victims)

@@ -10,7 +10,10 @@ internal sealed class Losses(RegisterWorld world)
 {
     public const string Rule = "succession";
 
-    /// <summary>The longest time of a step: the proof of the loss must last, missing members are waited for, all members are asked for their copies, and the successor is created.</summary>
+    /// <summary>
+    /// The longest time of a step: the proof of the loss must last, missing members are waited for, all members are asked for their copies, and the successor
+    /// is created.
+    /// </summary>
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
 
     /// <summary>The time until gossip has reported the lost nodes, and users have finished their calls.</summary>
@@ -40,7 +43,7 @@ internal sealed class Losses(RegisterWorld world)
         var parent = world.Chosen.HistoryId;
         if (world.Setup.Disaster == Disaster.StoresLost)
         {
-            LoseStores(victims, witness);
+            LoseStorage(victims, witness);
         }
         else
         {
@@ -54,14 +57,14 @@ internal sealed class Losses(RegisterWorld world)
         world.IsResting = false;
     }
 
-    /// <summary>The nodes restart with empty stores. Each one learns of the cluster before the next one starts.</summary>
-    private void LoseStores(List<RegisterNode> victims, RegisterNode witness)
+    /// <summary>The nodes restart with empty storage. Each one learns of the cluster before the next one starts.</summary>
+    private void LoseStorage(List<RegisterNode> victims, RegisterNode witness)
     {
         victims.AddRange(world.Nodes.Where(node => node != witness && node.Founders.Contains(node.Address) && !victims.Contains(node)));
         victims.ForEach(victim => victim.Kill());
         foreach (var victim in victims)
         {
-            victim.RemoveStore();
+            victim.RemoveStorage();
             victim.Start(isFirst: true);
             Require(Bound, () => !victim.Engine.HistoryId.IsNone, "a founder hears of no cluster");
         }
@@ -83,7 +86,7 @@ internal sealed class Losses(RegisterWorld world)
         }
     }
 
-    /// <summary>Some nodes without unique knowledge are paused, or restart with their stores, while the successor is created.</summary>
+    /// <summary>Some nodes without unique knowledge are paused, or restart with their storage, while the successor is created.</summary>
     private void Disturb(RegisterNode witness)
     {
         foreach (var node in world.Nodes.Where(node => node != witness && world.Chance(1.0 / 3)))

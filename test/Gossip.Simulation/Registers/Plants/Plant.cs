@@ -30,10 +30,10 @@ internal class Plant
     /// <summary>Whether written records ever become durable.</summary>
     public virtual bool Flushes => true;
 
-    /// <summary>Whether a store that was lost comes back under its old name.</summary>
-    public virtual bool ReusesStores => false;
+    /// <summary>Whether a node that lost its storage keeps its replica id.</summary>
+    public virtual bool ReusesReplicaIds => false;
 
-    /// <summary>Whether a bootstrap node whose store was lost takes its place again.</summary>
+    /// <summary>Whether a bootstrap node whose storage was lost takes its place again.</summary>
     public virtual bool RebindsFounders => false;
 
     /// <summary>Whether the first answer to a read is believed.</summary>

@@ -4,8 +4,8 @@ using Gossip.Primitives;
 namespace Gossip.Simulation.Registers;
 
 /// <summary>
-/// The store of an acceptor. Records are durable after a flush, which can be slow or hang. A crash tears the write in progress, and loses later ones.
-/// Records are stored as bytes, so a restart also tests their format. A store in memory lasts as long as its process.
+/// The storage of an acceptor. Records are durable after a flush, which can be slow or hang. A crash tears the write in progress, and loses later ones.
+/// Records are stored as bytes, so a restart also tests their format. Storage in memory lasts as long as its process.
 /// </summary>
 internal sealed class RegisterDisk(RegisterWorld world, bool isDurable)
 {

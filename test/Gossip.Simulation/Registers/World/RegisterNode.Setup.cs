@@ -25,7 +25,7 @@ internal sealed partial class RegisterNode
 
     private AgreementSetup Setup(bool isFirst)
     {
-        // A bootstrap node without its earlier store may have voted. It does not vote again.
+        // A bootstrap node without its earlier storage may have voted. It does not vote again.
         var mayFound = Founders.Contains(Address) && (isFirst || IsDurable || !_hasVoted || world.Plant.RebindsFounders);
         return new AgreementSetup
         {

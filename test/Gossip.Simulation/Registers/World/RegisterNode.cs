@@ -71,13 +71,13 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
         Clock.Begin();
         Instance = new NodeInstance(Id, Generation());
         _hasVoted = !isFirst && (_hasVoted || Acceptor.Value is not null);
-        var store = _hasStorage && (IsDurable || world.Plant.ReusesStores) ? Acceptor.Self.ReplicaId : world.DrawGuid();
+        var replicaId = _hasStorage && (IsDurable || world.Plant.ReusesReplicaIds) ? Acceptor.Self.ReplicaId : world.DrawGuid();
         if (!IsDurable)
         {
-            RemoveStore();
+            RemoveStorage();
         }
 
-        Port = world.Plant.Port(this, new AcceptorId(Id, store));
+        Port = world.Plant.Port(this, new AcceptorId(Id, replicaId));
         foreach (var record in Disk.Records)
         {
             Port.Replay(record);
@@ -112,8 +112,8 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
         Disk.Close();
     }
 
-    /// <summary>The next generation starts with an empty store.</summary>
-    public void RemoveStore() => (Disk, _hasStorage) = (new RegisterDisk(world, IsDurable), false);
+    /// <summary>The next generation starts with empty storage.</summary>
+    public void RemoveStorage() => (Disk, _hasStorage) = (new RegisterDisk(world, IsDurable), false);
 
     public void Pause() => IsPaused = true;
 

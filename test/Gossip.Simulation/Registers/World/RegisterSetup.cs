@@ -30,7 +30,7 @@ internal enum Disaster
 {
     None,
 
-    /// <summary>A majority of the acceptors restarts without stores, and the bootstrap nodes create a successor.</summary>
+    /// <summary>A majority of the acceptors restarts with empty storage, and the bootstrap nodes create a successor.</summary>
     StoresLost,
 
     /// <summary>A majority of the acceptors stays away, and an operator recovers the table. Later they return one by one.</summary>
@@ -55,7 +55,7 @@ internal sealed record RegisterSetup
     /// <summary>The timing of the bootstrap. Without a stagger, several nodes try at once.</summary>
     public BootstrapTiming Founding { get; init; } = new();
 
-    /// <summary>The interval of nodes with a durable store: every n-th node. 0 for none.</summary>
+    /// <summary>The interval of nodes with durable storage: every n-th node. 0 for none.</summary>
     public int DurableEvery { get; init; } = 1;
 
     public double Loss { get; init; }
@@ -89,7 +89,7 @@ internal sealed record RegisterSetup
     /// <summary>How long the results of idle clients are kept. If faults last longer, retries are as late as those of a suspended machine.</summary>
     public TimeSpan SessionRetention { get; init; } = new ProposerTiming().SessionRetention;
 
-    /// <summary>Whether all faults pass: no node stops cleanly, gives up its vote or loses its store. See <see cref="AnyMajority"/>.</summary>
+    /// <summary>Whether all faults pass: no node stops cleanly, gives up its vote or loses its storage. See <see cref="AnyMajority"/>.</summary>
     public bool HasOnlyPassingFaults { get; init; }
 
     public TimeSpan Chaos { get; init; } = TimeSpan.FromSeconds(20);

@@ -13,7 +13,7 @@ internal enum WriteFate
     Whole,
 }
 
-/// <summary>Interrupts a write to a log, and recovers the log with the code of the real store.</summary>
+/// <summary>Interrupts a write to a log, and recovers the log with the code of the real storage.</summary>
 internal static class TornWrite
 {
     /// <summary>The unit that a disk writes at once. It is smaller than a real sector, because the simulated records are small.</summary>
@@ -39,7 +39,7 @@ internal static class TornWrite
 
     private static byte[] Damage(byte[] frame, WriteFate fate, SeededRandom random)
     {
-        var left = new byte[frame.Length + Sector]; // the store keeps zeros after its last frame
+        var left = new byte[frame.Length + Sector]; // the storage keeps zeros after its last frame
         for (var at = 0; at < frame.Length; at += Sector)
         {
             var length = Math.Min(Sector, frame.Length - at);

@@ -70,7 +70,7 @@ public sealed class BootstrapByNumberTests
         Look(founding, Peers(Expected(2, 3), 1, 2));
         var before = SeatsOf(founding);
 
-        Assert.Equal(BootstrapStep.Bind, Look(founding, [Peer(Founder(1, Expected(2, 3), store: 2)), Peer(2, Expected(2, 3))]));
+        Assert.Equal(BootstrapStep.Bind, Look(founding, [Peer(Founder(1, Expected(2, 3), replica: 2)), Peer(2, Expected(2, 3))]));
         Assert.Equal(before, SeatsOf(founding));
     }
 

@@ -43,7 +43,7 @@ public sealed class QuorumLossTests
         engine.Hears(LonelyEngine.Here(0, tells: Seats));
         Assert.Equal(0, engine.Engine.Notice.LostStorageEpoch);
 
-        var former = Configuration.Of(4, [Acceptor(3, store: 9), Acceptor(1), Acceptor(2)]);
+        var former = Configuration.Of(4, [Acceptor(3, replica: 9), Acceptor(1), Acceptor(2)]);
         engine.Hears(LonelyEngine.Here(0, tells: former));
         Assert.Equal(4, engine.Engine.Notice.LostStorageEpoch);
         Assert.Equal(4, AgreementNotice.Read(engine.Engine.Notice.Encode())!.LostStorageEpoch);

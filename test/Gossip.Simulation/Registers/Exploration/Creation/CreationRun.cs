@@ -147,9 +147,9 @@ internal sealed class CreationRun
 
         _phases[member] = phase;
         NoteState();
-        var deciding = Running.Select(static one => one.Engine.Acceptor).Where(static store => store is { IsVoter: true, Register.Epoch: > 0 })
-            .GroupBy(static store => store.Register).Where(static stores => stores.Count() >= stores.First().Value!.Configuration.Majority);
-        Demand(deciding.DistinctBy(static stores => stores.Key.Id).Count() <= 1, "one-table", "two registers have a majority");
+        var deciding = Running.Select(static one => one.Engine.Acceptor).Where(static voter => voter is { IsVoter: true, Register.Epoch: > 0 })
+            .GroupBy(static voter => voter.Register).Where(static voters => voters.Count() >= voters.First().Value!.Configuration.Majority);
+        Demand(deciding.DistinctBy(static voters => voters.Key.Id).Count() <= 1, "one-table", "two registers have a majority");
     }
 
     private void NoteState()
@@ -188,8 +188,8 @@ internal sealed class CreationRun
         }
     }
 
-    /// <summary>What tells the states of a node apart: its decision, and how far its store has got.</summary>
-    private readonly record struct Phase(int Ordinal, bool IsQuorate, string Wait, long StoreEpoch, bool HasPromised, bool HasAccepted, bool IsStaged)
+    /// <summary>What tells the states of a node apart: its decision, and how far its acceptor has got.</summary>
+    private readonly record struct Phase(int Ordinal, bool IsQuorate, string Wait, long AcceptorEpoch, bool HasPromised, bool HasAccepted, bool IsStaged)
     {
         public static Phase Of(AgreementEngine engine) => new(
             engine.HistoryId.IsNone ? -1 : engine.HistoryId.Ordinal,

@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Registers;
 
 /// <summary>Recovers a register unless it works, so that an operator need not know which of the registers is down.</summary>
-internal static class RegisterRecovery
+internal static class ManualRecovery
 {
     /// <summary>How long the voters have to prove that they work. It also lets a node that has just joined learn which voters are present.</summary>
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(2);

@@ -16,13 +16,13 @@ internal sealed class EarlyPromise : Plant
     public override bool Waits(AcceptorReply reply) => reply is not Promise;
 }
 
-/// <summary>A store that lost everything keeps its name.</summary>
+/// <summary>A node that lost its storage keeps its replica id.</summary>
 internal sealed class ReusedStore : Plant
 {
-    public override bool ReusesStores => true;
+    public override bool ReusesReplicaIds => true;
 }
 
-/// <summary>A bootstrap node that lost its store takes its place again, and so votes twice.</summary>
+/// <summary>A bootstrap node that lost its storage takes its place again, and so votes twice.</summary>
 internal sealed class ReboundFounder : Plant
 {
     public override bool RebindsFounders => true;
