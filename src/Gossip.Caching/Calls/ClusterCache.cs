@@ -52,6 +52,10 @@ internal sealed class ClusterCache(
     }
 
     /// <summary>Writes or removes a key, or removes a tag. When the task completes, no node with a lease has the old value.</summary>
+    /// <remarks>
+    /// All owners must acknowledge under one table. A refused write is retried until the timeout, or until <see cref="CacheMembership.Disconnections"/>
+    /// changes. Stamps order the writes of a key. A write that meets an earlier one with a higher stamp is repeated once above it, so clocks need not agree.
+    /// </remarks>
     /// <param name="item">The key, with its value or without.</param>
     /// <param name="hasLocalCopies">Whether the key or tag can have local copies.</param>
     /// <param name="cancellationToken">Ends the wait. The write may still happen.</param>
@@ -221,7 +225,7 @@ internal sealed class ClusterCache(
         }
     }
 
-    /// <summary>It takes no token: once the owners have the write, local copies must be dropped even if the caller cancels.</summary>
+    /// <summary>Takes no cancellation token: once the owners have the write, local copies must be dropped even if the caller cancels.</summary>
     private Task<CacheReply> InvalidateOthersAsync(string key, long start)
     {
         return RetryAsync(AttemptAsync, start, CancellationToken.None);

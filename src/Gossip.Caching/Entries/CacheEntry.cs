@@ -40,7 +40,7 @@ internal sealed class CacheEntry
     /// <summary>Orders the entries by their arrival, so that a copy can go on where it stopped.</summary>
     public long Serial { get; set; }
 
-    /// <summary>A time at which its write had not yet returned. Null if it was computed.</summary>
+    /// <summary>When its write reached an owner. A call that began earlier is concurrent with that write. Null for a computed value.</summary>
     public TimeSpan? WrittenAt { get; set; }
 
     /// <summary>When the call that wrote it here began, at the latest.</summary>

@@ -36,7 +36,7 @@ internal sealed class EntryBudget(long maxBytes, long maxPageBytes)
     /// <summary>Counts memory outside the entries. It needs no lock.</summary>
     public void Reserve(long bytes) => Interlocked.Add(ref _reserved, bytes);
 
-    /// <summary>A copied entry only displaces those that were used longer ago.</summary>
+    /// <summary>Adds an entry as the most recently used. But a copied entry that has been idle longer than all in its list is evicted first.</summary>
     public void Add(CacheEntry entry)
     {
         var list = entry.Key[0] switch

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Gossip.Caching;
 
-/// <summary>The entries of this node. Calls name their <see cref="PartitionTable"/>, and those of another one change nothing. Thread-safe.</summary>
+/// <summary>The entries of this node. A call that names another <see cref="PartitionTable"/> than the installed one changes nothing. Thread-safe.</summary>
 internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
 {
     /// <summary>Small enough not to hold up the reads that share the connection.</summary>
@@ -44,7 +44,7 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
     /// <summary>The number of answers to nodes that copy from this one.</summary>
     public long CopiesServed { get; private set; }
 
-    /// <summary>The highest stamp that was here. This node's own stamps stay above it.</summary>
+    /// <summary>The highest stamp that this node has ever stored. This node's own stamps stay above it.</summary>
     public long HighestStamp { get; private set; }
 
     private TimeSpan Now => time.GetElapsedTime(_start);
@@ -278,7 +278,7 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
         }
     }
 
-    /// <summary>Skips the partitions that are being copied. There an expired entry blocks only its own key, and its hash would block others too.</summary>
+    /// <summary>Skips the partitions that are being copied. A removal there could make the copy skip other keys: see <see cref="_forgotten"/>.</summary>
     public void RemoveExpired()
     {
         var now = Now;

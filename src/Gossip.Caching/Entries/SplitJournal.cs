@@ -36,7 +36,7 @@ internal sealed class SplitJournal
 
     private readonly OrderedDictionary<NodeInstance, (long Table, long Position)> _departures = [];
 
-    /// <summary>For each partition: the number of the latest table under which it was written elsewhere only.</summary>
+    /// <summary>For each partition: the number of the latest table under which its writes did not reach this node.</summary>
     private readonly long[] _missedAt = new long[PartitionTable.Size];
 
     private PartitionTable? _table;

@@ -4,6 +4,10 @@ using System.Runtime.InteropServices;
 namespace Gossip.Caching;
 
 /// <summary>Keeps the values of all hybrid caches of this node until they are invalidated, expire or need to make room. A hit takes no lock.</summary>
+/// <remarks>
+/// A writer sends <see cref="Operation.Invalidate"/> to all members before its call returns. A node without a lease may miss that request, so a copy is
+/// valid only in the <see cref="ClusterCache.Term"/> in which it was made. A <see cref="KeyWatch"/> catches the invalidations of a value that is being loaded.
+/// </remarks>
 internal sealed class LocalCopies : IDisposable
 {
     /// <summary>The tag that every entry has.</summary>
@@ -77,7 +81,7 @@ internal sealed class LocalCopies : IDisposable
     /// <param name="value">The value.</param>
     /// <param name="lifetime">How long the copy may be served.</param>
     /// <param name="ownWrites">The number of invalidations that storing this value has caused.</param>
-    /// <param name="isLocalOnly">Whether the value has no other home, and is therefore kept also without a lease.</param>
+    /// <param name="isLocalOnly">Whether the value is stored at no owner, and is therefore kept even without a lease.</param>
     public void Keep(KeyWatch watch, HybridValue value, TimeSpan lifetime, int ownWrites = 0, bool isLocalOnly = false)
     {
         var copy = new Copy(watch.Key, value, _cache.Term, _time.GetUtcNow(), lifetime);

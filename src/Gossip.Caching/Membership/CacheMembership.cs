@@ -44,6 +44,7 @@ internal sealed class CacheMembership(NodeInstance self, ulong application, int 
     public TimeSpan LeaseEnd => _lease.End;
 
     /// <summary>Counts the times that the cache may have gone on without this node. A write is not retried after one, or it could undo newer writes.</summary>
+    /// <remarks>Each removal from the table counts, except after <see cref="MembershipState.Leaving"/>, or when a cache that never had a tie yields.</remarks>
     public long Disconnections { get; private set; }
 
     public int TimesLeft { get; private set; }

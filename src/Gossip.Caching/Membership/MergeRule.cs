@@ -25,7 +25,7 @@ internal readonly record struct LocalCache(PartitionTable Table, CacheMember Own
 /// <summary>Decides what happens when a member meets another table: a later table of its own cache, or that of another cache.</summary>
 internal static class MergeRule
 {
-    /// <summary>Orders caches that meet. The higher one stays. Writes count first, because a cache without writes has nothing to lose.</summary>
+    /// <summary>Orders caches that meet. The higher one stays. A cache without writes ranks lowest, because it has nothing to lose.</summary>
     public static (bool HasWrites, int Members, long Weight, ulong OldestMember) Rank(PartitionTable table, long weight) =>
         (weight > 0, table.Members.Length, weight, table.Members[0].Id);
 

@@ -4,13 +4,14 @@ namespace Gossip.Caching;
 
 /// <summary>
 /// Carries this node's writes over when its cache has yielded to another one. A value that only this side wrote is stored there. Any other key is removed,
-/// because its value may be built on one that the other side has replaced, as a session is after a sign-out.
+/// because its value may be built on one that the other side has replaced, as a session is after a sign-out. Event 916 gives the counts, and
+/// event 913 warns if some keys were not merged.
 /// </summary>
 internal sealed class SplitMerger(MembershipManager manager, EntryTable entries, ClusterCache cache, ILogger logger)
 {
     private const int KeysAtOnce = 64;
 
-    /// <summary>A new table ends an attempt, and a partition moves in three tables.</summary>
+    /// <summary>Outlasts the move of a partition, whose three tables can each fail one attempt.</summary>
     private const int MaxAttempts = 4;
 
     private int TimesLeft => manager.Read(static membership => membership.TimesLeft);
@@ -39,7 +40,7 @@ internal sealed class SplitMerger(MembershipManager manager, EntryTable entries,
         var timesLeft = TimesLeft;
         var options = new ParallelOptions { MaxDegreeOfParallelism = KeysAtOnce, CancellationToken = stopping };
 
-        // Removals come first, because a sign-out is more urgent than a cart.
+        // Removals come first, because a sign-out is more urgent than the content of a session.
         var merging = Parallel.ForEachAsync(unmerged.Items.OrderBy(static item => item.Value is not null), options, async (item, token) =>
         {
             if (item.Value is not null && await TryKeepAsync(item, unmerged.Origin, timesLeft, token).ConfigureAwait(false))

@@ -106,7 +106,7 @@ internal sealed class QuorumView(PartitionTable table, CacheMember own, Func<Nod
         return isAccusedByHalf && (suspectsMost || trustsAnAccuser);
     }
 
-    /// <summary>Finds the starved members that no partition depends on. They get no new lease, so the old one runs out while they are judged.</summary>
+    /// <summary>Finds the starved members that no partition depends on. They get no new lease, so a vote to expel them has less to wait for.</summary>
     public ulong FindDispensable(TimeSpan ownDelay)
     {
         var starved = Others(peer => peer.IsStarved(ownDelay));

@@ -77,7 +77,7 @@ internal sealed class TableVote(QuorumView quorum)
             return Promised != _ownBallot && _idleHeartbeats >= CacheTiming.GraceHeartbeats + Round;
         }
 
-        // A plan from only the first statuses under a new table may prove needless. Each such vote would end in an equal table, and start the next.
+        // Under a new table, wait for all statuses or a heartbeat. Plans from partial statuses could cause endless votes that change nothing.
         var isInformed = _idleHeartbeats > 0 || statuses.Count == quorum.Table.Members.Length - 1;
         return isInformed && plan() is not null;
     }

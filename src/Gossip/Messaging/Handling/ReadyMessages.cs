@@ -8,6 +8,8 @@ namespace Gossip.Messaging;
 /// </summary>
 /// <remarks>
 /// A call can await only messages with more hops than its own. So the calls that fill a group never wait for that group, and no send needs to be tracked.
+/// Lending a slot only for each call that awaits a send would be tighter. But calls that share one answer, as in a cache, could take the lent slots, and
+/// wait for themselves.
 /// </remarks>
 internal sealed class ReadyMessages
 {

@@ -1,7 +1,8 @@
 namespace Gossip.Messaging;
 
 /// <summary>
-/// The time that a waiting message must have left, so that its handler still begins it. It is zero until a call has ended too late. Thread-safe.
+/// The time that a waiting message must have left, so that its handler still begins it. It is zero until a call has ended too late, and again as
+/// soon as no message waits. Thread-safe.
 /// </summary>
 /// <remarks>
 /// Without it, an overloaded handler would begin each message just before its timeout, and finish none in time. The margin does not follow the length of the
