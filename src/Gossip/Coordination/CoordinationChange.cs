@@ -11,6 +11,7 @@ namespace Gossip.Coordination;
 /// <remarks>
 /// An operation with an unknown field or kind is refused. If a node ignored the field, its result would differ from what the client requested and from what
 /// newer voters compute. Old and new voters must always compute the same result, so adding a field must not change the effect of operations that lack it.
+/// Write a new option's field only if the option is used, and give changed behaviour a new kind.
 /// </remarks>
 [WireMessage(RefusesUnknown = true, Order = [2, 1]), KindField(OperationFormat.KindField, typeof(int))]
 internal abstract partial record CoordinationChange

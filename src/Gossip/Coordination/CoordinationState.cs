@@ -13,8 +13,8 @@ internal sealed record CoordinationState : IRegisterState
     /// may have reached later versions in its last few seconds, which this gap covers. The <see cref="CoordinationChange.Floor"/> covers longer times.
     /// </summary>
     /// <remarks>
-    /// As a number of microseconds, the gap is shorter than a succession takes. Versions therefore never run ahead of the clocks. If they did, they would fall
-    /// when all nodes restart without data, because a new register starts at the current time.
+    /// Read as microseconds, the gap is about four seconds, which is less than a succession takes. So only an import can put versions ahead of the clocks.
+    /// Such versions would fall when all nodes restart without data, because a new register starts at the current time.
     /// </remarks>
     public const long SuccessorVersionGap = 1L << 22;
 

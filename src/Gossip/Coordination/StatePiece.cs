@@ -15,7 +15,7 @@ internal readonly partial record struct StatePiece(
     [Field(3, IsOptional = true, Schema = nameof(SavedCoordination))] ReadOnlyMemory<byte> Rest = default,
     [Field(4)] int Bytes = 0)
 {
-    /// <summary>The size at which a piece is complete. Encoding or applying it takes a few milliseconds, for which votes can wait.</summary>
+    /// <summary>The size at which a piece is complete. Encoding or applying it takes a few milliseconds, so it barely delays voting.</summary>
     private const int UsualBytes = 256 * 1024;
 
     /// <inheritdoc cref="Agreement.IRegisterState.PiecesSince"/>

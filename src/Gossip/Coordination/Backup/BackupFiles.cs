@@ -29,7 +29,7 @@ internal static class BackupFiles
                 AbandonedFiles.RemoveBeside(path, now: File.GetLastWriteTimeUtc(file.SafeFileHandle));
                 result = await write(file).ConfigureAwait(false);
                 DiskFlush.FlushFile(file.SafeFileHandle);
-                File.Move(temporary, path, overwrite: true); // while it is open, or it would look abandoned
+                File.Move(temporary, path, overwrite: true); // before closing it, or another export could remove it as abandoned
             }
 
             DiskFlush.FlushRename(path);

@@ -14,7 +14,7 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
     private const long Absent = 0;
     private const long Restored = -1;
 
-    /// <summary>For each entry of the backup, the version of the entry that it replaces, or one of the constants.</summary>
+    /// <summary>For each entry of the backup, the version of the entry that it replaces, or <see cref="Absent"/> or <see cref="Restored"/>.</summary>
     private readonly Queue<long> _versions = [];
     private IReadOnlyList<StoredEntry> _page = [];
     private int _index;

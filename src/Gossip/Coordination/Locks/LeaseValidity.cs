@@ -25,7 +25,8 @@ internal sealed record LeaseValidity(Moment SentAt, TimeSpan Duration, int Lease
 
     /// <summary>
     /// Gets the time since the renewal was sent, by the clock that advanced most. The monotonic clock may stop while the machine sleeps, but the boot clock
-    /// does not. The wall clock helps where there is no boot clock, and when a hypervisor hides a pause from it.
+    /// does not. The wall clock helps where there is no boot clock, and when a hypervisor hides a pause from it. Unlike the wall clock, the boot clock
+    /// cannot be set. A custom <see cref="TimeProvider"/> replaces all three.
     /// </summary>
     public TimeSpan GetElapsed(in Moment now) => TimeSpan.FromTicks(Math.Max(
         Math.Max(now.Ticks - SentAt.Ticks, now.BootTicks - SentAt.BootTicks),

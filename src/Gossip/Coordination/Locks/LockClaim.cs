@@ -15,7 +15,10 @@ internal sealed class LockClaim(long number, string name, LockTerms terms, bool 
     /// <summary>The deadline for acquiring the lock, in monotonic ticks.</summary>
     public long Deadline { get; } = deadline;
 
-    /// <summary>The stage. Only <see cref="LockClaims"/> sets it. The initial value is the one stage that its counts and deadlines leave out.</summary>
+    /// <summary>
+    /// The stage. Only <see cref="LockClaims"/> sets it. It starts as <see cref="ClaimStage.Releasing"/>, so that the move to <see cref="ClaimStage.Pending"/>
+    /// counts the new request as wanted.
+    /// </summary>
     public ClaimStage Stage { get; set; } = ClaimStage.Releasing;
 
     /// <summary>The ticket (local id) of the operation in flight for this request; 0 if there is none.</summary>

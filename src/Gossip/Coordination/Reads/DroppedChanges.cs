@@ -100,6 +100,6 @@ internal sealed class DroppedChanges(long startVersion)
         _ranges.RemoveRange(start + 1, MergedAtOnce - 1);
     }
 
-    /// <summary>One key, with the versions of its last two dropped changes, or a range of keys, with the version of the last one twice.</summary>
+    /// <summary>A single key, with the versions of its last two dropped changes. For a merged range, both versions are that of its last change.</summary>
     private readonly record struct KeyRange(string First, string Last, long Latest, long Earlier);
 }

@@ -5,7 +5,7 @@ namespace Gossip.Coordination;
 /// <summary>Reads whose answers can have several pages. All pages of an answer come from one state.</summary>
 internal static class PagedReads
 {
-    /// <summary>How often a whole answer is begun, if the voter that has its further pages fails.</summary>
+    /// <summary>The number of attempts to read all pages. A read starts over if the voter with its snapshot fails.</summary>
     private const int MaxAttempts = 3;
 
     /// <summary>

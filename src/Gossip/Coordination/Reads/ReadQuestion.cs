@@ -12,7 +12,7 @@ namespace Gossip.Coordination;
 internal sealed partial record ReadQuestion(
     [Field(1, Max = (long)ReadKind.Holders)] ReadKind Kind, [Field(2, MaxBytes = CoordinationLimits.MaxNameBytes + 1)] string Key = "") : IQuestion
 {
-    /// <summary>The size at which a page is complete. Encoding it takes a few milliseconds, for which votes can wait.</summary>
+    /// <summary>The size at which a page is complete. Encoding it takes a few milliseconds, so it barely delays voting.</summary>
     public const int PageBytes = 256 * 1024;
 
     /// <summary>Stands for all text that cannot be sent. It is too long to be a key or the prefix of one.</summary>

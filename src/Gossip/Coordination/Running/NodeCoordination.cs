@@ -9,7 +9,7 @@ namespace Gossip.Coordination;
 
 /// <summary>
 /// Serves the calls to the locks and the key-value store of a running node. Both live in one register, called the lock store. A register is a value that a
-/// group of members (its voters) replicates by consensus. A call opens the register on this node, and the first use by any node creates it.
+/// group of members (its voters) replicates by consensus. A call opens the register on this node, and the first lock, write or watch creates it.
 /// </summary>
 internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener, LockStoreService service) : ICoordination
 {

@@ -14,7 +14,7 @@ internal readonly record struct ShareIndex(ShareSizes Sizes, ImmutableSortedSet<
 {
     public static ShareIndex Empty { get; } = new(default, [], [], 0);
 
-    /// <summary>Gets the sizes by which a write is judged.</summary>
+    /// <summary>Gets the sizes to check a write against. Unless the write spares them, the <see cref="Own"/> entries count as cache entries.</summary>
     public ShareSizes SizesFor(bool sparesOwn) => sparesOwn ? Sizes : Sizes.Add(ShareKind.Application, -OwnBytes).Add(ShareKind.Cache, OwnBytes);
 
     /// <summary>Gets the key of the entry to evict, or null if the cache is within its size.</summary>

@@ -6,7 +6,7 @@ internal sealed class SmallStoreEviction(CoordinationSource source)
     /// <summary>The bytes that this node writes to the cache between two checks. A check lists the whole store.</summary>
     private const int CheckBytes = 64 * 1024;
 
-    /// <summary>The size to which the store is reduced: 70 % of its limit, which leaves room below the 80 % that are reported.</summary>
+    /// <summary>The size to which the store is reduced: 70 % of its limit, to stay below the warning at 80 %.</summary>
     private const int TargetBytes = CoordinationLimits.SmallStoreBytes / 10 * 7;
 
     private long _written = CheckBytes;

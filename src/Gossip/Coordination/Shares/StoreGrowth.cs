@@ -40,7 +40,7 @@ internal sealed class StoreGrowth(INodeContext node, UsageMonitor monitor)
         reason => new("The size of the lock store in bytes", full.Size, full.Limit, $"{reason} Until then, delete entries of the store, or hold fewer locks."),
         cancellationToken);
 
-    /// <summary>A small store's refusal has no size, and the size that this node knows may be a moment old.</summary>
+    /// <summary>Estimates the size for an error message. A small store's refusal carries no size, and this node's usage figures can lag.</summary>
     private int EstimateSizeAfter(WriteStore write) =>
         (monitor.Latest?.Sizes.Entries ?? 0) + write.Edits.OfType<SetEntry>().Sum(static set => set.Value.Length);
 

@@ -21,7 +21,7 @@ internal sealed class UsageMonitor(INodeContext node, Func<AgreementHost?> getRe
 
     public StoreUsage? Usage => Latest?.ToUsage(FindOutdated(getRegister()?.Voters));
 
-    /// <summary>The usage of this moment on a voter, and <see cref="Usage"/> elsewhere. One second of writes can fill much of the store.</summary>
+    /// <summary>Like <see cref="Usage"/>, but a voter reads its live state, because writes can fill much of the store between two refreshes.</summary>
     public StoreUsage? CurrentUsage => _own is not null && getRegister() is { Held.State: CoordinationState state } register
         ? UsageNotice.Of(state).ToUsage(FindOutdated(register.Voters))
         : Usage;

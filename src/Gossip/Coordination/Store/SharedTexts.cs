@@ -10,7 +10,10 @@ namespace Gossip.Coordination;
 /// <summary>Bytes that both forms of a value have, with their position in the form that is stored whole, and in the other.</summary>
 internal readonly record struct SharedText(int InFirst, int InSecond, int Length);
 
-/// <summary>Writes the second form of a stored value as pieces, which leave out the texts and byte arrays that its first form has.</summary>
+/// <summary>
+/// Deduplicates the two forms of a <see cref="StoredBundle"/>. The first form is stored whole. The second is stored as pieces: literal bytes, and references to
+/// the texts and byte arrays of the first.
+/// </summary>
 internal static class SharedTexts
 {
     /// <summary>The field of a bundle that holds the pieces.</summary>
@@ -24,7 +27,7 @@ internal static class SharedTexts
 
     private const int MaxFraming = 8;
 
-    /// <summary>Finds the texts of the MessagePack, as the first form, that Orleans' form has in the same order.</summary>
+    /// <summary>Finds the texts that both forms contain in the same order. In the result, MessagePack is the first form.</summary>
     public static List<SharedText> Find(PayloadBundle bundle)
     {
         List<SharedText> found = [];
@@ -52,7 +55,7 @@ internal static class SharedTexts
         return found;
     }
 
-    /// <summary>Gets the field that follows the others of a bundle.</summary>
+    /// <summary>Encodes the second form as pieces, in a field to append to the encoded bundle.</summary>
     public static byte[] Write(ReadOnlySpan<byte> second, List<SharedText> texts)
     {
         var pieces = new ArrayBufferWriter<byte>();

@@ -40,7 +40,7 @@ internal sealed record AddToEntry(string Key, [Field(3, IsSigned = true)] long A
 /// <param name="Key">The key of the entry; for <see cref="StoreConditionKind.Held"/>, the name of the lock.</param>
 /// <param name="Number">The expected version of the entry; for <see cref="StoreConditionKind.Held"/>, the fencing token of the lock.</param>
 [WireMessage(RefusesUnknown = true), IgnoredField(4, typeof(int)), IgnoredField(5, typeof(ReadOnlyMemory<byte>), MaxBytes = SmallValueBytes)]
-[IgnoredField(6, typeof(ulong)), IgnoredField(7, typeof(ulong))] // those of an edit
+[IgnoredField(6, typeof(ulong)), IgnoredField(7, typeof(ulong))] // field numbers that only a StoreEdit uses
 internal readonly partial record struct StoreCondition(
     [Field(1)] StoreConditionKind Kind, [Field(2, MaxBytes = MaxNameBytes, IsRequired = true)] string Key, [Field(3, IsSigned = true)] long Number = 0)
 {

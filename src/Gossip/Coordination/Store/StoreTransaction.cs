@@ -20,7 +20,7 @@ public class StoreTransaction
     private readonly List<StoreCondition> _conditions = [];
     private readonly Dictionary<string, StoreEdit> _edits = new(StringComparer.Ordinal);
     private readonly List<GossipLock> _locks = [];
-    private Dictionary<string, PayloadBundle>? _bundles; // by key: the values in both forms, whereas the edits have one
+    private Dictionary<string, PayloadBundle>? _bundles; // by key: values in both MessagePack and Orleans' form; _edits has only one form
 
     /// <summary>Creates an empty transaction, for a test of the callback that fills it.</summary>
     public StoreTransaction() => _forms = new StoredForms(new MessageTypeRegistry(), static () => default);

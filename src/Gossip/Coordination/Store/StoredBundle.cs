@@ -11,8 +11,9 @@ using Writer = MessagePack.MessagePackWriter;
 namespace Gossip.Coordination;
 
 /// <summary>
-/// The stored form of a <see cref="PayloadBundle"/>: its MessagePack, whose first object begins with one more member, which earlier versions skip. That
-/// member has the CRC-32C of the MessagePack, and then the rest of the bundle. So a program that edits the value leaves no outdated second form.
+/// Stores a <see cref="PayloadBundle"/>: a value in both MessagePack and Orleans' form. The stored bytes are the MessagePack, with an extra member at the
+/// start of its first object. Earlier versions skip that member. It holds the CRC-32C of the MessagePack, and then the rest of the bundle. If a program edits
+/// the MessagePack, the checksum differs, and readers ignore the outdated second form.
 /// </summary>
 /// <remarks>With <see cref="ValueForm.OrleansFirst"/>, that member follows Orleans' form, whose reader ignores further bytes.</remarks>
 internal static class StoredBundle
@@ -20,7 +21,10 @@ internal static class StoredBundle
     /// <summary>The name <c>$orleans</c>, with a longer header than any writer chooses, so that no key of a user's dictionary equals it.</summary>
     private static readonly byte[] Key = [Code.Str8, 8, .. "$orleans"u8];
 
-    /// <summary>Gets the value to store. One without an object keeps only its common form: earlier versions could not read anything else.</summary>
+    /// <summary>
+    /// Gets the value to store. If the MessagePack comes first and has no object to hold the extra member, it is stored alone, so that earlier versions can
+    /// read it.
+    /// </summary>
     public static MessagePayload Pack(PayloadBundle bundle)
     {
         try
@@ -29,7 +33,7 @@ internal static class StoredBundle
         }
         catch (Exception e) when (IsMalformed(e))
         {
-            return FormRule.SingleFormOf(bundle); // the bundle came from another node
+            return FormRule.SingleFormOf(bundle); // a bundle from another node can be malformed
         }
     }
 
@@ -109,7 +113,7 @@ internal static class StoredBundle
         var reader = new Reader(common[position..]);
         if (reader.NextMessagePackType != TokenType.Map || !reader.TryReadMapHeader(out var members))
         {
-            return bundle.Common; // the position came from another node
+            return bundle.Common; // a bundle from another node can have a wrong position
         }
 
         var output = new ArrayBufferWriter<byte>(common.Length + rest.Length + BundleFormat.MaxFraming);
