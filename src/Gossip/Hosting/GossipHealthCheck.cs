@@ -18,12 +18,12 @@ namespace Gossip.Hosting;
 /// </summary>
 /// <remarks>
 /// If the node has a table (<see cref="GossipOptions.Table"/>), the check also reports whether calls to the table can succeed, judging by local knowledge only.
-/// The result is unhealthy if the table does not exist yet, or if no majority of its voters is available. If the missing nodes have not started yet, the
-/// result is degraded instead. It is also degraded if a majority is available but some voters are not, because one more failure may stop the table. The same
-/// rules apply to the lock store, once the cluster uses it. The result is also degraded while a share of the store is 80 % full. It is unhealthy until the
-/// node has opened its stores, and on the side to stop if the cluster has two tables. Use this as a readiness check, not as a liveness check: a restart fixes
-/// none of these states. A node that has passed the check with a majority is only degraded when it loses that majority, because all nodes would fail
-/// together. Without a <see cref="ReadinessHistory"/>, the check is strict and makes no such exception.
+/// The result is unhealthy if the table does not exist yet, or if no majority of its voters is available. If the missing nodes have not started yet, the result
+/// is degraded instead. It is also degraded if a majority is available but some voters are not, because one more failure may stop the table. The same rules
+/// apply to the lock store, once the cluster uses it. The result is also degraded while a share of the store is 80 % full. It is unhealthy until the node has
+/// opened its storage, and on the side that must stop if the cluster has two tables. Use this as a readiness check, not as a liveness check: a restart fixes
+/// none of these states. A node that has passed the check with a majority is only degraded when it loses that majority, because all nodes would fail together.
+/// Without a <see cref="ReadinessHistory"/>, the check is strict and makes no such exception.
 /// </remarks>
 internal sealed class GossipHealthCheck(
     GossipNode node, ReadinessHistory? history = null, IConfiguration? configuration = null, SiloHost? host = null, LocalSplit? split = null) : IHealthCheck
@@ -111,7 +111,9 @@ internal sealed class GossipHealthCheck(
         }
     }
 
-    /// <summary>Whether the seeds lead only to this node, as with one replica. Dead members may be behind a cut, unless the seeds list all nodes.</summary>
+    /// <summary>
+    /// Whether the seeds lead only to this node, as with one replica. Dead members may be behind a network partition, unless the seeds list all nodes.
+    /// </summary>
     private static async Task<bool> IsOnlyNodeAsync(NodeRuntime runtime, ClusterView view, CancellationToken cancellationToken)
     {
         if (runtime.AllNodes is null && view.InState(MemberState.Dead).Any())
@@ -264,7 +266,10 @@ internal sealed class GossipHealthCheck(
             : ReportNoQuorum(context, status, $"{subject} has no quorum. {status.Diagnosis}", data);
     }
 
-    /// <summary>Whether a silo beside a database waits for others to get the settings of the store. They get them only after this silo is ready.</summary>
+    /// <summary>
+    /// Whether a silo beside a database lacks voters because a rollout has not yet enabled the store on the other silos. The rollout goes on only after this
+    /// silo is ready.
+    /// </summary>
     private async Task<bool> IsStoreRollingOutAsync(TableStatus status, NodeRuntime runtime, CancellationToken cancellationToken)
     {
         if (!node.Options.IsBesideProvider || !status.IsUnheardOf)

@@ -7,7 +7,7 @@ namespace Gossip.Hosting;
 /// </summary>
 internal sealed class ScopedHandler(Action<GossipMessaging, IServiceScopeFactory> add, object? identity = null)
 {
-    /// <summary>Equal for registrations of which only the first counts.</summary>
+    /// <summary>Detects duplicates: of several registrations with an equal identity, only the first is added.</summary>
     public object Identity => identity ?? this;
 
     public static ScopedHandler OfMessage<TMessage>(Type service, HandlerOptions? options) =>

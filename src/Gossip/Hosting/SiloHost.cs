@@ -6,7 +6,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip.Hosting;
 
-/// <summary>Cares for a node that was added to the host of an Orleans silo, and not to the silo. Names decide, because Orleans is not referenced.</summary>
+/// <summary>
+/// Detects a node that was added to the host of an Orleans silo, and not to the silo. Orleans' services are recognised by name, because this package does not
+/// reference Orleans.
+/// </summary>
 internal sealed partial class SiloHost(IServiceCollection services)
 {
     private const string Problem = "This gossip node has no seeds, and is not a part of the Orleans silo in its process, so it does not find the other silos. "
@@ -24,7 +27,9 @@ internal sealed partial class SiloHost(IServiceCollection services)
         }
     }
 
-    /// <summary>Describes the problem of a running node, if it has it. Without an address, its members are only those of this machine.</summary>
+    /// <summary>
+    /// Gets a warning if the node has no seeds, or else null. A node that has its own address and other members is their seed, and needs none.
+    /// </summary>
     public string? FindProblem(GossipNode node)
     {
         var hasAddress = node.Options is { BindAddress: not null } or { AdvertiseAddress: not null };

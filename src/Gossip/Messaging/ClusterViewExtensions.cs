@@ -5,7 +5,10 @@ namespace Gossip.Messaging;
 
 internal static class ClusterViewExtensions
 {
-    /// <summary>Gets the view of the cluster for a type of message. Libraries, such as the cache, keep the quicker verdict of gossip.</summary>
+    /// <summary>
+    /// Gets the routing snapshot for a type of message. The application's messages follow Orleans' membership. Those of libraries, such as the cache, follow
+    /// gossip, which detects a failure sooner.
+    /// </summary>
     public static RoutingSnapshot RoutingFor(this SiloRoster silos, int type) =>
         MessageTypeNumber.IsApplication(type) || type == MessageTypeNumber.Publication ? silos.Routing : silos.ByGossip;
 

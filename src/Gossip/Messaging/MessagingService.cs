@@ -9,7 +9,10 @@ namespace Gossip.Messaging;
 /// <summary>Builds the parts of messaging, gives them the packets and views of the node, and stops them in order.</summary>
 internal sealed class MessagingService : INodeService
 {
-    /// <summary>The concurrency limit for the library's own requests. Only those that forward to clients wait for long, of which 16 change keys.</summary>
+    /// <summary>
+    /// The concurrency limit for the library's own requests: 4 for quick ones, plus those that wait for clients (16 key changes, forwarded messages and silo
+    /// notices).
+    /// </summary>
     private const int LibraryRequestConcurrency = 4 + 16 + ClientForwarder.Concurrency + NoticeRequests.Concurrency;
 
     /// <summary>The longest time that a stopping node waits for its last acknowledgements and replies to be sent.</summary>

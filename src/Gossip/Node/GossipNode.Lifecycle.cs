@@ -266,7 +266,7 @@ public sealed partial class GossipNode
 
     private void StopInBackground() => _ = Task.Run(() => StopAsync());
 
-    /// <summary>Opens the sockets and the stores, plugs the features into the runtime, and tries the seeds once.</summary>
+    /// <summary>Opens the sockets and the registers' storage, plugs the features into the runtime, and tries the seeds once.</summary>
     private async Task OpenAndJoinAsync(CancellationToken cancellationToken)
     {
         using var directory = await NodeDirectory.ChooseAsync(_options, Time, cancellationToken).ConfigureAwait(false);

@@ -87,7 +87,10 @@ internal static class NodeSetup
             : plan;
     }
 
-    /// <summary>Plans with the platform's list. A list cannot show that volumes with a table are still to come, so directories also wait for a count.</summary>
+    /// <summary>
+    /// Plans the bootstrap from the platform's list of nodes. That list cannot show that nodes with a stored table are still to come, so a node with a data
+    /// directory also waits for <see cref="TableOptions.InitialNodes"/>.
+    /// </summary>
     public static BootstrapPlan CreateBootstrapPlan(TableOptions table, NodeListReader list) =>
         new(BootstrapMode.Platform, [], MaxNodes: table.DataDirectory is null ? 0 : table.InitialNodes) { ReadList = list.Read };
 

@@ -27,7 +27,7 @@ internal sealed class Vacancies(PortCheck check)
     public static async Task ConnectAsync(IPEndPoint port, CancellationToken cancellationToken) =>
         (await QuickRefusal.ConnectAsync([port.Address], port.Port, cancellationToken).ConfigureAwait(false)).Dispose();
 
-    /// <summary>Checks the addresses once. One that has not refused by the deadline begins anew.</summary>
+    /// <summary>Checks each address once. If an address has not refused by the deadline, its time of continuous refusal starts again from zero.</summary>
     public async Task<ImmutableHashSet<NodeEndpoint>> FindAsync(TimeSpan now, NodeList list, ClusterView view, CancellationToken deadline)
     {
         var unused = list.Nodes.Where(node => node.HasSocket && !view.Members.Any(member => MayRunAt(member, node))).ToList();

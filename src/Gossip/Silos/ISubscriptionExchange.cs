@@ -6,6 +6,8 @@ internal interface ISubscriptionExchange
     /// <summary>The version of this node's subscriptions.</summary>
     ulong OwnVersion { get; }
 
-    /// <summary>Fetches a member's subscriptions, unless this node has that version. Only members have confirmed them, and clients publish too.</summary>
+    /// <summary>
+    /// Fetches a member's subscriptions, unless this node has that version. Clients need this, because only members confirm a new subscription.
+    /// </summary>
     Task LearnAsync(NodeInstance member, ulong version);
 }

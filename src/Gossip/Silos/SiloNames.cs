@@ -4,12 +4,14 @@ using Gossip.Runtime;
 
 namespace Gossip.Silos;
 
-/// <summary>Spreads the name that Orleans has for a silo. It is a system fact, so that it takes no room from the application's metadata.</summary>
+/// <summary>Spreads the name that Orleans has for a silo. It is system metadata, so that it takes no room from the application's metadata.</summary>
 internal static class SiloNames
 {
     private const string Key = "silo-name";
 
-    /// <summary>Leaves most of the smallest room for system facts, 1 KiB, to those that a node needs. A pod of a StatefulSet has at most 63.</summary>
+    /// <summary>
+    /// The longest name. It leaves most of the system metadata, which may have only 1 KiB, to essential entries. A StatefulSet's pod name has at most 63 bytes.
+    /// </summary>
     private const int MaxBytes = 128;
 
     /// <summary>Gets a member's silo name as safe text, or null if it has announced none.</summary>

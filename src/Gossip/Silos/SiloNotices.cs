@@ -3,7 +3,7 @@ using Gossip.Wire;
 
 namespace Gossip.Silos;
 
-/// <summary>A silo's word that it begins to serve, or stops. <paramref name="Subscriptions"/> is the version of its subscriptions to topics.</summary>
+/// <summary>A silo's announcement that it begins to serve, or stops. <paramref name="Subscriptions"/> is the version of its subscriptions to topics.</summary>
 [WireMessage]
 internal sealed partial record SiloNotice([Field(1)] NodeInstance Silo, [Field(2)] bool IsStopping, [Field(3)] ulong Subscriptions);
 
@@ -26,7 +26,7 @@ internal sealed class SiloNotices(INodeContext node, SiloRoster roster, ISubscri
         return Task.WhenAll(SendToClientsAsync(notice, cancellationToken), SendAsync(members, notice, cancellationToken));
     }
 
-    /// <summary>Takes the notice of another silo. Completes when this node and its clients send by it.</summary>
+    /// <summary>Applies another silo's notice. Completes when this node and its clients route messages accordingly.</summary>
     public async Task TakeAsync(SiloNotice notice, CancellationToken cancellationToken)
     {
         await node.Views.WaitForAsync(view => notice.IsStopping || HasTagsOf(view, notice.Silo), cancellationToken).ConfigureAwait(false);

@@ -2,10 +2,10 @@ using Gossip.Runtime;
 
 namespace Gossip.Silos;
 
-/// <summary>Translates between the state that a silo announces and its signals on the wire: <see cref="SiloMetadata"/>, a system fact and a notice.</summary>
+/// <summary>Translates between the state that a silo announces and its signals on the wire: <see cref="SiloMetadata"/>, system metadata and a notice.</summary>
 internal sealed class SiloSignals(INodeContext node, SiloNotices notices)
 {
-    /// <summary>The system fact that repeats the notice of serving. It reaches a client that was changing its contact just then.</summary>
+    /// <summary>The system metadata entry that repeats the notice of serving. It reaches a client that was changing its contact just then.</summary>
     private const string ServesKey = "serves";
 
     /// <summary>Gets the state that a member has announced, or null if it has no silo. An Orleans client that is a member announces its states too.</summary>

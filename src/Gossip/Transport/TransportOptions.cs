@@ -52,7 +52,6 @@ internal sealed record TransportOptions
     /// </summary>
     public int MaxHandshakes { get; init; } = 1024;
 
-    /// <summary>The timeout of a dial.</summary>
     public TimeSpan DialTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>

@@ -12,7 +12,7 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 internal sealed partial class ClientMembership(IServiceProvider services, ILogger<ClientMembership> logger) : ISeedProvider
 {
-    /// <summary>The time between two questions while gossip and the last answer differ.</summary>
+    /// <summary>The polling interval while gossip's view differs from the last copy of Orleans' membership.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
     private volatile (SiloAddress Address, SiloStatus Status)[] _silos = [];

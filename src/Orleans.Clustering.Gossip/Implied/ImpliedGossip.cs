@@ -55,7 +55,8 @@ internal static class ImpliedGossip
     }
 
     /// <summary>
-    /// Orleans reads these times before the table is known. The silo writes as often as silos on our table expect, and waits as long as the others need.
+    /// Orleans reads its heartbeat options before the table is known. So the silo writes heartbeats at this package's shorter interval, and allows more missed
+    /// ones, which keeps the timeout that silos on another provider need.
     /// </summary>
     private static void FitHeartbeatsToBothTables(ClusterMembershipOptions options, IServiceProvider services)
     {

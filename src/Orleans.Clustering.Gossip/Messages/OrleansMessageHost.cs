@@ -24,7 +24,9 @@ internal sealed class OrleansMessageHost(RequestContextHeader contextHeader, Cal
 
     public ActivitySource? TraceSource => ApplicationSource;
 
-    /// <summary>Ends before the call of a grain that sends, so that its caller gets the result, which names the silent silo.</summary>
+    /// <summary>
+    /// Slightly shorter than Orleans' response timeout. A grain that sends then gets a result that names the silent silo, before its own caller times out.
+    /// </summary>
     public TimeSpan? DefaultTimeout
     {
         get

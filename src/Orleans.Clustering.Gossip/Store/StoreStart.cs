@@ -8,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 internal sealed partial class StoreStart(SiloStore store, ILogger<StoreStart> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
-    /// <summary>The wait as a part of <c>InitializationTimeout</c>, so 30 s by default.</summary>
+    /// <summary>The wait is <c>InitializationTimeout</c> divided by this number, so 30 s by default.</summary>
     private const int Parts = 6;
 
     public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(StoreStart), ServiceLifecycleStage.ApplicationServices - 1, WaitAsync);

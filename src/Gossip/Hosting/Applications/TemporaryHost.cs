@@ -9,7 +9,9 @@ namespace Gossip.Hosting;
 /// <summary>Keeps an application that an integration test or a build runs away from other processes, and from the project's folder.</summary>
 internal static partial class TemporaryHost
 {
-    /// <summary>Whether the host belongs to ASP.NET Core's tests or to its OpenAPI generator. Names decide, because neither is referenced.</summary>
+    /// <summary>
+    /// Whether the host belongs to ASP.NET Core's tests or to its OpenAPI generator. Both are recognised by name, because this package references neither.
+    /// </summary>
     public static bool IsTemporary(IServiceCollection services, AssemblyName? program, string? application = null) =>
         program?.Name == "GetDocument.Insider" || services.Any(IsTestServer) || IsRunByFactory(program, application);
 
@@ -33,8 +35,8 @@ internal static partial class TemporaryHost
         !service.IsKeyedService && service.ImplementationType?.Namespace == "Microsoft.AspNetCore.TestHost";
 
     /// <summary>
-    /// With Kestrel, a <c>WebApplicationFactory</c> adds no service of its own. It shows by running another program's host in the test's process. Its library
-    /// alone proves nothing, because an application may ship and load it.
+    /// With Kestrel, a <c>WebApplicationFactory</c> adds no service of its own. It is recognised because the host runs in another program's process, the
+    /// test's. That the factory's assembly is loaded proves nothing, because an application may ship and load it.
     /// </summary>
     private static bool IsRunByFactory(AssemblyName? program, string? application) =>
         application != program?.Name && FindLoaded("Microsoft.AspNetCore.Mvc.Testing") is not null && FindLoaded(application)?.EntryPoint is not null;

@@ -348,7 +348,7 @@ internal sealed class HandlerDispatcher
         return true;
     }
 
-    /// <summary>Stops counting the first messages of a slot's batch as waiting.</summary>
+    /// <summary>Removes the first messages of a slot's batch from the count of waiting messages.</summary>
     private void Settle(HandlerSlot slot, int count)
     {
         while (slot.HasBatch && !_closed && slot.Settled < count)
@@ -357,7 +357,7 @@ internal sealed class HandlerDispatcher
         }
     }
 
-    /// <summary>Gives back what the handled messages of a slot take. Returns the last of them.</summary>
+    /// <summary>Subtracts a slot's handled messages from the load. Returns the last of them.</summary>
     private InboundMessage Finish(HandlerSlot slot)
     {
         Settle(slot, slot.Count);

@@ -72,7 +72,9 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// <summary>The number of all waiting and running messages. Unlike <see cref="Load"/>, it can be read without the dispatcher's lock.</summary>
     public int Unfinished { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>Returns true once, unless the user has chosen the handler's limit, or could not. Thread-safe.</summary>
+    /// <summary>
+    /// Whether to warn of this handler's concurrency. True only once, and never for a handler that has its own limit or only forwards. Thread-safe.
+    /// </summary>
     public bool TakeConcurrencyWarning() => _concurrencyGate is null && !OnlyForwards && !Interlocked.Exchange(ref _hasWarned, true);
 
     public virtual void LogFailure(ILogger logger, MessageContext context, Exception error) =>

@@ -25,7 +25,7 @@ internal sealed class HandlerGate(int limit)
     /// <summary>Whether the gate holds so little memory that it is worth keeping while it is idle.</summary>
     public bool IsSmall => _waiting.Capacity <= MaxKeptCapacity;
 
-    /// <summary>Lets a message pass. Returns false when it must wait.</summary>
+    /// <summary>Returns false if the gate is full. The message then waits in the gate's queue.</summary>
     public bool TryEnter(in InboundMessage message)
     {
         if (_inside < limit)

@@ -48,7 +48,6 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     /// <summary>The group in which the slot counts. A batch stays in that of the message before it.</summary>
     public SlotGroup? Group { get; private set; }
 
-    /// <summary>Gives the slot one message.</summary>
     public void Assign(in InboundMessage message, SlotGroup group)
     {
         _messages[0] = message;

@@ -8,7 +8,7 @@ internal delegate ValueTask<MessagePayload> MessageHandler(MessageContext contex
 /// <summary>Handles a message on the thread that reads from the network. The payload is valid until the end of the call.</summary>
 internal delegate void InlineHandler(NodeInstance sender, PayloadKind kind, ReadOnlySpan<byte> payload);
 
-/// <summary>The same for a request.</summary>
+/// <summary>Like <see cref="InlineHandler"/>, but for a request.</summary>
 internal delegate MessagePayload InlineRequestHandler(NodeInstance sender, ReadOnlySpan<byte> payload);
 
 /// <summary>

@@ -94,7 +94,7 @@ public sealed class MessageContext
     /// <summary>Set if <see cref="Sender"/> has only forwarded the message to this client.</summary>
     internal ForwardedOrigin? Forwarded { get; init; }
 
-    /// <summary>The node that guards judge.</summary>
+    /// <summary>The node that authorization rules check. For a forwarded message, it is the original sender.</summary>
     internal NodeInstance Origin => Forwarded?.Node ?? Sender;
 
     /// <summary>Whether this node only passes the message on to a client, so that its guards do not apply.</summary>

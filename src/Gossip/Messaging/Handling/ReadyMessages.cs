@@ -34,7 +34,8 @@ internal sealed class ReadyMessages
 
     /// <summary>Takes a message whose group has a free slot. That slot is taken until <see cref="End"/>.</summary>
     /// <remarks>
-    /// Unless it separates the hops, all messages with hops share one limit. The others keep their own, because a call may await one through a grain.
+    /// Without <paramref name="separatesHops"/>, all messages that handlers have sent share one limit. Messages with zero hops always have their own limit,
+    /// because a handler may await such a message through a grain.
     /// </remarks>
     public bool TryBegin(int limit, bool separatesHops, out InboundMessage message, [NotNullWhen(true)] out SlotGroup? group)
     {

@@ -27,7 +27,9 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, LaneCont
 
     private bool HasRoomForReceipt => lane.AnswerBytes < context.Limits.ReplyBytesPerNode + BytesForReceipts;
 
-    /// <summary>A node that takes its replies always gets the next one, whatever the others have under way.</summary>
+    /// <summary>
+    /// Whether another reply fits the memory limits. A node that has acknowledged its replies has room even if other nodes use all shared memory.
+    /// </summary>
     private bool HasRoomForReply =>
         lane.AnswerBytes < context.Limits.ReplyBytesPerNode && lane.CountedAnswerBytes / FlowLimits.ShareFactor <= Math.Max(0, context.FreeReplyBytes);
 

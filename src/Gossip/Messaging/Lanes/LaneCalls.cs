@@ -309,7 +309,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     }
 
     /// <summary>Whether the other node must be told not to let a call wait.</summary>
-    /// <remarks>WhenFull has never refused a message beyond the window: such a message has waited for it.</remarks>
+    /// <remarks>A full window makes a message wait regardless of <c>WhenFull</c>, so that option counts only while the window has space.</remarks>
     private bool MustMarkImpatient(PendingCall call) => call.MovesOn || (call.IsImpatient && window.HasSpace);
 
     private void Start(PendingCall call, in LaneMessage message, LaneTime time)

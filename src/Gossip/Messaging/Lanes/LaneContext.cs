@@ -23,7 +23,7 @@ internal sealed class LaneContext(FlowLimits limits, MessagingCounters counters)
     /// <summary>What is left of <see cref="FlowLimits.PendingBytes"/>. It can be negative: see <see cref="CallAccounts.TryCharge"/>.</summary>
     public long FreeBytes => Volatile.Read(ref _freeBytes);
 
-    /// <summary>What is left of <see cref="FlowLimits.ReplyBytesInAll"/>. It can be negative too.</summary>
+    /// <summary>What is left of <see cref="FlowLimits.ReplyBytesInAll"/>. It can be negative.</summary>
     public long FreeReplyBytes => Volatile.Read(ref _freeReplyBytes);
 
     public MessagingCounters Counters => counters;

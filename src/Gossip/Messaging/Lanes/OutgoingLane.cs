@@ -57,7 +57,7 @@ internal sealed class OutgoingLane(ulong id)
         }
     }
 
-    /// <summary>The same in whole steps, so that small answers never touch what all lanes share.</summary>
+    /// <summary><see cref="AnswerBytes"/> in coarse steps, so that small answers do not contend for the counter that all lanes share.</summary>
     public long CountedAnswerBytes { get; private set; }
 
     /// <summary>Gets each change of <see cref="CountedAnswerBytes"/>.</summary>
@@ -282,7 +282,6 @@ internal sealed class OutgoingLane(ulong id)
         return _frames.Sum(static frame => frame.Messages + frame.Skipped);
     }
 
-    /// <summary>Removes all frames.</summary>
     public void Drop()
     {
         _frames.ForEach(Release);

@@ -63,7 +63,9 @@ internal sealed class CallAccounts(LaneContext context)
         context.ReturnBytes(bytes);
     }
 
-    /// <summary>The part of the free bytes that a user may still take.</summary>
+    /// <summary>
+    /// Gets the free bytes that one node, type or topic may still take. It must leave an eighth of its used and the free bytes to the others.
+    /// </summary>
     private static long RoomOf(long used, long free) => free - ((used + free) / (FlowLimits.ShareFactor + 1));
 
     private struct Account

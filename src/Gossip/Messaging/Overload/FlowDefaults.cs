@@ -30,7 +30,9 @@ internal static class FlowDefaults
         return limits;
     }
 
-    /// <summary>Gets the limits for the library's own requests. They wait where the application's messages do, however slow the others are.</summary>
+    /// <summary>
+    /// Gets the limits for the library's own requests. They may wait if the application's messages may, but no <see cref="TimeMargin"/> refuses them early.
+    /// </summary>
     public static FlowLimits ForLibrary(FlowLimits application, int concurrency)
     {
         var limits = ByNumber(new MessagingOptions { HandlerConcurrency = concurrency }, MessageLimits.DefaultHandlerBytes);
@@ -65,7 +67,9 @@ internal static class FlowDefaults
         };
     }
 
-    /// <summary>Lifts the numbers for calls that prefer to wait. For the others, they then count for each handler, node and type.</summary>
+    /// <summary>
+    /// Limits the calls that prefer to wait by memory instead of by count. For other calls, the counts then apply to each handler, node and type separately.
+    /// </summary>
     private static FlowLimits ByMemory(FlowLimits byNumber, long handlerBytes) => byNumber with
     {
         PatientQueue = QueueLimits.None,

@@ -27,7 +27,7 @@ internal sealed record FlowLimits
     /// <summary>For messages whose senders prefer a wait to a refusal (<see cref="Arrival.MayWait"/>).</summary>
     public required QueueLimits PatientQueue { get; init; }
 
-    /// <summary>For all other messages.</summary>
+    /// <summary>The queue limits for messages whose senders prefer a refusal.</summary>
     public required QueueLimits ImpatientQueue { get; init; }
 
     /// <summary>The memory for all messages that wait or run.</summary>
@@ -39,7 +39,7 @@ internal sealed record FlowLimits
     /// <summary>The most that the headers and objects of a message count beside its payload.</summary>
     public required long OverheadBytes { get; init; }
 
-    /// <summary>Whether each handler has a <see cref="TimeMargin"/>. Where a number keeps the queues short, it needs none.</summary>
+    /// <summary>Whether each handler has a <see cref="TimeMargin"/>. Queues that are limited by count are short, and need none.</summary>
     public required bool UsesMargins { get; init; }
 
     /// <summary>The number of calls that one handler runs at once, for each number of <see cref="Arrival.Hops"/>. See <see cref="ReadyMessages"/>.</summary>
@@ -48,13 +48,15 @@ internal sealed record FlowLimits
     /// <summary>The number of calls that all handlers run at once.</summary>
     public required int RunningInAll { get; init; }
 
-    /// <summary>The same for a handler that runs nothing yet. It is higher, so that other handlers cannot starve that one.</summary>
+    /// <summary>
+    /// Replaces <see cref="RunningInAll"/> for a handler without a running call. It is higher, so that busy handlers cannot starve an idle one.
+    /// </summary>
     public required long RunningInAllForIdle { get; init; }
 
     /// <summary>The number of threads that handlers occupy. A handler that occupies none may double it.</summary>
     public required int Threads { get; init; }
 
-    /// <summary>How often late messages are taken out of the queues. Infinite where a number keeps the queues short.</summary>
+    /// <summary>How often late messages are taken out of the queues. Infinite if the queues are limited by count.</summary>
     public required TimeSpan SweepPeriod { get; init; }
 
     /// <summary>The flow-control window that the node announces: the number of unfinished messages from each sender that may not wait.</summary>
@@ -66,7 +68,10 @@ internal sealed record FlowLimits
     /// <summary>Whether a handler can use all its slots and still leave some to the others.</summary>
     public bool HasSlotsPerHandler => RunningInAll > RunningPerHandler;
 
-    /// <summary>The number of calls of one handler beyond which hops have probably multiplied its slots by accident.</summary>
+    /// <summary>
+    /// The number of running calls of one handler that causes a warning. Each number of hops has its own slots, so handlers that send in a cycle can multiply
+    /// them.
+    /// </summary>
     public int RunningUntilWarning => HasSlotsPerHandler ? 2 * RunningPerHandler : int.MaxValue;
 
     // What the node sends.
@@ -83,15 +88,17 @@ internal sealed record FlowLimits
     /// <summary>The memory for the calls that await their outcome.</summary>
     public required long PendingBytes { get; init; }
 
-    /// <summary>The same for messages with <see cref="QueueFullMode.Wait"/>: either <see cref="PendingBytes"/>, which they then share, or no limit.</summary>
+    /// <summary>The memory for messages with <see cref="QueueFullMode.Wait"/>: either <see cref="PendingBytes"/>, which they then share, or no limit.</summary>
     public required long PatientPendingBytes { get; init; }
 
     /// <summary>The size of the replies that may be under way to one node. Their frames can take twice that.</summary>
     public required long ReplyBytesPerNode { get; init; }
 
-    /// <summary>The same for all nodes together. One node gets its share of it.</summary>
+    /// <summary>The size of the replies that may be under way to all nodes together. <see cref="ShareFactor"/> limits one node's part.</summary>
     public required long ReplyBytesInAll { get; init; }
 
-    /// <summary>Whether a call needs an account. One without a limit takes nothing from the others.</summary>
+    /// <summary>
+    /// Whether calls with this mode are charged to <see cref="CallAccounts"/>. Calls without a memory limit are not, so they take no memory from other calls.
+    /// </summary>
     public bool Bounds(QueueFullMode whenFull) => whenFull != QueueFullMode.Wait || PatientPendingBytes < long.MaxValue;
 }

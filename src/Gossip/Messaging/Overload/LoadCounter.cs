@@ -72,14 +72,14 @@ internal sealed class LoadCounter(FlowLimits limits)
         }
     }
 
-    /// <summary>Gives back all that a message takes which will never start.</summary>
+    /// <summary>Removes a message that will never start from the load.</summary>
     public void Withdraw(in InboundMessage message)
     {
         EndWaiting(message);
         Finish(message);
     }
 
-    /// <summary>A call begins and ends on a thread.</summary>
+    /// <summary>Changes the thread count too, because a call occupies a thread when it begins and when it ends.</summary>
     public void AddRunning(HandlerEntry handler, int count)
     {
         Node.Running += count;

@@ -10,13 +10,15 @@ namespace Gossip.Messaging;
 /// </remarks>
 internal sealed class TimeMargin
 {
-    /// <summary>The share of a timeout for the ways of a message and its answer. It is also the first margin, and the shortest wait that counts.</summary>
+    /// <summary>The share of a timeout that is reserved for the round trip. It is also the first margin, and the shortest wait that counts.</summary>
     private const double Step = 0.02;
 
-    /// <summary>Messages that have only just arrived must still be begun.</summary>
+    /// <summary>The largest margin, as a share of the timeout. It is below 1, so that a message that has just arrived can still start.</summary>
     private const double LargestShare = 0.9;
 
-    /// <summary>By how much longer a margin stays after it has shrunk too soon. Otherwise each wave of slow calls would cost timeouts.</summary>
+    /// <summary>
+    /// The factor by which the wait before shrinking grows after a margin has shrunk too soon. Otherwise each wave of slow calls would cause timeouts.
+    /// </summary>
     private const int Backoff = 4;
 
     private readonly Lock _gate = new();
@@ -24,7 +26,9 @@ internal sealed class TimeMargin
     private long _neededAt; // when a call last took half of the margin, or changed it
     private long _longestSince;
 
-    /// <summary>Only such a message can make the margin grow. A best-effort message has no timeout.</summary>
+    /// <summary>
+    /// Whether a message has waited long enough that its late end may grow the margin. False for a best-effort message, which has no timeout.
+    /// </summary>
     public static bool HasWaited(in Arrival arrival, long now) => arrival.Answers is not null && now - arrival.Arrived > StepOf(arrival);
 
     /// <summary>Gets the margin of a message in ticks. Late calls with one timeout must not take most of a much shorter or much longer one.</summary>
@@ -77,7 +81,7 @@ internal sealed class TimeMargin
         _size = before with { Ticks = Math.Max(ticks, before.Ticks), Share = Math.Max(share, before.Share) };
     }
 
-    /// <summary>It takes a whole timeout of quick calls, because a few of them say nothing about the slow ones in between.</summary>
+    /// <summary>Shrinks the margin only after at least a whole timeout of quick calls, because slow calls may come between a few quick ones.</summary>
     private void ShrinkIfUnused(Size size, in Arrival arrival, long duration, long now)
     {
         _longestSince = Math.Max(_longestSince, duration);

@@ -42,7 +42,10 @@ internal readonly record struct Answer(
 
     public static Answer Refused(string reason) => new(SendOutcome.Refused, reason);
 
-    /// <summary>The handler has run, so this is no refusal, except for a reply that the requester's own limit rejects. Programs rely on that one.</summary>
+    /// <summary>
+    /// Gets the answer for a reply that could not be delivered. The handler has run, so it is not a refusal. Only a reply that is too large for the requester
+    /// is reported as refused, because existing programs rely on that.
+    /// </summary>
     public static Answer ReplyNotDelivered(int size, in Answer failure)
     {
         var error = $"the reply of {size} bytes could not be delivered: {failure.Error}";

@@ -55,7 +55,9 @@ internal static class FailureReasons
         _ => FailureReason.Other,
     };
 
-    /// <summary>Whether a refusal shows that no handler began. Not every one does: older versions refuse replies, and a node's own options can.</summary>
+    /// <summary>
+    /// Whether a refusal proves that no handler ran. Some refusals concern the reply, and come from older versions or from this node's own limits.
+    /// </summary>
     public static bool IsBeforeHandling(this FailureReason reason) =>
         reason is FailureReason.Stopping or FailureReason.Restarted or FailureReason.Expired or FailureReason.Overloaded or FailureReason.LibraryBusy;
 }

@@ -248,7 +248,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         }
     }
 
-    /// <summary>No converter has run, so none has shown that it hides nothing.</summary>
+    /// <summary>Warns that the application's converters were bypassed. They have not run, so they might have hidden members that are now written.</summary>
     private void WarnOfOneForm(Plan plan)
     {
         if (plan.ConvertedTypes.Length > 0 && !types.WithHarmlessConverters.IsSupersetOf(plan.ConvertedTypes))

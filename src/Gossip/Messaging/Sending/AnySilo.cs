@@ -5,7 +5,7 @@ using Gossip.Silos;
 namespace Gossip.Messaging;
 
 /// <summary>Sends a message or request to any one member. If a silo refuses it unhandled, another member gets it within the same timeout.</summary>
-/// <remarks>A full silo refuses it while another one is left to try. At the last one it waits.</remarks>
+/// <remarks>An overloaded silo refuses the message while another silo is left to try. At the last silo, the message waits.</remarks>
 internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath sends, OutboundCalls calls)
 {
     public async ValueTask<SendResult> SendAsync(OutboundCall<SendOptions> call, CancellationToken cancellationToken)

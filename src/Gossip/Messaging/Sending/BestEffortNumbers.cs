@@ -14,7 +14,6 @@ internal sealed class BestEffortNumbers(INodeContext host)
     private ulong _highestForgotten;
     private ulong _lastBroadcast;
 
-    /// <summary>The number of known targets.</summary>
     public int Count => _targets.Count;
 
     public ulong NextBroadcast() => Interlocked.Increment(ref _lastBroadcast);

@@ -7,7 +7,7 @@ namespace Gossip.Messaging;
 /// <summary>Decides whether a result passes <see cref="SendResult.EnsureHandled"/>.</summary>
 internal static class HandledRule
 {
-    /// <summary>Not a member of the results, which programs serialize.</summary>
+    /// <summary>The view of each result. It is kept outside of <see cref="SendResult"/>, because programs serialize results.</summary>
     private static readonly ConditionalWeakTable<SendResult, ClusterView> Views = [];
 
     /// <summary>Keeps the view that has the silos' addresses, for the text of a failure.</summary>

@@ -108,7 +108,7 @@ internal sealed class MessageSender(
         return SendToRecipientsAsync(to, type, payload, options, Unchanged, ref none, token);
     }
 
-    /// <summary>The same, but it converts the result, and may take over the measurement.</summary>
+    /// <summary>Like the other overload, but converts the result, and may take over the measurement.</summary>
     public ValueTask<TResult> SendToRecipientsAsync<TResult>(
         ReadOnlySpan<Target.Recipient> to,
         int type,

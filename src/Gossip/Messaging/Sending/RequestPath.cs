@@ -1,6 +1,6 @@
 namespace Gossip.Messaging;
 
-/// <summary>The way of the application's requests.</summary>
+/// <summary>The outbound path of the application's requests.</summary>
 internal class RequestPath(MessagingService messaging) : OutboundPath<RequestOptions, MessagePayload>(messaging, MessageOperation.Request)
 {
     private readonly RequestSender _sender = messaging.Sender.Requests;

@@ -1,6 +1,6 @@
 namespace Gossip.Messaging;
 
-/// <summary>The way of the application's messages.</summary>
+/// <summary>The outbound path of the application's messages.</summary>
 internal sealed class SendPath(MessagingService messaging) : OneWayPath<SendResult>(messaging, MessageOperation.Send)
 {
     private readonly MessageSender _sender = messaging.Sender;

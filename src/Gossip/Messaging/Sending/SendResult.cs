@@ -42,7 +42,7 @@ public readonly record struct TargetResult(NodeInstance Target, SendOutcome Outc
     /// <summary>Whether the outcome is <see cref="SendOutcome.Sent"/> or <see cref="SendOutcome.Handled"/>.</summary>
     public bool Succeeded => Outcome is SendOutcome.Sent or SendOutcome.Handled;
 
-    /// <summary>It is no field, because programs create, compare and serialize results.</summary>
+    /// <summary>Computed instead of stored, because programs create, compare and serialize results.</summary>
     internal FailureReason Reason => FailureReasons.Read(Error);
 }
 

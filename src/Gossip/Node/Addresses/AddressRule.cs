@@ -33,7 +33,7 @@ internal sealed class AddressRule(GossipOptions options, MachineAddresses machin
     private InterfaceAddress? LowestInterface => machine.Interfaces.Where(static each => each.Address.AddressFamily == AddressFamily.InterNetwork)
         .MinBy(static each => Convert.ToHexString(each.Address.GetAddressBytes()), StringComparer.Ordinal);
 
-    /// <summary>Such seeds create the table only if they advertise their listed addresses.</summary>
+    /// <summary>Whether the seeds are the bootstrap nodes. They create the table only if they advertise their listed addresses.</summary>
     private bool SeedsCreateTable => options is { SeedsListAllNodes: false, Table: { Votes: true, Founding: TableFounding.Seeds, InitialNodes: 0 } };
 
     public static bool AppliesTo(GossipOptions options) =>

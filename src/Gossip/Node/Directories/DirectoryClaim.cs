@@ -5,13 +5,15 @@ using Gossip.Registers;
 
 namespace Gossip.Node;
 
-/// <summary>Connects an <see cref="IdentityClaim"/> to the data directory: the grounds come from its note, and a loss to a copy marks it.</summary>
+/// <summary>
+/// Connects an <see cref="IdentityClaim"/> to the data directory: reads the claim's evidence from it, and marks it as outdated if a copy wins.
+/// </summary>
 /// <param name="directory">The node's directory, or null.</param>
 /// <param name="table">The node's part of the table. It has not started.</param>
 internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost table)
 {
     /// <param name="place">Where the node runs now.</param>
-    /// <param name="hasFixedSeeds">Whether the seeds are machines. A container often has a new name, and must not wait.</param>
+    /// <param name="hasFixedSeeds">Whether the seeds are fixed. Only then does a new machine name suggest a copy: containers often change names.</param>
     public ClaimGrounds ReadGrounds(NodePlace place, bool hasFixedSeeds)
     {
         if (directory is null || table.DurableStorage is not { } storage)

@@ -6,7 +6,7 @@ using Gossip.Tables;
 
 namespace Gossip.Node;
 
-/// <summary>The data directory that a starting node has chosen. Other nodes wait with their choice until this node has opened its store.</summary>
+/// <summary>The data directory that a starting node has chosen. Other nodes wait with their choice until this node has opened its storage.</summary>
 internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaDirectory own, List<ReplicaDirectory> others, IDisposable turn) : IDisposable
 {
     /// <summary>The metadata key of <see cref="FormerClusterName"/>. It makes Orleans' provider remove the former cluster's silos.</summary>
@@ -72,7 +72,7 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
         }
     }
 
-    /// <summary>Writes the note for this run, and lets other nodes choose. Call it when the table's store is open.</summary>
+    /// <summary>Writes the note for this run, and lets other nodes choose. Call it when the table's storage is open.</summary>
     /// <exception cref="TableStoreException">The directory cannot be written.</exception>
     public ReplicaKeeper FinishOpening(INodeContext node, NodeTable table, NodePlace place, Func<bool> takesPart)
     {
@@ -84,7 +84,7 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
             Advertised = place.Advertised,
             ActiveOpening = own.ActiveOpening,
 
-            // A node that creates a table alone waits for no other node. So it counts as having one before the next replica looks.
+            // A node that creates a table alone needs no other node for it. Note the table now, so that the next starting replica already sees it.
             HasTable = (note.HasTable && table.IsRestored) || CreatesTableAlone(table.Agreement.Setup),
             FormerClusterName = FormerClusterName ?? "",
         };

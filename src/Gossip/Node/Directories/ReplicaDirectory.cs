@@ -8,9 +8,9 @@ namespace Gossip.Node;
 /// <param name="Path">The full path.</param>
 /// <param name="Number">1 for the configured directory, and 2 or more for those inside it.</param>
 /// <param name="IsInUse">Whether a running node has the directory.</param>
-/// <param name="Identity">The identity of the store. Null if there is no store, or if <paramref name="Error"/> is set.</param>
-/// <param name="Note">The note of the store, if it has one.</param>
-/// <param name="Error">Why the store cannot be used. It stops only the node that chooses this directory.</param>
+/// <param name="Identity">The identity of the replica. Null if there is no replica, or if <paramref name="Error"/> is set.</param>
+/// <param name="Note">The note of the replica, if it has one.</param>
+/// <param name="Error">Why the replica cannot be used. It stops only the node that chooses this directory.</param>
 internal sealed record ReplicaDirectory(
     string Path, int Number, bool IsInUse = false, ReplicaIdentity? Identity = null, ReplicaNote? Note = null, TableStoreException? Error = null)
 {
@@ -30,7 +30,7 @@ internal sealed record ReplicaDirectory(
     public bool HasTable => HasStorage && (Note ?? ReplicaNote.Assumed).HasTable;
 
     /// <summary>
-    /// Orders directories by how much the cluster needs them. The voters of the latest epoch have the highest rank. A store without a note, as 0.1 and 0.2
+    /// Orders directories by how much the cluster needs them. The voters of the latest epoch have the highest rank. A replica without a note, as 0.1 and 0.2
     /// leave it, may be one of them.
     /// </summary>
     public (bool IsUsable, bool HasTable, long Successions, long Epoch, bool IsVoter) Rank =>
@@ -62,7 +62,7 @@ internal sealed record ReplicaDirectory(
         }
     }
 
-    /// <summary>Examines the directories that have a store or are in use, in the order of their numbers. The caller must have the turn.</summary>
+    /// <summary>Examines the directories that have a replica or are in use, in the order of their numbers. The caller must have the turn.</summary>
     public static List<ReplicaDirectory> List(string root)
     {
         try

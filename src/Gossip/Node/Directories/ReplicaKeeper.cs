@@ -73,7 +73,7 @@ internal sealed class ReplicaKeeper(INodeContext node, NodeDirectory directory, 
         }
         catch (TableStoreException)
         {
-            // The next view tries again. A failing disk is reported when the store writes to it.
+            // The next view tries again. A failing disk is reported when the acceptor writes to it.
         }
     }
 

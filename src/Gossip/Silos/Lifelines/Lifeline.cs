@@ -51,7 +51,10 @@ internal sealed class Lifeline(TimeSpan openedAt)
         SiloThatResets,
     }
 
-    /// <summary>Whether nothing but the silo's own system can end the line unnoticed: no proxy has made a connection of its own, and no reset counts.</summary>
+    /// <summary>
+    /// Whether a close can come only from the silo's own operating system. The silo has seen the segment mark, which rules out a proxy, and its system closes
+    /// connections at exit instead of resetting them.
+    /// </summary>
     public bool IsDirect { get; private set; }
 
     /// <param name="now">The time.</param>

@@ -25,7 +25,7 @@ internal enum TrialState
 /// Decides what to do about a connection on which this node has sent, and has received nothing since. Only an answer on a new connection shows that the fault
 /// is the connection's: a paused or unreachable peer gives none. Ticks are counted, so that a pause of this node is no silence. Pure.
 /// </summary>
-/// <remarks>A replacement takes 1.2 s. One must fit into a lease of the cache, and two into a write that passes the coordinator.</remarks>
+/// <remarks>A replacement takes 1.2 s. A cache lease must outlast one replacement, and a write through the coordinator must outlast two.</remarks>
 internal sealed class SilenceRule
 {
     /// <summary>The silence before the first tick. Nearly all answers are quicker.</summary>

@@ -6,7 +6,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Tells each <see cref="LocalGrain"/> about its calls and timer ticks. A filter is the only public way to see whether a grain is busy.</summary>
 internal sealed class CallCounter(LocalGrains grains, RepartitionerPause pause, IOptions<SiloMessagingOptions> messaging) : IIncomingGrainCallFilter
 {
-    /// <summary>The pause has no filter of its own, because each filter costs every grain call some time.</summary>
+    /// <summary>Also runs the <see cref="RepartitionerPause"/>, because a separate filter would slow down every grain call.</summary>
     public Task Invoke(IIncomingGrainCallContext context) =>
         grains.Find(context.TargetContext) is { } grain ? CountAsync(grain, context) : pause.InvokeAsync(context);
 

@@ -51,6 +51,6 @@ internal sealed class LocalGrains : IActivationWorkingSetObserver
         }
     }
 
-    /// <summary>That grain is <c>[Immovable]</c>, but leaves a stopping silo by itself. So it must not make a drain look incomplete.</summary>
+    /// <summary>Orleans' rebalancer is <c>[Immovable]</c>, but leaves a stopping silo by itself. So it must not make a drain look incomplete.</summary>
     private static bool IsRebalancer(IGrainContext grain) => grain.GrainInstance?.GetType().Name == "ActivationRebalancerWorker";
 }

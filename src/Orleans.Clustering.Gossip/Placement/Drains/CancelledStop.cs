@@ -4,7 +4,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>
 /// Lets the grains save if the token of a stop has fired before Orleans' stop began. Orleans then deactivates nothing, although the token would have left
-/// it enough time without us.
+/// it enough time without the drain before it.
 /// </summary>
 internal sealed partial class CancelledStop(LocalGrains grains, ILogger<CancelledStop> logger)
 {

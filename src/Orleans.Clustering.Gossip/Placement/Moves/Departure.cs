@@ -43,7 +43,7 @@ internal sealed class Deactivation(LocalGrain grain, MoveOutcome.Deactivated cau
 
     private static readonly DeactivationReason Reason = new(DeactivationReasonCode.ShuttingDown, "This silo is giving up the grain.");
 
-    /// <summary>For that reason, Orleans 10.4 would itself migrate a grain whose calls are waiting.</summary>
+    /// <summary>Gives no destination. With the reason <c>ShuttingDown</c>, Orleans 10.4 would otherwise migrate a grain whose calls are waiting.</summary>
     public override Task<SiloAddress?> ChooseDestinationAsync() => Task.FromResult<SiloAddress?>(null);
 
     protected override void Begin(CancellationToken cancellationToken) => Grain.Context.Deactivate(Reason, cancellationToken);

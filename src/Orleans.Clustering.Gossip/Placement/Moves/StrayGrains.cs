@@ -34,7 +34,7 @@ internal sealed partial class StrayGrains(
         base.Participate(lifecycle);
     }
 
-    /// <summary>Moves no further grain. The cordon of a <see cref="DrainOnStop"/> must not touch the grains that do not ask.</summary>
+    /// <summary>Moves no further grain. The cordon of a <see cref="DrainOnStop"/> must not touch the grains that do not ask for a migration.</summary>
     public void End() => _hasEnded = true;
 
     protected override async Task RunAsync()

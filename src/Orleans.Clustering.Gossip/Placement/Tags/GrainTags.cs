@@ -59,7 +59,10 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
         return ContextProbe.TryComputeFromKey(rule, grain.GrainId, out var tag) ? tag : null;
     }
 
-    /// <summary>The grain's constructor may be running on another thread. Orleans guards these two calls against that, but not a subscription.</summary>
+    /// <summary>
+    /// The grain's constructor may be running on another thread. <c>SetComponent</c> and <c>AddMigrationParticipant</c> are safe then, but a subscription to
+    /// the lifecycle is not.
+    /// </summary>
     public void Configure(IGrainContext context)
     {
         if (NeedsContext(context.GrainId) && context.GetComponent<PlacementStrategy>() is { IsUsingGrainDirectory: true })
@@ -84,7 +87,9 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
 
     private KeptTag? FindKept(IGrainContext grain) => _typesThatReadContext.ContainsKey(grain.GrainId.Type) ? grain.GetComponent<KeptTag>() : null;
 
-    /// <summary>Keeping a tag makes an activation dearer, so it is done only where the key is not enough.</summary>
+    /// <summary>
+    /// Whether a grain's tag rule reads the request context. Only such grains keep their tag, because that makes each activation more expensive.
+    /// </summary>
     private bool NeedsContext(GrainId grain)
     {
         if (_typesThatReadContext.ContainsKey(grain.Type))
@@ -119,7 +124,7 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
 
     private sealed class KeptTag : IGrainMigrationParticipant
     {
-        /// <summary>Has the tag, or an empty text for none.</summary>
+        /// <summary>The key of the tag in the migration context. An empty text means no tag.</summary>
         private const string Key = "gossip.tag";
 
         public string? Tag { get; set; }

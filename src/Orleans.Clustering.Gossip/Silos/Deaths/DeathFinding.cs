@@ -22,6 +22,6 @@ internal enum DeathReport
     /// <summary>One of the votes that Orleans needs.</summary>
     Vote,
 
-    /// <summary>This silo's word is enough.</summary>
+    /// <summary>This silo declares the suspect dead, without other votes.</summary>
     Declaration,
 }

@@ -64,8 +64,8 @@ internal sealed partial class DeathReporter(
     }
 
     /// <summary>
-    /// Whether a silence is not this silo's own. A read of this package's table shows that. Another provider's table also answers a silo that is cut off from
-    /// the other silos, so there gossip must reach most of the active ones.
+    /// Whether this silo reaches a majority, and so is not the one that is cut off. A read of this package's table shows that. Another provider's table also
+    /// answers a silo that is cut off from the other silos, so there gossip must reach most of the active ones.
     /// </summary>
     internal async Task<bool> HasMajorityAsync(ClusterMembershipSnapshot view)
     {

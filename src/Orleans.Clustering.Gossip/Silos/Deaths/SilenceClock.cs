@@ -1,6 +1,6 @@
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Adds up a suspect's silence, step by step. It leaves out the steps in which the silence may be this silo's own. Pure.</summary>
+/// <summary>Adds up a suspect's silence, step by step. It leaves out the steps in which this silo may have been paused or cut off. Pure.</summary>
 /// <param name="ignoresPorts">Whether the ports are no evidence, so that their check needs no majority before it.</param>
 internal sealed class SilenceClock(bool ignoresPorts)
 {
@@ -18,7 +18,7 @@ internal sealed class SilenceClock(bool ignoresPorts)
         /// <summary>This silo reached no majority or was paused, so the silence may be its own.</summary>
         Doubtful,
 
-        /// <summary>This silo reached a majority only after it checked the ports, so that check may have fallen into a cut.</summary>
+        /// <summary>This silo reached a majority only after it checked the ports, so that check may have run while this silo was cut off.</summary>
         Counted,
 
         /// <summary>This silo reached a majority both before and after it checked the ports.</summary>

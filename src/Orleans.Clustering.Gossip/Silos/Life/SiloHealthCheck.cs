@@ -8,7 +8,6 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 internal sealed class SiloHealthCheck(GossipNode node, ISiloStatusOracle silo, TableInUse table, SplitWatch split) : IHealthCheck
 {
-    /// <summary>The name of the check.</summary>
     public const string Name = "gossip-silo";
 
     /// <summary>The tag of readiness checks.</summary>

@@ -2,13 +2,15 @@ using Gossip.Primitives;
 
 namespace Gossip.Messaging;
 
-/// <summary>One generation of another node: takes the calls to it, the answers to its calls, and the news about it. Thread-safe.</summary>
+/// <summary>
+/// This node's end of the lanes to one generation of another node. It sends calls and answers, and reacts when that node disconnects or leaves. Thread-safe.
+/// </summary>
 internal sealed class LanePeer : AnswerPath
 {
     /// <summary>The number of messages at which a burst is sent in part, so that the other node can begin. Smaller batches cost more than they gain.</summary>
     private const int CallsPerBatch = 128;
 
-    /// <summary>The same for requests. Each takes both nodes about four times as long as a message.</summary>
+    /// <summary>Like <see cref="CallsPerBatch"/>, but for requests. A request takes about four times as long as a message.</summary>
     private const int RequestsPerBatch = 32;
 
     private readonly LaneTable _table;

@@ -298,7 +298,9 @@ internal sealed class LaneTable(
             : GetOrCreatePeer(node);
     }
 
-    /// <summary>The lane opens before the look at the <see cref="Fallback"/>, so that an empty fallback takes no further message for this client.</summary>
+    /// <summary>
+    /// Creates the peer before it checks the <see cref="Fallback"/>. Otherwise the fallback could accept another message for this client after the check.
+    /// </summary>
     private LanePeer? FindClient(NodeInstance client)
     {
         if (!_peers.TryGetValue(client.Id, out var peer) || peer.Instance != client)

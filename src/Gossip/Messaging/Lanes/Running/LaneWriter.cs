@@ -21,7 +21,10 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
     private bool _wasHeld; // for scheduled callers, which happens at most once to a transmission
     private long _deferredAt;
 
-    /// <summary>The library's own threads never wait for such callers, because they work when the pool does not.</summary>
+    /// <summary>
+    /// Whether a write may wait for a burst of <see cref="ScheduledCallers"/>. Only pool threads defer it, because the library's own threads must work while
+    /// the pool is starved.
+    /// </summary>
     private bool FollowsScheduledCallers => table.Scheduled.AreBusy && Thread.CurrentThread.IsThreadPoolThread;
 
     private bool ExpectsMoreCalls => table.Callers is { IsInBurst: true, HasWaiting: true } || FollowsScheduledCallers;

@@ -31,7 +31,7 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
     /// <summary>Null unless the caller resumes on a scheduler of its own.</summary>
     public ScheduledCallers? OfCaller => TaskScheduler.Current == TaskScheduler.Default ? null : this;
 
-    /// <summary>Whether such callers send in bursts. A write that goes through the pool then mostly finds company: answers share a frame with calls.</summary>
+    /// <summary>Whether such callers send in bursts. A write that goes through the pool then usually carries both answers and new calls in one frame.</summary>
     public bool AreBusy => AreQueued || (WereEverQueued && time.GetTicks() < Volatile.Read(ref _busyUntil));
 
     /// <summary>Saves a node without such callers from reading the clock.</summary>

@@ -20,7 +20,6 @@ internal sealed class SendSequence
     /// <summary>The number of bytes that the peer has not acknowledged.</summary>
     public int Unacknowledged => (int)(Next - Acknowledged) - (IsEnded && !IsAcknowledged ? 1 : 0);
 
-    /// <summary>Adds bytes to send.</summary>
     public void Add(int count)
     {
         if (IsEnded)
