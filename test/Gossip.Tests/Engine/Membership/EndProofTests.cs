@@ -1,4 +1,3 @@
-using Gossip.Engine;
 using Gossip.Runtime;
 using Gossip.Wire;
 using Xunit;

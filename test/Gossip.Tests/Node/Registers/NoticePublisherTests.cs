@@ -1,5 +1,4 @@
 using Gossip.Agreement;
-using Gossip.Engine;
 using Gossip.Registers;
 using Gossip.Tests.Messaging;
 using Gossip.Tests.Transport;
