@@ -156,10 +156,10 @@ internal sealed class IdentityClaim
 internal readonly record struct DuplicateNode(NodeEndpoint Endpoint, Guid ReplicaId, ulong Precedence, ulong Openings = 0, Guid Token = default);
 
 /// <summary>What a join message says of its sender's claim.</summary>
-/// <param name="ReplicaId">The id of the table's store in the node's data directory, or empty.</param>
+/// <param name="ReplicaId">The id of the table's replica in the node's data directory, or empty.</param>
 /// <param name="Precedence">The higher number wins, and zero wins against all others.</param>
-/// <param name="Openings">That store's count of openings when it last took part. Zero for a new store, and from versions before 0.9.</param>
-/// <param name="Token">In an answer to a node with the same store: the token of the latest opening of the sender's directory. Otherwise empty.</param>
+/// <param name="Openings">That replica's count of openings when it last took part. Zero for a new one, and from versions before 0.9.</param>
+/// <param name="Token">In an answer to a node with the same replica: the token of the latest opening of the sender's directory. Otherwise empty.</param>
 internal readonly record struct ClaimStatement(Guid ReplicaId, ulong Precedence, ulong Openings = 0, Guid Token = default);
 
 /// <summary>What a starting node knows of its data directory.</summary>
