@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
+using Samples;
 using Xunit;
 
 namespace Gossip.Tool.Tests;
@@ -29,13 +30,18 @@ public sealed class MembersTests(ToolCluster cluster) : IClassFixture<ToolCluste
     public async Task Seed_that_falls_silent_during_the_join_is_named()
     {
         await using var nodes = new LocalCluster();
-        await nodes.FormAsync(1);
         using var proxy = new TcpListener(IPAddress.Loopback, 0);
         proxy.Start();
+        var listener = new IPEndPoint(IPAddress.Loopback, FreePorts.FindConsecutive(1));
+        await nodes.AddAsync(options =>
+        {
+            options.BindAddress = $"{listener}";
+            options.AdvertiseAddress = $"{proxy.LocalEndpoint}";
+        });
         var run = new ToolRun(["members", "-s", $"{proxy.LocalEndpoint}", "-c", nodes.Name]);
         using var tool = await proxy.AcceptTcpClientAsync(Token);
         using var member = new TcpClient();
-        await member.ConnectAsync(IPEndPoint.Parse(LocalCluster.Address(nodes[0])), Token);
+        await member.ConnectAsync(listener, Token);
 
         await PassFrameAsync(tool.GetStream(), member.GetStream());
         await PassFrameAsync(member.GetStream(), tool.GetStream());
