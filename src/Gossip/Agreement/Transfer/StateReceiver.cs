@@ -11,7 +11,7 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
     private const int SlowChunkFactor = 3;
 
     private readonly TransferTiming _timing = context.Setup.TransferTiming;
-    private readonly List<HeldMessage> _waiting = [];
+    private readonly List<Deferred> _waiting = [];
     private StateDownload? _download;
     private ulong _lastTag;
     private long _resendTicks;
@@ -28,13 +28,13 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
     {
         // Until its first chunk, the sender may still choose the state of any of its latest messages.
         var isTargetUndecided = _download is { Bytes: 0 } && _download.Sender == from.Id && _waiting.Count < MaxWaiting / 2;
-        bool MayBeArriving(HeldMessage held) => isTargetUndecided || held.Position == _download?.Target;
-        bool IsSameKind(HeldMessage held) => held.From.Id == from.Id && held.Message.GetType() == message.GetType();
+        bool MayBeArriving(Deferred held) => isTargetUndecided || held.Position == _download?.Target;
+        bool IsSameKind(Deferred held) => held.From.Id == from.Id && held.Message.GetType() == message.GetType();
 
         _waiting.RemoveAll(held => IsSameKind(held) && (held.Position == position || !MayBeArriving(held)));
         if (_waiting.Count < MaxWaiting)
         {
-            _waiting.Add(new HeldMessage(from, message, position, now));
+            _waiting.Add(new Deferred(from, message, position, now));
         }
     }
 
@@ -135,8 +135,8 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
     }
 
     /// <summary>A message that waits for the state at a position.</summary>
-    private readonly record struct HeldMessage(NodeInstance From, object Message, Position Position, long Since)
+    private readonly record struct Deferred(NodeInstance From, object Message, Position Position, long Since)
     {
-        public bool Supersedes(HeldMessage other) => From == other.From && Since > other.Since && Message.GetType() == other.Message.GetType();
+        public bool Supersedes(Deferred other) => From == other.From && Since > other.Since && Message.GetType() == other.Message.GetType();
     }
 }
