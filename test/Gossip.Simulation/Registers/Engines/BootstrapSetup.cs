@@ -31,17 +31,17 @@ internal static class BootstrapSetup
 
     public static AgreementSetup Founder(
         int node, BootstrapPlan plan, bool isDurable = true, bool offersSeat = true, NodeEndpoint? at = null, int replica = 1) => new()
-    {
-        Self = new NodeInstance(Acceptor(node).Node, (ulong)replica),
-        Acceptor = Acceptor(node, replica),
-        Address = at ?? Endpoint(node),
-        Cluster = Cluster,
-        Format = Notes.None,
-        Bootstrap = plan,
-        IsDurable = isDurable,
-        OffersVote = offersSeat,
-        RandomSeed = (ulong)node + 1,
-    };
+        {
+            Self = new NodeInstance(Acceptor(node).Node, (ulong)replica),
+            Acceptor = Acceptor(node, replica),
+            Address = at ?? Endpoint(node),
+            Cluster = Cluster,
+            Format = Notes.None,
+            Bootstrap = plan,
+            IsDurable = isDurable,
+            OffersVote = offersSeat,
+            RandomSeed = (ulong)node + 1,
+        };
 
     /// <summary>The notice of such a node before it knows a cluster.</summary>
     public static AgreementPeer Peer(AgreementSetup setup, PeerPresence presence = PeerPresence.Present)
