@@ -1,11 +1,12 @@
-// Prints the tests of a built assembly that use only the library's public API. .ci/behaviour runs them against a later library.
+// Prints the tests of a built assembly that use only the library's public API, and writes a copy that hides the other test classes.
+// .ci/behaviour runs that copy against a later library.
 
 using System.Reflection;
 using Gossip.Behaviour;
 
-if (args is not [var path])
+if (args is not [var path, var copy])
 {
-    Console.Error.WriteLine("usage: Gossip.Behaviour TEST_ASSEMBLY");
+    Console.Error.WriteLine("usage: Gossip.Behaviour TEST_ASSEMBLY COPY");
     return 2;
 }
 
@@ -18,6 +19,8 @@ foreach (var test in chosen)
     Console.WriteLine($"{test.ReflectedType!.FullName}.{test.Name}");
 }
 
+var unused = tests.Select(static test => test.ReflectedType!).Except(chosen.Select(static test => test.ReflectedType!));
+HiddenClasses.WriteCopy(path, copy, unused);
 Console.Error.WriteLine($"{assembly.GetName().Name}: {chosen.Count} of {tests.Count} tests are short, and use only the public API");
 return chosen.Count > 0 ? 0 : 1;
 
