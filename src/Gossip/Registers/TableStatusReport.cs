@@ -89,7 +89,12 @@ internal static class TableStatusReport
             return peers.Count + 1 < setup.Bootstrap.MaxNodes && peers.Values.All(static peer => peer.Notice is { HistoryId.IsNone: true });
         }
 
-        return voters.Any(IsUnknown) && voters.All(voter => IsServing(voter) || IsUnknown(voter) || AwaitsCopy(voter));
+        if (!voters.Any(IsUnknown))
+        {
+            return false;
+        }
+
+        return voters.All(voter => IsServing(voter) || IsUnknown(voter) || AwaitsCopy(voter));
 
         bool IsServing(AcceptorId voter) => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving;
 

@@ -99,7 +99,8 @@ internal sealed class RegisterClient(NodeInstance self, ClientTiming timing, See
     /// <summary>Requests a change. While many changes are unanswered, it waits in the backlog, unless it is urgent or empty.</summary>
     public void Change(long now, long ticket, ReadOnlyMemory<byte> body, long deadline, bool isUrgent = false)
     {
-        if (isUrgent || body.IsEmpty || (_backlog.Count == 0 && HasCapacity))
+        var skipsBacklog = isUrgent || body.IsEmpty;
+        if (skipsBacklog || (_backlog.Count == 0 && HasCapacity))
         {
             Begin(now, ticket, body, deadline, isUrgent: isUrgent);
         }
