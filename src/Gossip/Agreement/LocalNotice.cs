@@ -28,9 +28,8 @@ internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstr
     /// <summary>A new node needs the list of voters to report what is wrong, and to recover. So other nodes announce it when the voters cannot.</summary>
     private bool AnnouncesVoters => context.IsVoter || bootstrapper.Loss.IsSuspected || AreAllVotersAway;
 
-    private bool AreAllVotersAway => context.Setup.OffersVote && context.Configuration?.Acceptors.Any(MayAnnounce) == false;
-
-    private bool MayAnnounce(AcceptorId voter) => context.Peers.GetValueOrDefault(voter.Node) is { IsPresent: true } peer && !peer.MayHaveLost(voter);
+    /// <summary>A voter's node that has no notice is away too: if its disk is empty, it needs the list to open the lock store at all.</summary>
+    private bool AreAllVotersAway => context.Setup.OffersVote && context.Configuration?.Acceptors.All(voter => context.NoticeOf(voter) is null) == true;
 
     private VariableFields ReadVariableFields()
     {
