@@ -31,6 +31,9 @@ internal sealed record RegisterSettings(ReplicaLabel Label, string? DataDirector
     /// <summary>What to do with a damaged replica.</summary>
     public DamagePolicy DamagePolicy { get; init; }
 
+    /// <summary>For the lock store: the table's storage, which has claimed the whole data directory. Otherwise null.</summary>
+    public DiskStorage? TableStorage { get; init; }
+
     private TimeSpan LongListening => Timing.ReconnectMin * 2;
 
     private TimeSpan BriefListening => HasDatagrams ? Timing.CallInterval * 3 : Timing.ReconnectMin;
@@ -52,6 +55,7 @@ internal sealed record RegisterSettings(ReplicaLabel Label, string? DataDirector
         }
 
         await (DiskDelay?.Invoke(path, isOpening: true).WaitAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
+        TableStorage?.ThrowIfTakenOver(); // the opening would take the lock store from the directory's new owner
         var isTable = path == DataDirectory; // the table opens before the node has claimed its identity, so its open count is written later
         var storage = await SharingViolation.RetryAsync(
             () => DiskStorage.Open(

@@ -190,6 +190,17 @@ internal sealed class DiskStorage : IAcceptorStorage
         }
     }
 
+    /// <summary>Checks that no other process has opened the directory since this one did. Thread-safe.</summary>
+    /// <exception cref="TableStoreException">Another process has.</exception>
+    public void ThrowIfTakenOver()
+    {
+        var token = ReadOpenToken();
+        if (token != OpenToken && token != Guid.Empty)
+        {
+            throw DirectoryLock.InUse(Path);
+        }
+    }
+
     public ValueTask AppendAsync(IReadOnlyList<AcceptorRecord> records, Func<CheckpointRecord> checkpoint, CancellationToken cancellationToken) =>
         WriteDelay is null ? AppendNowAsync(records, checkpoint) : AppendLaterAsync(WriteDelay(), records, checkpoint);
 

@@ -35,7 +35,7 @@ internal sealed class LockStoreDirectory(INodeContext node, RegisterSettings set
         }
 
         var isFirst = !File.Exists(Path.Combine(directory, MarkerFileName));
-        var storage = await (settings with { DamagePolicy = DamagePolicy.Replace }).OpenStorageAsync(
+        var storage = await settings.OpenStorageAsync(
             node,
             NodeCoordination.Role,
             Path.Combine(directory, Name),

@@ -39,7 +39,8 @@ internal sealed class LockStoreOpener : IAsyncDisposable
         _format = new CoordinationFormat(options.LeaseTime);
         Monitor = new UsageMonitor(node, () => Host?.Agreement);
         Finder = new LockStoreFinder(node, table, random);
-        _directory = new LockStoreDirectory(node, settings, table.Agreement.Setup.Acceptor.ReplicaId, _format, random);
+        var storageSettings = settings with { DamagePolicy = DamagePolicy.Replace, TableStorage = table.Agreement.DurableStorage };
+        _directory = new LockStoreDirectory(node, storageSettings, table.Agreement.Setup.Acceptor.ReplicaId, _format, random);
     }
 
     /// <summary>The host that runs the register on this node. Null until the node has opened the register.</summary>
