@@ -122,13 +122,12 @@ internal sealed class Deployment
         instance.Machine = ++_lastMachine;
     }
 
-    /// <summary>Gives an instance that is down a new machine, with a copy of its disk. Returns the old machine, which the platform no longer knows.</summary>
+    /// <summary>Moves an instance that is down to a new machine. Returns the old machine, which keeps a copy of the disk. The platform no longer knows it.</summary>
     public Instance MoveDirectory(Instance instance)
     {
-        var old = new Instance(instance.Machine, instance.Disk);
         var copy = Copy(instance);
+        var old = new Instance(instance.Machine, copy.Disk);
         instance.Machine = copy.Machine;
-        instance.Disk = copy.Disk;
         return old;
     }
 

@@ -13,6 +13,7 @@ internal static class Scripts
         ["seed-with-new-disk"] = On(new(3, Seeds: 1, Directories.All), static cluster => RestartSeedAsync(cluster, seconds: 300)),
         ["seed-back-before-suspicion"] = On(new(2, Seeds: 1, Directories.All), ReplaceSeedAtOnceAsync),
         ["succession-beside-slow-store"] = On(new(3, Seeds: 3, Directories.All), SucceedBesideSlowStoreAsync),
+        ["succession-without-any-copy"] = On(new(4, Seeds: 3, Directories.All), SucceedWithoutCopyAsync),
         ["restarts-with-unset-clock"] = On(new(3, Seeds: 3), RestartWithUnsetClockAsync),
         ["client-outlives-accuser"] = On(new(4, Seeds: 3), LoseAccuserBesideClientAsync),
         ["client-outlives-clock"] = On(new(1, Seeds: 1, Directories.All), SetClockBackBesideClientAsync),
@@ -58,6 +59,8 @@ internal static class Scripts
         ["old-and-new-boot-without-table"] = MovedDirectories.PlayWithoutTableAsync,
         ["reattached"] = On(Copies.Three with { Seeds = 0 }, SharedVolumes.ReattachEachAsync),
         ["reattached-of-two"] = On(new(2, Seeds: 0, Directories.All), SharedVolumes.ReattachEachAsync),
+        ["reattached-while-store-opens"] = On(new(2, Seeds: 0, Directories.All), SharedVolumes.ReattachWhileStoreOpensAsync),
+        ["reattached-and-moved"] = On(Copies.Three with { Seeds = 0 }, SharedVolumes.ReattachAndMoveAsync),
         ["start-first-share"] = On(new(1, Seeds: 0, Directories.All), SharedVolumes.StartSuccessorFirstAsync),
         ["old-machine-behind-cut"] = On(Copies.Three with { Seeds = 2 }, Copies.RefuseWithoutProofAsync),
         ["copies-of-template"] = On(new(1, Seeds: 1, Directories.All), Copies.StartTemplatesAsync),
@@ -200,6 +203,23 @@ internal static class Scripts
         cluster[2].Disk!.OpeningTime = TimeSpan.FromSeconds(40);
         await cluster.ScaleAsync(3);
         await cluster.World.PassAsync(40);
+    }
+
+    /// <summary>All voters return with empty disks. Only a node without any copy knows who the voters of the lock store were.</summary>
+    private static async Task SucceedWithoutCopyAsync(Deployment cluster)
+    {
+        cluster.IsIdle = true; // a write on an empty node would create an unrelated lock store
+        var voters = cluster.Instances[..3];
+        await Task.WhenAll(voters[1..].Select(cluster.CrashAsync));
+        await cluster.CrashAndStartAsync([cluster[3]], isReplaced: true);
+        await cluster.World.PassAsync(3);
+        await cluster.CrashAndStartAsync(voters, isReplaced: true);
+        await cluster.World.PassAsync(90);
+
+        if (await cluster[3].Process.CheckHealthAsync() is { Status: HealthStatus.Unhealthy } health)
+        {
+            throw new ViolationException("recovery", $"{cluster[3]} is not ready: {health.Description}");
+        }
     }
 
     private static async Task ReplaceVoterBehindCutsAsync(Deployment cluster)

@@ -1,3 +1,4 @@
+using Gossip.Agreement;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.World;
@@ -18,6 +19,32 @@ internal static class SharedVolumes
         }
     }
 
+    /// <summary>The only voter hangs after it has opened the table, and before it opens the lock store.</summary>
+    public static async Task ReattachWhileStoreOpensAsync(Deployment cluster)
+    {
+        var voter = cluster[(await cluster[0].Node.GetTableStatusAsync()).IsVoter ? 0 : 1];
+        voter.Disk!.OpeningTime = TimeSpan.FromSeconds(25);
+        await cluster.CrashAndStartAsync([voter], isReplaced: false);
+        await cluster.World.PassAsync(5);
+        var hung = voter.Process;
+
+        var health = await TryReattachAsync(cluster, voter);
+
+        var lockStore = Path.Combine(hung.Disk!.Folder, OutdatedMark.LockStoreFolder);
+        var successorsLockStore = Path.Combine(voter.Disk.Folder, OutdatedMark.LockStoreFolder);
+        Demand(StorageDirectory.PeekIdentity(lockStore) == StorageDirectory.PeekIdentity(successorsLockStore), $"{hung} has taken the lock store back");
+        Demand(health?.Status == HealthStatus.Unhealthy, $"{hung} says: {health?.Description}");
+    }
+
+    /// <summary>The directory moves on while its first machine still hangs. The copy on the second machine must be marked, and the directory must not.</summary>
+    public static async Task ReattachAndMoveAsync(Deployment cluster)
+    {
+        var reattaching = TryReattachAsync(cluster, cluster[2]);
+        await cluster.World.PassAsync(10);
+        await MovedDirectories.PlayAsync(cluster);
+        await reattaching;
+    }
+
     /// <summary>A machine hangs, and its volume goes to a new one. The first machine then runs on.</summary>
     /// <returns>The last health of the first process, or null if another event got in the way.</returns>
     public static async Task<HealthReportEntry?> TryReattachAsync(Deployment cluster, Instance instance)
@@ -29,15 +56,18 @@ internal static class SharedVolumes
 
         var hung = instance.Process;
         var pause = cluster.Faults.PauseAsync(hung, 40);
-        var old = cluster.MoveDirectory(instance);
-        var volume = instance.Disk;
+        var oldDisk = instance.Disk;
+        var copy = cluster.Copy(instance);
+        var volume = copy.Disk!;
+        instance.Machine = copy.Machine;
+        instance.Disk = volume;
         cluster.Registers.Deleted.Add(hung);
         var successor = cluster.StartTwin(instance);
         await cluster.World.PassAsync(39);
         HealthReportEntry? health = null;
         if (successor.IsRunning && Copies.IsAliveForAll(cluster, instance))
         {
-            volume.CopyTo(old.Disk!, IdentityFiles);
+            volume.CopyTo(oldDisk, IdentityFiles);
             await pause;
             await cluster.World.PassAsync(20);
             health = hung is { IsRunning: true, Time.IsPaused: false } ? await hung.CheckHealthAsync() : null;
