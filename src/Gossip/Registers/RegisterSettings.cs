@@ -55,7 +55,11 @@ internal sealed record RegisterSettings(ReplicaLabel Label, string? DataDirector
         }
 
         await (DiskDelay?.Invoke(path, isOpening: true).WaitAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
-        TableStorage?.ThrowIfTakenOver(); // the opening would take the lock store from the directory's new owner
+        if (TableStorage is { } table && table.IsTakenOver())
+        {
+            throw StorageErrors.TakenOver(table.Path); // the opening would take the lock store from the directory's new owner
+        }
+
         var isTable = path == DataDirectory; // the table opens before the node has claimed its identity, so its open count is written later
         var storage = await SharingViolation.RetryAsync(
             () => DiskStorage.Open(

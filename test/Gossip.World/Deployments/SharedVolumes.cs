@@ -36,6 +36,20 @@ internal static class SharedVolumes
         Demand(health?.Status == HealthStatus.Unhealthy, $"{hung} says: {health?.Description}");
     }
 
+    /// <summary>A new node hangs before it has created the table, and then yields. Its error must not advise moving the successor's directory away.</summary>
+    public static async Task ReattachBeforeFirstVoteAsync(Deployment cluster)
+    {
+        cluster.StartClient(); // members publish only to a subscriber
+        await cluster.World.PassAsync(3);
+        await cluster.CrashAndStartAsync([cluster[0]], isReplaced: true);
+        await cluster.World.PassAsync(0.3);
+        var hung = cluster[0].Process;
+
+        await TryReattachAsync(cluster, cluster[0]);
+
+        Demand(hung.Node.FatalError is TableStoreException { Failure: TableStoreFailure.InUse }, $"{hung} says: {hung.Node.FatalError?.Message}");
+    }
+
     /// <summary>The directory moves on while its first machine still hangs. The copy on the second machine must be marked, and the directory must not.</summary>
     public static async Task ReattachAndMoveAsync(Deployment cluster)
     {

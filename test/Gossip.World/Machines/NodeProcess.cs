@@ -78,6 +78,9 @@ internal sealed class NodeProcess : IHostLifetime
 
     public bool IsRunning => RunningSince is not null && !IsEnding;
 
+    /// <summary>Whether the node has stopped by itself, because another process has its identity. Its host runs on.</summary>
+    public bool HasYielded => Node.RuntimeOrNull?.Failure is TableStoreException;
+
     /// <summary>Completes when the process has released its address and its files.</summary>
     public Task Ended { get; }
 

@@ -190,15 +190,11 @@ internal sealed class DiskStorage : IAcceptorStorage
         }
     }
 
-    /// <summary>Checks that no other process has opened the directory since this one did. Thread-safe.</summary>
-    /// <exception cref="TableStoreException">Another process has.</exception>
-    public void ThrowIfTakenOver()
+    /// <summary>Reads whether another process has opened the directory since this one did. False if that cannot be read. Thread-safe.</summary>
+    public bool IsTakenOver()
     {
         var token = ReadOpenToken();
-        if (token != OpenToken && token != Guid.Empty)
-        {
-            throw DirectoryLock.InUse(Path);
-        }
+        return token != OpenToken && token != Guid.Empty;
     }
 
     public ValueTask AppendAsync(IReadOnlyList<AcceptorRecord> records, Func<CheckpointRecord> checkpoint, CancellationToken cancellationToken) =>

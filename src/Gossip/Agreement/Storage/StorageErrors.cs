@@ -2,7 +2,7 @@ using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
-/// <summary>Creates the errors for a data directory that cannot be written, or is damaged.</summary>
+/// <summary>Creates the errors for a data directory that cannot be written, is damaged, or has a new owner.</summary>
 internal static class StorageErrors
 {
     public static TableStoreException Unwritable(string path, Exception inner) => new(
@@ -18,4 +18,8 @@ internal static class StorageErrors
     {
         Damage = new StorageDamage(file, problem) { IsOnlyLastWrite = isOnlyLastWrite },
     };
+
+    public static TableStoreException TakenOver(string path) => new(
+        TableStoreFailure.InUse,
+        $"Another process has taken over this node's data directory '{path}'. Stop this process. Start it again only if the other one has ended.");
 }

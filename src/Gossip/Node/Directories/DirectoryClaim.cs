@@ -67,6 +67,11 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
                 + $"Give one of the two processes an empty directory, and a {nameof(GossipOptions.NodeId)} of its own. {DataLoss.OfDirectory}.");
         }
 
+        if (table.DurableStorage is { } storage && storage.IsTakenOver())
+        {
+            return StorageErrors.TakenOver(directory.Path);
+        }
+
         table.MarkOutdated();
         return new TableStoreException(
             TableStoreFailure.Superseded,

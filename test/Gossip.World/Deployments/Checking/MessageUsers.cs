@@ -64,7 +64,7 @@ internal sealed class MessageUsers(NodeWorld world, Faults faults, RegisterLedge
         else if (!process.Node.Options.Client && _subscribedAt.Count > 0)
         {
             // A handover is over in milliseconds, so publications are frequent while a member stops.
-            for (var step = 0; step < StepsBetweenPublications && process.IsRunning; step++)
+            for (var step = 0; step < StepsBetweenPublications && process is { IsRunning: true, HasYielded: false }; step++)
             {
                 if (step == 0 || world.Processes.Exists(static other => other is { IsEnding: true, Ended.IsCompleted: false, Time.IsPaused: false }))
                 {
