@@ -13,7 +13,9 @@ internal static class Scripts
         ["seed-with-new-disk"] = On(new(3, Seeds: 1, Directories.All), static cluster => RestartSeedAsync(cluster, seconds: 300)),
         ["seed-back-before-suspicion"] = On(new(2, Seeds: 1, Directories.All), ReplaceSeedAtOnceAsync),
         ["succession-beside-slow-store"] = On(new(3, Seeds: 3, Directories.All), SucceedBesideSlowStoreAsync),
-        ["succession-without-any-copy"] = On(new(4, Seeds: 3, Directories.All), SucceedWithoutCopyAsync),
+        ["succession-without-any-copy"] = On(EmptyVoters.Four, static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 3)),
+        ["succession-without-any-copy-in-memory"] = On(new(4, Seeds: 3), static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 2)),
+        ["succession-from-late-voter"] = On(EmptyVoters.Four, EmptyVoters.AwaitLastDiskAsync),
         ["restarts-with-unset-clock"] = On(new(3, Seeds: 3), RestartWithUnsetClockAsync),
         ["client-outlives-accuser"] = On(new(4, Seeds: 3), LoseAccuserBesideClientAsync),
         ["client-outlives-clock"] = On(new(1, Seeds: 1, Directories.All), SetClockBackBesideClientAsync),
@@ -204,23 +206,6 @@ internal static class Scripts
         cluster[2].Disk!.OpeningTime = TimeSpan.FromSeconds(40);
         await cluster.ScaleAsync(3);
         await cluster.World.PassAsync(40);
-    }
-
-    /// <summary>All voters return with empty disks. Only a node without any copy knows who the voters of the lock store were.</summary>
-    private static async Task SucceedWithoutCopyAsync(Deployment cluster)
-    {
-        cluster.IsIdle = true; // a write on an empty node would create an unrelated lock store
-        var voters = cluster.Instances[..3];
-        await Task.WhenAll(voters[1..].Select(cluster.CrashAsync));
-        await cluster.CrashAndStartAsync([cluster[3]], isReplaced: true);
-        await cluster.World.PassAsync(3);
-        await cluster.CrashAndStartAsync(voters, isReplaced: true);
-        await cluster.World.PassAsync(90);
-
-        if (await cluster[3].Process.CheckHealthAsync() is { Status: HealthStatus.Unhealthy } health)
-        {
-            throw new ViolationException("recovery", $"{cluster[3]} is not ready: {health.Description}");
-        }
     }
 
     private static async Task ReplaceVoterBehindCutsAsync(Deployment cluster)
