@@ -26,15 +26,17 @@ internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstr
     }
 
     /// <summary>A new node needs the list of voters to report what is wrong, and to recover. So other nodes announce it when the voters cannot.</summary>
-    private bool AnnouncesVoters => context.IsVoter || bootstrapper.Loss.IsSuspected || AreAllVotersAway || AreAllVotersEmpty;
+    private bool AnnouncesVoters => context.IsVoter || bootstrapper.Loss.IsSuspected || SpeaksForVoters;
 
-    private bool AreAllVotersAway => context.Setup.OffersVote && context.Configuration?.Acceptors.Any(MayAnnounce) == false;
+    private bool SpeaksForVoters => context.Setup.OffersVote && (AreAllVotersAway || AreAllVotersEmpty);
+
+    private bool AreAllVotersAway => context.Configuration?.Acceptors.Any(MayAnnounce) == false;
 
     /// <summary>
     /// Empty nodes need the list to open the lock store, if the table has lost its row too. They then begin an empty successor, so one voter whose disk may
     /// return is reason to wait.
     /// </summary>
-    private bool AreAllVotersEmpty => context.Setup.OffersVote && context.Configuration?.Acceptors.All(IsEmpty) == true;
+    private bool AreAllVotersEmpty => context.Configuration?.Acceptors.All(IsEmpty) == true;
 
     private bool MayAnnounce(AcceptorId voter) => context.Peers.GetValueOrDefault(voter.Node) is { IsPresent: true } peer && !peer.MayHaveLost(voter);
 
