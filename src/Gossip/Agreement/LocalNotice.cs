@@ -26,35 +26,11 @@ internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstr
     }
 
     /// <summary>A new node needs the list of voters to report what is wrong, and to recover. So other nodes announce it when the voters cannot.</summary>
-    private bool AnnouncesVoters => context.IsVoter || bootstrapper.Loss.IsSuspected || SpeaksForVoters;
+    private bool AnnouncesVoters => context.IsVoter || bootstrapper.Loss.IsSuspected || AreAllVotersAway;
 
-    private bool SpeaksForVoters => context.Setup.OffersVote && (AreAllVotersAway || AreAllVotersEmpty);
-
-    private bool AreAllVotersAway => context.Configuration?.Acceptors.Any(MayAnnounce) == false;
-
-    /// <summary>
-    /// Empty nodes need the list to open the lock store, if the table has lost its row too. They then begin an empty successor, so one voter whose disk may
-    /// return is reason to wait.
-    /// </summary>
-    private bool AreAllVotersEmpty => context.Configuration?.Acceptors.All(IsEmpty) == true;
+    private bool AreAllVotersAway => context.Setup.OffersVote && context.Configuration?.Acceptors.Any(MayAnnounce) == false;
 
     private bool MayAnnounce(AcceptorId voter) => context.Peers.GetValueOrDefault(voter.Node) is { IsPresent: true } peer && !peer.MayHaveLost(voter);
-
-    /// <summary>Whether a voter's node has other storage now, or is gone and had no data directory.</summary>
-    private bool IsEmpty(AcceptorId voter)
-    {
-        if (voter.Node == context.Setup.Self.Id)
-        {
-            return voter != context.Setup.Acceptor;
-        }
-
-        if (!context.Peers.TryGetValue(voter.Node, out var peer) || (peer.Notice ?? peer.TableNotice) is not { } notice)
-        {
-            return false;
-        }
-
-        return notice.ReplicaId != voter.ReplicaId || (!peer.IsPresent && !notice.IsDurable);
-    }
 
     private VariableFields ReadVariableFields()
     {
