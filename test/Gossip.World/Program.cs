@@ -34,6 +34,8 @@ Task<int> PlayAsync(string[] command) => command switch
     ["pods"] => PlayScriptsAsync(ofPods: true),
     ["scripts", var name] when Scripts.All.TryGetValue(name, out var script) => campaign.PlayAsync([new Play($"scripts {name}", 1, script)]),
     ["scripts", var first, var count, var name] when Scripts.All.TryGetValue(name, out var script) => PlaySeedsAsync(first, count, $"scripts {{0}} 1 {name}", script),
+    ["open"] => campaign.PlayAsync(Scripts.Open.Select(static script => new Play($"open {script.Key}", 1, script.Value))),
+    ["open", var name] when Scripts.Open.TryGetValue(name, out var script) => campaign.PlayAsync([new Play($"open {name}", 1, script)]),
     ["-"] => PlayInputAsync(),
     _ => ExplainAsync(),
 };
@@ -72,6 +74,7 @@ static async Task<int> ExplainAsync()
           pods                         the scripts whose names begin with "pods-"
           scripts [NAME]               all other scripts, or one of: {string.Join(", ", Scripts.All.Keys)}
           scripts FIRST COUNT NAME     one script with other seeds
+          open [NAME]                  the scripts of open faults, which fail: {string.Join(", ", Scripts.Open.Keys)}
           -                            each line of the input as such a command
         """);
     return 2;

@@ -14,6 +14,13 @@ internal static class MovedDirectories
         }
     }
 
+    /// <summary>The old machine's list still has only itself.</summary>
+    public static Task PlayWithLateListAsync(Deployment cluster)
+    {
+        cluster.List.Lag = static _ => 30;
+        return TryAsync(cluster, cluster[0]);
+    }
+
     /// <summary>
     /// Returns false if another event got in the way before the old machine was refused. Nothing tells that machine from a directory that has moved back.
     /// </summary>

@@ -128,6 +128,20 @@ internal static class Pods
         await CutAsync(cluster, [cluster[0]], 60);
     }
 
+    /// <summary>The first node restarts while its late list has only itself. The new node must contact it, although its own list is empty for a while.</summary>
+    public static async Task RestartBeforeListedAsync(Deployment cluster)
+    {
+        cluster.List.Lag = static machine => machine == 1 ? 30 : 0;
+        await cluster.ScaleAsync(2);
+        await WatchAsync(cluster, 3);
+        await cluster.StopAsync(cluster[0]);
+        cluster.List.Distort = static (machine, listed) => machine == 1 ? listed : [];
+        await WatchAsync(cluster, 4);
+        await cluster.StartAsync(cluster[0]);
+        await WatchAsync(cluster, 10);
+        cluster.List.Distort = static (_, listed) => listed;
+    }
+
     /// <summary>A planted fault: each side's list drops the nodes that it cannot reach.</summary>
     public static Task ListOnlyReachableAsync(Deployment cluster)
     {

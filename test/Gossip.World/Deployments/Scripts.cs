@@ -13,8 +13,6 @@ internal static class Scripts
         ["seed-with-new-disk"] = On(new(3, Seeds: 1, Directories.All), static cluster => RestartSeedAsync(cluster, seconds: 300)),
         ["seed-back-before-suspicion"] = On(new(2, Seeds: 1, Directories.All), ReplaceSeedAtOnceAsync),
         ["succession-beside-slow-store"] = On(new(3, Seeds: 3, Directories.All), SucceedBesideSlowStoreAsync),
-        ["succession-without-any-copy"] = On(EmptyVoters.Four, static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 3)),
-        ["succession-without-any-copy-in-memory"] = On(new(4, Seeds: 3), static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 2)),
         ["succession-from-late-voter"] = On(EmptyVoters.Four, EmptyVoters.AwaitLastDiskAsync),
         ["restarts-with-unset-clock"] = On(new(3, Seeds: 3), RestartWithUnsetClockAsync),
         ["client-outlives-accuser"] = On(new(4, Seeds: 3), LoseAccuserBesideClientAsync),
@@ -104,6 +102,7 @@ internal static class Scripts
             static cluster => Shrinking.ShrinkAsync(cluster, spread: 0.5, work: 0.1, stall: 1.2),
             static services => services.Configure<GossipOptions>(static options => options.StopTimeout = TimeSpan.FromSeconds(25))),
         ["pods-cut-before-listed"] = On(Pods.Of(1), static cluster => Pods.CutBeforeListedAsync(cluster, lag: 30)),
+        ["pods-restart-before-listed"] = On(Pods.Of(1), Pods.RestartBeforeListedAsync),
         ["pods-deleted-by-force"] = On(Pods.Of(3), Pods.DeleteByForceAsync),
         ["pods-all-deleted-by-force"] = On(Pods.Of(1), Pods.DeleteAllByForceAsync),
         ["pods-with-volumes"] = On(Pods.Of(3) with { Directories = Directories.All }, Pods.AwaitVotersAsync),
@@ -121,6 +120,14 @@ internal static class Scripts
         ["laptop-forwarded-port"] = Laptop.EndForwarderAsync,
         ["laptop-voter-with-directory"] = On(Laptop.Two with { Directories = Directories.All }, Laptop.RestartDurableVoterAsync),
         ["laptop-paused-survivor"] = On(Laptop.Two, Laptop.PauseSurvivorAsync),
+    };
+
+    /// <summary>Stories that still fail. They show open faults of docs/reference/limits.md, and move to <see cref="All"/> with their mend.</summary>
+    public static SortedDictionary<string, Func<NodeWorld, Task>> Open { get; } = new(StringComparer.Ordinal)
+    {
+        ["succession-without-any-copy"] = On(EmptyVoters.Four, static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 3)),
+        ["succession-without-any-copy-in-memory"] = On(new(4, Seeds: 3), static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 2)),
+        ["old-machine-of-only-voter-boots"] = On(Pods.Of(1) with { Directories = Directories.All }, MovedDirectories.PlayWithLateListAsync),
     };
 
     /// <summary>Plays a story on a settled cluster, which must work afterwards without a person.</summary>
