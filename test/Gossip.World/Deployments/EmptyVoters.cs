@@ -8,6 +8,7 @@ internal static class EmptyVoters
 {
     public static Layout Four => new(4, Seeds: 3, Directories.All);
 
+    /// <remarks>To tell the empty nodes the voters is no mend. Their empty successor would displace disks that are only late, or not mounted.</remarks>
     public static async Task LoseAllCopiesAsync(Deployment cluster, int returning)
     {
         cluster.IsIdle = true;
