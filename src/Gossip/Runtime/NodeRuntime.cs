@@ -61,10 +61,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
             ExplainKeyMismatch = (endpoint, token) => inquiry.ExplainAsync(endpoint, setup.Engine.Timing.JoinTimeout, time, token),
         };
         var isUrgent = setup.Engine.IsClient || setup.AllNodes is not null; // a new table waits until all listed nodes have met
-        Seeds = new SeedRetry(Joiner, views, setup.SeedSources, time, logger, isUrgent ? SeedRetry.ClientMaxDelay : SeedRetry.MemberMaxDelay)
-        {
-            ListsAllNodes = setup.AllNodes is not null,
-        };
+        Seeds = new SeedRetry(Joiner, views, setup.SeedSources, time, logger, isUrgent ? SeedRetry.ClientMaxDelay : SeedRetry.MemberMaxDelay);
     }
 
     public NodeIdentity Identity { get; }

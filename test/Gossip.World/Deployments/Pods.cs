@@ -129,6 +129,7 @@ internal static class Pods
     }
 
     /// <summary>The first node restarts while its late list has only itself. The new node must contact it, although its own list is empty for a while.</summary>
+    /// <remarks>To keep the earlier seeds is no mend. A cluster with an empty list would absorb a new one that starts at one of its old addresses.</remarks>
     public static async Task RestartBeforeListedAsync(Deployment cluster)
     {
         cluster.List.Lag = static machine => machine == 1 ? 30 : 0;

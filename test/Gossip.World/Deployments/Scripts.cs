@@ -102,7 +102,6 @@ internal static class Scripts
             static cluster => Shrinking.ShrinkAsync(cluster, spread: 0.5, work: 0.1, stall: 1.2),
             static services => services.Configure<GossipOptions>(static options => options.StopTimeout = TimeSpan.FromSeconds(25))),
         ["pods-cut-before-listed"] = On(Pods.Of(1), static cluster => Pods.CutBeforeListedAsync(cluster, lag: 30)),
-        ["pods-restart-before-listed"] = On(Pods.Of(1), Pods.RestartBeforeListedAsync),
         ["pods-deleted-by-force"] = On(Pods.Of(3), Pods.DeleteByForceAsync),
         ["pods-all-deleted-by-force"] = On(Pods.Of(1), Pods.DeleteAllByForceAsync),
         ["pods-with-volumes"] = On(Pods.Of(3) with { Directories = Directories.All }, Pods.AwaitVotersAsync),
@@ -127,6 +126,7 @@ internal static class Scripts
     {
         ["succession-without-any-copy"] = On(EmptyVoters.Four, static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 3)),
         ["succession-without-any-copy-in-memory"] = On(new(4, Seeds: 3), static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 2)),
+        ["pods-restart-before-listed"] = On(Pods.Of(1), Pods.RestartBeforeListedAsync),
         ["old-machine-of-only-voter-boots"] = On(Pods.Of(1) with { Directories = Directories.All }, MovedDirectories.PlayWithLateListAsync),
     };
 

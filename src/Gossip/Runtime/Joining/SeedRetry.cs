@@ -49,9 +49,6 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     /// <summary>The endpoints of those seeds at the latest lookup. The same list is returned until they change.</summary>
     public IReadOnlyList<NodeEndpoint> Endpoints => _endpoints;
 
-    /// <summary>Whether the seeds list all nodes. An empty answer then counts as a failed lookup, and the earlier seeds stay.</summary>
-    public bool ListsAllNodes { get; init; }
-
     /// <summary>Called when <see cref="Endpoints"/> has changed.</summary>
     public Action? Resolved { get; set; }
 
@@ -80,11 +77,6 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     public async Task<bool> PollProvidersAsync(CancellationToken cancellationToken)
     {
         var provided = await sources.QueryAsync(cancellationToken).ConfigureAwait(false);
-        if (provided.Count == 0 && ListsAllNodes)
-        {
-            return false;
-        }
-
         lock (_gate)
         {
             var hasChanged = !provided.SequenceEqual(_provided, StringComparer.Ordinal);
