@@ -102,6 +102,7 @@ internal static class Scripts
             static cluster => Shrinking.ShrinkAsync(cluster, spread: 0.5, work: 0.1, stall: 1.2),
             static services => services.Configure<GossipOptions>(static options => options.StopTimeout = TimeSpan.FromSeconds(25))),
         ["pods-cut-before-listed"] = On(Pods.Of(1), static cluster => Pods.CutBeforeListedAsync(cluster, lag: 30)),
+        ["pods-advice-beside-damaged-log"] = Pods.AdviseBesideDamagedLogAsync,
         ["pods-deleted-by-force"] = On(Pods.Of(3), Pods.DeleteByForceAsync),
         ["pods-all-deleted-by-force"] = On(Pods.Of(1), Pods.DeleteAllByForceAsync),
         ["pods-with-volumes"] = On(Pods.Of(3) with { Directories = Directories.All }, Pods.AwaitVotersAsync),

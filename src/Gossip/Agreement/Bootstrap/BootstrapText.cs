@@ -49,11 +49,11 @@ internal static class BootstrapText
         BootstrapReason.SeekingDefaultPort => "this node is looking for the node at the default port",
         BootstrapReason.OtherMayCreate => $"{facts.OtherCandidate} may be creating the table",
         BootstrapReason.ListUnusableWhileBound or BootstrapReason.ListUnusable => facts.Listing!.Trouble!,
-        BootstrapReason.OlderNode => $"{facts.Listing!.OlderNode} creates it once all listed nodes agree; see its health check if that lasts",
+        BootstrapReason.OlderNode => $"{facts.Listing!.OlderNode} creates it once all listed nodes agree; see their health checks if that lasts",
         BootstrapReason.NoListedVoter => "no listed node can vote; see their logs",
         BootstrapReason.ListMayBeStale => "the list of nodes may be older than the missing voters, so this node waits a little longer",
         BootstrapReason.ConsentMissing => $"{string.Join(", ", facts.Listing!.Unconsenting)} must agree, "
-            + $"which needs a table, the same seeds and {nameof(GossipOptions.SeedsListAllNodes)} there",
+            + $"which needs a table, the same seeds and {nameof(GossipOptions.SeedsListAllNodes)} there; see their health checks if that lasts",
         BootstrapReason.CannotConsent => "this node has just agreed to another node's plan",
         BootstrapReason.SearchStalled or BootstrapReason.Searching => DescribeSearch(facts) ?? "the member with the latest copy has gone, so try again",
         BootstrapReason.NoCopy => $"no reachable member has a copy of the {facts.Setup.Name}, so a recovery would create an empty one: "
