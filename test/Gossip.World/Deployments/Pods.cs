@@ -222,19 +222,6 @@ internal static class Pods
         await cluster.ScaleAsync(3);
     }
 
-    /// <summary>The only copy of the table is damaged. New pods start before its node, and wait for its consent.</summary>
-    public static async Task AdviseBesideDamagedLogAsync(NodeWorld world)
-    {
-        var cluster = await Deployment.StartAsync(world, Of(1) with { Directories = Directories.All });
-        var only = cluster[0];
-        await world.PassAsync(10);
-        await cluster.CrashAsync(only);
-        _ = only.Disk!.DamageLog(SearchOption.TopDirectoryOnly) ?? throw new InvalidOperationException("The table has no log.");
-        cluster.Registers.OnDamaged(only.Disk, isTable: true);
-        await cluster.ScaleAsync(3);
-        await Recovery.DemandWorkingOrAdviceAsync(cluster);
-    }
-
     /// <summary>Passes only if the check finds the second table of a story with a planted fault.</summary>
     public static Func<NodeWorld, Task> FindsPlanted(Layout layout, Func<Deployment, Task> story) => async world =>
     {

@@ -46,6 +46,7 @@ internal static class Scripts
         ["site-remembers-cut-off-disks"] = On(new(3, Seeds: 0, Directories.All), ReplaceCutOffBesideSiteAsync),
         ["worker-restarts-beside-empty-list"] = On(new(3, Seeds: 0, Directories.All), RestartWorkerBesideEmptyListAsync),
         ["recovery-on-new-node"] = On(new(2, Seeds: 0, Directories.All), RecoverOnNewNodeAsync),
+        ["advice-beside-damaged-log"] = static world => AdviseBesideDamagedLogAsync(world, new(2, Seeds: 2)),
         ["advice-on-new-node"] = AdviseNewNodeAsync,
         ["cache-through-rolling-update"] = On(new(3, Seeds: 3), RollWithCacheAsync, static services => services.AddGossipCache()),
         ["slow-disks"] = On(Copies.Three, SlowDisks.PlayAsync),
@@ -102,7 +103,7 @@ internal static class Scripts
             static cluster => Shrinking.ShrinkAsync(cluster, spread: 0.5, work: 0.1, stall: 1.2),
             static services => services.Configure<GossipOptions>(static options => options.StopTimeout = TimeSpan.FromSeconds(25))),
         ["pods-cut-before-listed"] = On(Pods.Of(1), static cluster => Pods.CutBeforeListedAsync(cluster, lag: 30)),
-        ["pods-advice-beside-damaged-log"] = Pods.AdviseBesideDamagedLogAsync,
+        ["pods-advice-beside-damaged-log"] = static world => AdviseBesideDamagedLogAsync(world, Pods.Of(1)),
         ["pods-deleted-by-force"] = On(Pods.Of(3), Pods.DeleteByForceAsync),
         ["pods-all-deleted-by-force"] = On(Pods.Of(1), Pods.DeleteAllByForceAsync),
         ["pods-with-volumes"] = On(Pods.Of(3) with { Directories = Directories.All }, Pods.AwaitVotersAsync),
@@ -357,6 +358,20 @@ internal static class Scripts
         await cluster.CrashAndStartAsync([cluster[0], cluster[2]], isReplaced: true);
         await world.PassAsync(4);
         await Task.WhenAll(cluster.CrashAndStartAsync([cluster[0]], isReplaced: false), cluster.CrashAndStartAsync(cluster.Instances[1..], isReplaced: true));
+        await Recovery.DemandWorkingOrAdviceAsync(cluster);
+    }
+
+    /// <summary>The only copy of the table is damaged. The other nodes are new, and wait for its node to agree to a first table.</summary>
+    private static async Task AdviseBesideDamagedLogAsync(NodeWorld world, Layout layout)
+    {
+        var cluster = await Deployment.StartAsync(world, layout with { Directories = Directories.All });
+        var disk = cluster[0].Disk!;
+        await world.PassAsync(10);
+        await Task.WhenAll(cluster.Instances.Select(cluster.CrashAsync));
+        cluster.Instances[1..].ForEach(cluster.Replace);
+        _ = disk.DamageLog(SearchOption.TopDirectoryOnly) ?? throw new InvalidOperationException("The table has no log.");
+        cluster.Registers.OnDamaged(disk, isTable: true);
+        await cluster.ScaleAsync(3);
         await Recovery.DemandWorkingOrAdviceAsync(cluster);
     }
 

@@ -10,7 +10,7 @@ internal static class BootstrapText
     private const string Seeds = nameof(GossipOptions.Seeds);
     private const string InitialNodes = $"{nameof(GossipOptions.Table)}.{nameof(TableOptions.InitialNodes)}";
     private const string Expect = $"{nameof(TableOptions.Expect)} and {nameof(TableOptions.ExpectOf)}";
-    private const string Agreeing = "the bootstrap nodes are about to agree; a majority of them must answer";
+    private const string Agreeing = "the bootstrap nodes are about to agree; a majority of them must answer, so see their health checks if that lasts";
     private const string SeedsRemedy =
         $"list the same nodes in {Seeds} on every node, or set {InitialNodes} to the number of nodes that the cluster starts with";
 
