@@ -72,6 +72,7 @@ internal sealed class CardSite : IAsyncDisposable
 
         var route = card.HasGateway ? $"ip route add default via {card.Network}.254" : "";
         await machine.RunScriptAsync($"ip address add {card.Network}.{number}/24 dev {name}; ip link set {name} up; {route}");
+        await machine.WaitForCardAsync(name);
     }
 
     private async Task<string> SwitchOfAsync(string network)

@@ -25,5 +25,10 @@ internal sealed class Machine(Launcher launcher, TestProcess holder, string addr
 
     public Task RunScriptAsync(string script) => RunAsync("sh", "-ec", script);
 
+    /// <summary>Waits until a card counts as up. Linux takes up to a second for that if both ends of its cable have the same index.</summary>
+    /// <remarks>Orleans skips a card that is down when it chooses its address.</remarks>
+    public Task WaitForCardAsync(string name) =>
+        RunAsync("timeout", "30", "sh", "-c", $"until ip link show {name} | grep -q 'state UP'; do sleep 0.05; done");
+
     private string[] Inside(string[] command) => ["nsenter", $"--target={holder.Id}", "--net", "--uts", .. command];
 }

@@ -51,6 +51,7 @@ internal sealed class RoutedNetwork(Launcher launcher, Machine router)
             ip link set eth0 up
             ip route add 10.77.0.0/24 via {RouterAddress} dev eth0 onlink
             """);
+        await machine.WaitForCardAsync("eth0");
         return machine;
     }
 }
