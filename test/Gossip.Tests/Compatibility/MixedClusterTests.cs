@@ -20,7 +20,8 @@ public sealed class MixedClusterTests
     private const string ReleasedWithForms = "b48185ed"; // version 0.5
     private const string ReleasedWithLifelines = "5d15f8a9"; // version 0.6
     private const string ReleasedWithDrains = "89310ef3"; // version 0.7
-    private const string LastReleased = "22ef1546"; // version 0.8
+    private const string ReleasedWithSingleForms = "22ef1546"; // version 0.8
+    private const string LastReleased = "8eea0a82"; // version 0.9
     private const string ReleasedTag = "released";
     private const string OurTag = "ours";
     private const int Voters = 3;
@@ -67,6 +68,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithForms)]
     [FullData(ReleasedWithLifelines)]
     [FullData(ReleasedWithDrains)]
+    [FullData(ReleasedWithSingleForms)]
     [InlineData(LastReleased)]
     public async Task Released_nodes_share_locks_and_the_store_and_are_replaced_one_by_one(string commit)
     {
@@ -116,6 +118,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithForms, true)]
     [FullData(ReleasedWithLifelines, true)]
     [FullData(ReleasedWithDrains, true)]
+    [FullData(ReleasedWithSingleForms, true)]
     [InlineData(LastReleased, true)]
     public async Task Released_client_that_has_only_joined_answers_in_the_format_it_announced(string commit, bool hasLanes)
     {
@@ -136,6 +139,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithForms, DateTimeKind.Unspecified)]
     [FullData(ReleasedWithLifelines, DateTimeKind.Unspecified)]
     [FullData(ReleasedWithDrains, DateTimeKind.Unspecified)]
+    [FullData(ReleasedWithSingleForms, DateTimeKind.Unspecified)]
     [InlineData(LastReleased, DateTimeKind.Unspecified)]
     public async Task Request_and_reply_keep_the_form_of_Orleans_from_0_5_on(string commit, DateTimeKind expected)
     {
@@ -186,6 +190,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithForms)]
     [FullData(ReleasedWithLifelines)]
     [FullData(ReleasedWithDrains)]
+    [FullData(ReleasedWithSingleForms)]
     [InlineData(LastReleased)]
     public async Task Released_and_current_listed_nodes_heal_together_with_their_store(string commit)
     {

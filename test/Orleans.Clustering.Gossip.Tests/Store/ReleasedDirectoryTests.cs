@@ -75,6 +75,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
     [InlineData("5d15f8a9")]
     [InlineData("89310ef3")]
     [InlineData("22ef1546")]
+    [InlineData("8eea0a82")]
     public async Task Values_in_the_format_of_Orleans_and_the_keys_of_a_named_application_open_whole(string commit)
     {
         var cookie = Assert.Single(Unpack(commit)).Split(' ')[1];
@@ -94,6 +95,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
     [InlineData("5d15f8a9")]
     [InlineData("89310ef3")]
     [InlineData("22ef1546")]
+    [InlineData("8eea0a82")]
     public async Task Value_in_two_forms_opens_in_each_of_them(string commit)
     {
         Unpack(commit);
