@@ -11,6 +11,9 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     /// <summary>192.0.2.0, which is reserved for examples (RFC 5737). No socket is opened.</summary>
     private const uint FirstAddress = 0xC000_0200;
 
+    /// <summary>The headers of Ethernet, IP and TCP.</summary>
+    private const int HeaderBytes = 66;
+
     private static readonly TimeSpan LongestDelay = TimeSpan.FromMilliseconds(3);
 
     /// <summary>The time after which Linux repeats the first packet of a connection.</summary>
@@ -21,6 +24,7 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     private readonly HashSet<(int From, int To)> _walls = [];
     private readonly HashSet<int> _gone = [];
     private readonly List<Line> _lines = [];
+    private readonly Dictionary<(int Machine, bool IsSending), TimeSpan> _busyUntil = [];
 
     public VirtualTime Time => time;
 
@@ -28,6 +32,12 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
 
     /// <summary>Changes the frames that processes write, as a planted bug does.</summary>
     public Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? Rewrite { get; set; }
+
+    /// <summary>The quality of all links, or null for fast ones that take fewer events. It can change, but must be set before the first connection.</summary>
+    public LinkQuality? Quality { get; set; }
+
+    /// <summary>The bytes that all machines have sent over links with a <see cref="Quality"/>, without TCP's retransmissions.</summary>
+    public long BytesSent { get; private set; }
 
     /// <summary>The share of the datagrams that are lost.</summary>
     public double Loss { get; set; }
@@ -117,7 +127,28 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     }
 
     /// <summary>Draws the time that bytes take to arrive.</summary>
-    public TimeSpan Delay() => TimeSpan.FromTicks(1 + random.NextTicks(LongestDelay.Ticks));
+    public TimeSpan Delay() => Quality is { } link
+        ? link.RoundTrip * (0.45 + (random.NextDouble() / 10))
+        : TimeSpan.FromTicks(1 + random.NextTicks(LongestDelay.Ticks));
+
+    public bool LosesPacket() => Quality is { } link && random.NextDouble() < link.Loss;
+
+    /// <summary>Gives a packet its share of both machines' bandwidth. Returns the time until it has passed.</summary>
+    public TimeSpan Occupy(int from, int to, int bytes)
+    {
+        if (Quality is not { } link)
+        {
+            return TimeSpan.Zero;
+        }
+
+        BytesSent += bytes + HeaderBytes;
+        return new[] { (from, true), (to, false) }.Max(cable =>
+        {
+            var start = new[] { time.Now, _busyUntil.GetValueOrDefault(cable) }.Max();
+            _busyUntil[cable] = start + link.TimeToSend(bytes + HeaderBytes);
+            return _busyUntil[cable] - time.Now;
+        });
+    }
 
     /// <summary>Breaks one of the connections. Bytes on their way are lost.</summary>
     public void BreakOne()
@@ -133,9 +164,10 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     /// <summary>Sends a datagram. Its sender never learns of a loss.</summary>
     public bool Send(int from, NodeEndpoint to, byte[] datagram)
     {
-        if (!IsCut(from, MachineOf(to)) && random.NextDouble() >= Loss)
+        var queueing = Occupy(from, MachineOf(to), datagram.Length);
+        if (!IsCut(from, MachineOf(to)) && random.NextDouble() >= Loss && !LosesPacket())
         {
-            time.After(Delay(), () => _listening.GetValueOrDefault(MachineOf(to))?.Receive(AddressOf(from), datagram));
+            time.After(queueing + Delay(), () => _listening.GetValueOrDefault(MachineOf(to))?.Receive(AddressOf(from), datagram));
         }
 
         return true;
@@ -149,6 +181,11 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
             counts.Count(Happening.DialLost);
             await Task.Delay(DialRetry, from.Time, cancellationToken);
             DemandRoute(from.Machine, to);
+        }
+
+        while (LosesPacket() || LosesPacket()) // the first packet, or its answer
+        {
+            await Task.Delay(DialRetry, from.Time, cancellationToken);
         }
 
         await Task.Delay(TimeSpan.FromMilliseconds(1) + Delay() + Delay(), from.Time, cancellationToken);

@@ -7,9 +7,6 @@ namespace Gossip.World;
 /// </summary>
 internal sealed class Wire(NodeNetwork network, int from, int to)
 {
-    /// <summary>The size of the buffers of both hosts together.</summary>
-    private const int Capacity = 256 * 1024;
-
     /// <summary>The unit of transmission time. It is large, so that a random token that is a byte longer does not change the run.</summary>
     private const int Piece = 4 * 1024;
 
@@ -21,6 +18,7 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
     private readonly Queue<byte[]> _arrived = new();
     private readonly Queue<byte[]> _stuck = new(); // behind a cut
     private TaskCompletionSource _change = New();
+    private TcpSender? _tcp;
     private int _read; // of the first that has arrived
     private int _inside;
     private TimeSpan _latest;
@@ -32,6 +30,9 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
     private bool _isForgotten;
 
     public bool IsStuck => _stuck.Count > 0;
+
+    /// <summary>The size of the buffers of both hosts together. Linux lets them grow on a real link, where they hide seconds of data from the writer.</summary>
+    private int Capacity => network.Quality is null ? 256 * 1024 : 2 * 1024 * 1024;
 
     public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
@@ -77,7 +78,7 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
             var part = bytes[..Math.Min(bytes.Length, Capacity - _inside)].ToArray();
             bytes = bytes[part.Length..];
             _inside += part.Length;
-            Later(EffortOfPiece * (part.Length / Piece), () => Arrive(part));
+            Send(part);
         }
     }
 
@@ -87,7 +88,7 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
         if (!_isEnding)
         {
             _isEnding = true;
-            Later(TimeSpan.Zero, () => Arrive([]));
+            Send([]);
             Change();
         }
     }
@@ -127,17 +128,26 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
 
     private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private void Later(TimeSpan effort, Action arrive)
+    private void Send(byte[] part)
     {
+        if (network.Quality is not null)
+        {
+            _tcp ??= new TcpSender(network, from, to, Arrive);
+            _tcp.Send(part);
+            return;
+        }
+
+        var effort = EffortOfPiece * (part.Length / Piece);
         var earliest = network.Time.Now + network.Delay();
         _latest = (earliest > _latest ? earliest : _latest) + effort;
-        network.Time.After(_latest - network.Time.Now, arrive);
+        network.Time.After(_latest - network.Time.Now, () => Arrive(part));
     }
 
     private void Arrive(byte[] part)
     {
         if (_isBroken || _isForgotten)
         {
+            _tcp?.Abort();
             return;
         }
 
