@@ -3,6 +3,7 @@ using Orleans.Bench;
 using Orleans.Bench.Calls;
 using Orleans.Bench.Comparison;
 using Orleans.Bench.Messages;
+using Orleans.Bench.Networks;
 using Orleans.Bench.Placement;
 using Orleans.Bench.Silos;
 
@@ -38,6 +39,8 @@ switch (args)
         return await WaitingCalls.MeasureAsync(count, ended.Token);
     case ["clients", var runs] when IsCount(runs, out var count):
         return await Crowds.MeasureAsync(count, ended.Token);
+    case ["network"]:
+        return await NetworkRows.MeasureAsync(ended.Token);
     case ["overload"]:
         return await OverloadRows.MeasureAsync(ended.Token);
     case ["rollout"]:
@@ -62,6 +65,7 @@ switch (args)
                              failures and starts beside Redis clustering; needs root. With beside- before a failure, our silos call AddGossip
             messages ROUNDS  a message to five silos beside a grain service without and with TLS, in several shapes; needs root
             sizes ROUNDS     large messages to three silos beside the same peers; needs root
+            network          writes under latency, loss and a low bandwidth, beside etcd and grain calls; needs root and etcd
             clients RUNS     the start and the stop of a silo with 10 and 100 clients, and their idle traffic, beside Redis clustering
             waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service
             overload         successes and heaps at one, two and ten times a handler's capacity, beside a grain service

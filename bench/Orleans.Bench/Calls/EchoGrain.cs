@@ -7,6 +7,10 @@ public interface IEchoGrain : IGrainWithIntegerKey
     /// <param name="content">The bytes.</param>
     /// <returns>The same bytes.</returns>
     ValueTask<byte[]> EchoAsync(byte[] content);
+
+    /// <summary>Takes the bytes, and returns nothing.</summary>
+    /// <param name="content">The bytes.</param>
+    Task TakeAsync(byte[] content);
 }
 
 /// <inheritdoc cref="IEchoGrain"/>
@@ -14,4 +18,7 @@ public sealed class EchoGrain : Grain, IEchoGrain
 {
     /// <inheritdoc/>
     public ValueTask<byte[]> EchoAsync(byte[] content) => new(content);
+
+    /// <inheritdoc/>
+    public Task TakeAsync(byte[] content) => Task.CompletedTask;
 }

@@ -22,6 +22,9 @@ internal sealed record SiloSettings(
     /// <summary>The key of the gossip node, or null. A silo with a key runs as in production, with metrics.</summary>
     public string? Key { get; init; }
 
+    /// <summary>The data directory of a silo that keeps the table, or null.</summary>
+    public string? DataDirectory { get; init; }
+
     /// <summary>Whether Orleans' <c>EnableConnectionLivenessCheck</c> is off, which makes its probes quicker.</summary>
     public bool IgnoresConnections { get; init; }
 
@@ -109,6 +112,9 @@ internal static class Verb
 
     /// <summary>Calls the other silo at a fixed rate, and returns what became of the calls.</summary>
     public const string SendSteadily = "send-steadily";
+
+    /// <summary>Writes to the store, to etcd or to a grain for a while, and returns what became of the calls.</summary>
+    public const string Write = "write";
 
     /// <summary>Returns the bytes of the live objects.</summary>
     public const string Heap = "heap";

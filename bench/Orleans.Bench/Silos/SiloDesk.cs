@@ -4,6 +4,7 @@ using Gossip;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Bench.Calls;
 using Orleans.Bench.Messages;
+using Orleans.Bench.Networks;
 using Orleans.Bench.Placement;
 using Orleans.Clustering.Gossip;
 using Orleans.Placement;
@@ -44,6 +45,7 @@ internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo
         Verb.PileUpMessages => await WaitingCalls.PileUpMessagesAsync(services, NumberOf(command)),
         Verb.PileUpCalls => await WaitingCalls.PileUpCallsAsync(services, NumberOf(command)),
         Verb.SendSteadily => await JsonSerializer.Deserialize<SteadyLoad>(command.Word)!.SendAsync(services),
+        Verb.Write => await JsonSerializer.Deserialize<WriteLoad>(command.Word)!.RunAsync(services),
         Verb.Heap => GC.GetTotalMemory(forceFullCollection: true),
         Verb.Compiled => Compiler.Seconds,
         _ => throw new ArgumentException($"A silo cannot '{command.Verb}'.", nameof(command)),

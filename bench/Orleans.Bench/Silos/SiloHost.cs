@@ -105,6 +105,7 @@ internal static class SiloHost
     private static ISiloBuilder UseGossip(ISiloBuilder silo, SiloSettings settings) => silo.AddGossipHandler<PriceHandler>().AddGossipHandler<NoteHandler>().UseGossipClustering(options =>
     {
         options.BindAddress = settings.Address;
+        options.Table!.DataDirectory = settings.DataDirectory;
         options.Tags.Add(PriceSender.Tag);
         Array.ForEach(settings.Seeds, options.Seeds.Add);
         if (settings.Key is { } key)
