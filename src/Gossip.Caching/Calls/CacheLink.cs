@@ -9,6 +9,12 @@ internal sealed class CacheLink
 {
     private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>
+    /// The least time for a page of a partition. No caller waits for it, and a retry would only queue it behind its first copy. It stays well below the minute
+    /// for which removals are remembered.
+    /// </summary>
+    private static readonly TimeSpan CopyTimeout = TimeSpan.FromSeconds(30);
+
     private readonly CancellationTokenSource _superseded = new();
     private readonly WriteBatcher[] _batchers = new WriteBatcher[PartitionTable.MaxMembers];
     private readonly IGossipMessaging _messages;
@@ -61,7 +67,8 @@ internal sealed class CacheLink
     {
         try
         {
-            var left = _timeout - _time.GetElapsedTime(start);
+            var timeout = request.Operation == Operation.Copy && _timeout < CopyTimeout ? CopyTimeout : _timeout;
+            var left = timeout - _time.GetElapsedTime(start);
             var options = new RequestOptions { Timeout = left > ShortestWait ? left : ShortestWait };
             var payload = await _messages.RequestAsync(member.NodeId, type, CacheWire.Encode(request), options, Superseded).ConfigureAwait(false);
             if (!CacheReply.TryRead(payload.Encoded.Span, out var reply))

@@ -35,6 +35,9 @@ internal sealed record EngineOptions
     /// <summary>Decides whether a new node with the given application version may join.</summary>
     public Predicate<string>? AcceptsApplicationVersion { get; init; }
 
+    /// <summary>Gets whether a frame from a peer is arriving, so that a late answer may be on its way.</summary>
+    public Predicate<NodeEndpoint> IsReceivingFrom { get; init; } = static _ => false;
+
     public int MaxDatagramSize { get; init; } = 1232;
 
     public int MaxMembers { get; init; } = 16 * 1024;

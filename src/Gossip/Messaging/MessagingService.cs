@@ -253,11 +253,11 @@ internal sealed class MessagingService : INodeService
 
     public void OnConnectionReplaced(NodeInstance peer, NodeEndpoint endpoint) => _lanes.FindPaths(peer)?.OnConnectionReplaced(endpoint);
 
-    public void Forget(IReadOnlySet<NodeInstance> clients)
+    public void Forget(IReadOnlySet<NodeInstance> nodes)
     {
-        foreach (var client in clients)
+        foreach (var node in nodes)
         {
-            _lanes.Forget(client);
+            _lanes.Forget(node);
         }
 
         _legacySender.OnViewChanged(_host.View);

@@ -55,7 +55,7 @@ internal interface INodeService
     }
 
     /// <summary>Frees the state of <see cref="PastClients"/>. They may still return, so the numbers that detect their duplicates must stay.</summary>
-    void Forget(IReadOnlySet<NodeInstance> clients)
+    void Forget(IReadOnlySet<NodeInstance> nodes)
     {
     }
 

@@ -32,7 +32,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     {
         _clients = clients;
         Services = [clients];
-        _setup = setup;
+        _setup = setup with { Engine = setup.Engine with { IsReceivingFrom = peer => setup.Transport.IsReceivingFrom(peer) } };
         Identity = setup.Identity;
         Views = views;
         _time = time;
@@ -42,7 +42,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
         var inquiry = new ClusterInquiry(setup.Transport, setup.Keys, setup.Names, () => Identity.Instance, _report.OnOtherCluster, OnOtherNames);
         var scope = new SealScope(setup.Names.ClusterName, setup.Names.ServiceId);
         _transport = new SealedTransport(setup.Transport, setup.Keys, scope, SealCapacity.For(setup.Engine.MaxMembers), _report, time) { Inquiry = inquiry };
-        Pump = new Pump(_transport, setup.Engine, time)
+        Pump = new Pump(_transport, _setup.Engine, time)
         {
             ViewChanged = OnViewChanged,
             EventRaised = OnEngineEvent,
@@ -401,12 +401,12 @@ internal sealed class NodeRuntime : IAsyncDisposable
         return next;
     });
 
-    private void Forget(IReadOnlySet<NodeInstance> clients)
+    private void Forget(IReadOnlySet<NodeInstance> nodes)
     {
-        _transport.Shrink(clients);
+        _transport.Shrink(nodes);
         foreach (var service in Services)
         {
-            service.Forget(clients);
+            service.Forget(nodes);
         }
     }
 }

@@ -36,6 +36,31 @@ public sealed class ClusterCacheTests
     }
 
     [Fact]
+    public async Task Slow_page_of_a_partition_is_requested_once()
+    {
+        await using var script = await CacheScript.StartAsync("a", new() { Timeout = TimeSpan.FromSeconds(1) });
+        await script.FillAsync("a", 10);
+        var arrivesAt = script.Cluster.Time.GetUtcNow() + TimeSpan.FromSeconds(8);
+        List<string> requests = [];
+        using var slow = script.Cluster["a"].Messages.Use(async (message, next, token) =>
+        {
+            if (message.Type == CacheWire.BulkType && arrivesAt - script.Cluster.Time.GetUtcNow() is { Ticks: > 0 } delay)
+            {
+                requests.Add(Convert.ToHexString(message.Payload.Encoded.Span));
+                await Task.Delay(delay, script.Cluster.Time, token);
+            }
+
+            return await next(message, token);
+        });
+
+        await script.AddAsync("b");
+        await script.SettledAsync();
+
+        Assert.NotEmpty(requests);
+        Assert.Distinct(requests);
+    }
+
+    [Fact]
     public async Task Values_and_keys_stay_the_same_bytes_up_to_their_limits()
     {
         await using var script = await CacheScript.StartAsync("abc");

@@ -12,7 +12,8 @@ internal sealed class RequestSender(
     private const QueueFullMode WhenFull = QueueFullMode.Fail;
 
     public PartSender Parts => LazyInitializer.EnsureInitialized(
-        ref field, () => new PartSender((to, type, part, options, token) => RequestAsync(to, type, part, options, token).AsTask(), host.TimeProvider));
+        ref field,
+        () => new PartSender((to, type, part, options, token) => RequestAsync(to, type, part, options, token).AsTask(), host.TimeProvider, UsesLanes));
 
     /// <summary>Sends a request to one node, and returns the reply. Throws for any other outcome.</summary>
     public async Task<MessagePayload> RequestReplyAsync(
@@ -144,4 +145,6 @@ internal sealed class RequestSender(
         return (list, remaining, failure
             ?? (remaining <= TimeSpan.Zero ? new Answer(SendOutcome.TimedOut, $"not all parts of the large payload arrived within {timeout}") : null));
     }
+
+    private bool UsesLanes(NodeInstance node) => (host.View.Find(node.Id)?.Capabilities ?? host.ClientDirectory.CapabilitiesOf(node)).UsesLanes;
 }

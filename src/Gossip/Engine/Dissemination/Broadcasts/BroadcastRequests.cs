@@ -14,6 +14,7 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
     public void SendDueRequests()
     {
         var now = context.Now.Ticks;
+        wanted.ExtendArriving(now, now + timing.FetchTimeout.Ticks, context.Options.IsReceivingFrom);
         wanted.TakeDue(now, _dueBroadcasts);
         foreach (var broadcast in _dueBroadcasts)
         {
@@ -84,9 +85,10 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
         }
 
         var deadline = context.Now.Ticks + (byStream ? timing.FetchTimeout : timing.AnswerTimeout).Ticks;
+        var extendsUntil = byStream ? context.Now.Ticks + BroadcastTiming.LongestFetch.Ticks : 0;
         for (var i = first; i < end; i++)
         {
-            wanted.OnRequested(_assignments[i].Wanted, holder.Id, holder.Endpoint, deadline);
+            wanted.OnRequested(_assignments[i].Wanted, holder.Id, holder.Endpoint, deadline, extendsUntil);
         }
     }
 

@@ -12,6 +12,12 @@ internal sealed record BroadcastTiming(ProtocolTiming Timing, TimeSpan Window)
     private const int LongestDivisor = 8;
     private const int FetchPeriods = 2;
 
+    /// <summary>
+    /// The longest wait for a member from which frames keep arriving. They may be other frames, because a member that lacks a broadcast does not say so. Four
+    /// broadcasts of the largest size take almost this long at 10 Mbit/s.
+    /// </summary>
+    public static readonly TimeSpan LongestFetch = TimeSpan.FromSeconds(15);
+
     /// <summary>The delay between a new broadcast and the next digest. By then, rumours have reached nearly all members.</summary>
     public TimeSpan ShortestInterval => Timing.GossipInterval * ShortestRounds;
 

@@ -32,6 +32,9 @@ internal sealed class WantedBroadcast(NodeInstance origin, ulong sequence, bool 
     /// <summary>Whether a request is outstanding.</summary>
     public bool IsInFlight { get; set; }
 
+    /// <summary>The time until which a request over a connection may outlast its timeout, in engine ticks. Zero for other requests.</summary>
+    public long ExtendsUntil { get; set; }
+
     /// <summary>The time of the next request, in engine ticks.</summary>
     public long Due { get; set; }
 }
@@ -94,8 +97,22 @@ internal sealed class WantedBroadcasts
         {
             if (wanted.IsInFlight && wanted.RequestedEndpoint == endpoint)
             {
+                wanted.ExtendsUntil = 0;
                 wanted.Due = now;
                 NextDeadline = now;
+            }
+        }
+    }
+
+    /// <summary>Extends the expired requests to members from which a frame is arriving. A second copy would only share the link with the first.</summary>
+    public void ExtendArriving(long now, long deadline, Predicate<NodeEndpoint> isReceivingFrom)
+    {
+        foreach (var wanted in _wanted.Values)
+        {
+            var mayExtend = wanted.IsInFlight && wanted.Due <= now && now < wanted.ExtendsUntil;
+            if (mayExtend && isReceivingFrom(wanted.RequestedEndpoint))
+            {
+                wanted.Due = deadline;
             }
         }
     }
@@ -140,8 +157,9 @@ internal sealed class WantedBroadcasts
     }
 
     /// <summary>Records which member was asked, and when the request times out.</summary>
-    public void OnRequested(WantedBroadcast wanted, NodeId member, in NodeEndpoint endpoint, long deadline)
+    public void OnRequested(WantedBroadcast wanted, NodeId member, in NodeEndpoint endpoint, long deadline, long extendsUntil = 0)
     {
+        wanted.ExtendsUntil = extendsUntil;
         wanted.RequestedFrom = member;
         wanted.RequestedEndpoint = endpoint;
         wanted.Holder = default;

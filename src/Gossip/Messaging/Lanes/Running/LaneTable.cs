@@ -145,17 +145,17 @@ internal sealed class LaneTable(
     }
 
     /// <inheritdoc cref="INodeService.Forget"/>
-    public void Forget(NodeInstance client)
+    public void Forget(NodeInstance node)
     {
         LanePeer? peer;
         lock (_gate)
         {
-            if (!_peers.TryGetValue(client.Id, out peer) || peer.Instance != client || !_retired.TryRetire(peer, Now))
+            if (!_peers.TryGetValue(node.Id, out peer) || peer.Instance != node || !_retired.TryRetire(peer, Now))
             {
                 return;
             }
 
-            _peers.TryRemove(client.Id, out _);
+            _peers.TryRemove(node.Id, out _);
         }
 
         peer.Close();

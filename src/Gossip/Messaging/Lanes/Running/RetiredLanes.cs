@@ -1,9 +1,9 @@
 namespace Gossip.Messaging;
 
-/// <summary>Keeps the <see cref="LaneNumbers"/> of the clients that were forgotten last. Not thread-safe.</summary>
+/// <summary>Keeps the <see cref="LaneNumbers"/> of the nodes that were forgotten last. Not thread-safe.</summary>
 internal sealed class RetiredLanes(int capacity)
 {
-    /// <summary>A lane that was used more recently is kept. Its client may be returning, or may send through a relay.</summary>
+    /// <summary>A lane that was used more recently is kept. Its node may be returning, or may send through a relay.</summary>
     private static readonly TimeSpan MinIdleTime = TimeSpan.FromMinutes(1);
 
     private readonly OrderedDictionary<NodeInstance, LaneNumbers> _numbers = [];
