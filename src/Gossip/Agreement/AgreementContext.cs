@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Agreement;
 
 /// <summary>The state that the parts of an <see cref="AgreementEngine"/> share: the node's three roles, its register, and the other members.</summary>
-internal sealed class AgreementContext
+internal sealed class AgreementContext : IClientNetwork
 {
     public AgreementContext(AgreementSetup setup, AgreementOutbox outbox, Acceptor acceptor)
     {
@@ -13,7 +13,7 @@ internal sealed class AgreementContext
         Random = new SeededRandom(setup.RandomSeed);
         Proposer = new Proposer(setup.Self, setup.ProposerTiming, new SeededRandom(Random.NextUInt64()), ProposerOutbox, setup.Maintenance, acceptor);
         Client = new RegisterClient(
-            setup.Self, setup.ClientTiming, new SeededRandom(Random.NextUInt64()), ClientOutbox, setup.Answerer is null ? null : acceptor);
+            setup.Self, setup.ClientTiming, new SeededRandom(Random.NextUInt64()), ClientOutbox, setup.Answerer is null ? null : acceptor, this);
         Selection = new VoterSelection(setup);
         FirstVote = new BootstrapVote(setup);
     }
@@ -129,6 +129,10 @@ internal sealed class AgreementContext
     public bool IsPresent(NodeId node) => node == Setup.Self.Id || IsPeerPresent(node);
 
     public bool IsPeerPresent(NodeId node) => Peers.GetValueOrDefault(node) is { IsPresent: true };
+
+    public bool AnswersHeartbeats(NodeId node) => node == Setup.Self.Id || Peers.GetValueOrDefault(node) is { IsPresent: true, IgnoresHeartbeats: false };
+
+    public bool IsReceivingFrom(NodeId node) => Setup.IsReceivingFrom(node);
 
     /// <summary>Gets the notice that a voter's node announces by gossip. Returns null if the node is absent or has a different replica id.</summary>
     public AgreementNotice? NoticeOf(AcceptorId voter) =>

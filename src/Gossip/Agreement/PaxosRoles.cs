@@ -15,7 +15,7 @@ namespace Gossip.Agreement;
 /// <param name="nodeOfSlot">Gets the node behind a voter of epoch 0. Those voters are slots of a <see cref="BootstrapList"/>, and name no node.</param>
 internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, EpochFollower follower, Func<AcceptorId, NodeId> nodeOfSlot)
 {
-    private readonly ProposalHandler _proposalHandler = new(context.Proposer, context.Setup.ProposerTiming, context.Setup.Answerer);
+    public ProposalHandler Proposals { get; } = new(context.Proposer, context.Setup.ProposerTiming, context.Setup.Answerer);
 
     public long NextDeadline => Math.Min(context.Proposer.NextDeadline, context.Client.NextDeadline);
 
@@ -25,7 +25,7 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
         context.Proposer.HoldRound();
         foreach (var proposal in proposals)
         {
-            if (_proposalHandler.Submit(now, proposal) is { } refusal)
+            if (Proposals.Submit(now, proposal) is { } refusal)
             {
                 context.Outbox.Answers.Add(refusal);
             }
@@ -57,7 +57,14 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
     public void OnUnreachable(long now, NodeId node)
     {
         context.Proposer.OnUnreachable(now, node);
+        context.Proposer.OnLinkEmpty(now, node);
         context.Client.OnUnreachable(now, node);
+    }
+
+    public void OnConnectionReplaced(long now, NodeId node)
+    {
+        context.Proposer.OnLinkEmpty(now, node);
+        context.Client.OnConnectionReplaced(now, node);
     }
 
     public void OnTick(long now)
@@ -96,7 +103,7 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
         Send(output.Requests);
         foreach (var outcome in output.Outcomes)
         {
-            context.Outbox.Answers.Add(_proposalHandler.CreateAnswer(outcome, now));
+            context.Outbox.Answers.Add(Proposals.CreateAnswer(outcome, now));
         }
 
         foreach (var lost in output.Lost)

@@ -15,13 +15,19 @@ internal static class AgreementPacket
     /// <summary>Further messages of the same kind and generation. Older library versions skip them, so only newer ones get any.</summary>
     private const int FurtherBodyField = 3;
 
+    /// <summary>The id of a packet that may also take the <see cref="AgreementBypass"/>.</summary>
+    private const int IdField = 4;
+
     /// <summary>The maximum overhead of a further message in bytes.</summary>
     private const int FurtherFraming = 6;
 
     /// <summary>The maximum overhead in bytes: the packet header, the generation, and the fields' keys and lengths.</summary>
     private const int Framing = PacketHeader.Size + 64;
 
-    public static byte[] Write(in PacketHeader header, MessageKind kind, ulong generation, params ReadOnlySpan<byte[]> bodies)
+    public static byte[] Write(in PacketHeader header, MessageKind kind, ulong generation, params ReadOnlySpan<byte[]> bodies) =>
+        Write(header, kind, generation, id: 0, bodies);
+
+    public static byte[] Write(in PacketHeader header, MessageKind kind, ulong generation, ulong id, ReadOnlySpan<byte[]> bodies)
     {
         var size = Framing;
         foreach (var body in bodies)
@@ -37,6 +43,7 @@ internal static class AgreementPacket
             inner.Bytes(i == 0 ? BodyField : FurtherBodyField, bodies[i]);
         }
 
+        inner.Number(IdField, id);
         var start = new WireWriter(stackalloc byte[Framing]);
         start.Key((int)kind, WireType.Bytes);
         start.Varint((ulong)inner.Position);
@@ -75,8 +82,9 @@ internal static class AgreementPacket
     }
 
     /// <summary>Reads the message of a packet. Returns false unless the packet holds exactly one well-formed message.</summary>
-    public static bool TryRead(ReadOnlySpan<byte> packet, out MessageKind kind, out ulong generation, out ReadOnlySpan<byte> body)
+    public static bool TryRead(ReadOnlySpan<byte> packet, out MessageKind kind, out ulong generation, out ReadOnlySpan<byte> body, out ulong id)
     {
+        id = 0;
         kind = MessageKind.None;
         generation = 0;
         body = default;
@@ -94,6 +102,9 @@ internal static class AgreementPacket
             {
                 case GenerationField:
                     inner.Read(ref generation);
+                    break;
+                case IdField:
+                    inner.Read(ref id);
                     break;
                 case BodyField:
                     body = inner.Bytes;

@@ -51,9 +51,13 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
         }
     }
 
+    /// <summary>Like <see cref="SendInquiry"/>, for an inquiry that has a reply. It is not repeated while that reply may be on its way.</summary>
+    public void Inquire(NodeId to, Inquiry inquiry) => pump.Post((engine, now) => engine.Inquire(now, to, inquiry));
+
     /// <summary>Sends the messages in the outbox. Called on the pump.</summary>
     public void Send(AgreementOutbox outbox)
     {
+        SendForClients(outbox); // first, so that no answer waits behind the next round, and no heartbeat passes a change or its answer
         foreach (var (to, request) in outbox.Requests)
         {
             if (to == self.Id)
@@ -70,7 +74,7 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
         foreach (var reply in outbox.Replies)
         {
             CountWaitingAnswers(reply, sign: 1);
-            if (reply.Reply is StateChunk or RegisterCopy)
+            if (reply.Reply is StateChunk or RegisterCopy or HeartbeatReply)
             {
                 Deliver(reply); // it is no vote, and a node whose disk has failed must be able to hand its state to a replacement
             }
@@ -80,7 +84,6 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
             }
         }
 
-        SendForClients(outbox);
         foreach (var node in _nodesToFlush)
         {
             links.Flush(node);
@@ -152,11 +155,12 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
                 Deliver(new GatedReply(sender, body is null ? null : new InquiryReply(body) { Tag = inquiry.Tag }, null, null));
                 break;
             case { Body: InquiryReply reply }:
+                engine.OnReply(now, from, reply);
                 extension?.OnInquiryReply(from, reply);
                 break;
             case { Body: Query { Questions: not null } } when Volatile.Read(ref _waitingAnswerBytes) > MaxWaitingAnswerBytes:
                 break;
-            case { Body: AcceptorRequest request } when !writer.IsFull || request is FetchChunk or RegisterCopyRequest:
+            case { Body: AcceptorRequest request } when !writer.IsFull || request is FetchChunk or RegisterCopyRequest or Heartbeat:
                 engine.OnRequest(now, new NodeInstance(from, message.Generation), request);
                 break;
             case { Body: AcceptorReply reply }:

@@ -62,6 +62,10 @@ internal sealed class PacketSwitch(
         {
             Dispatch(header, packet.Span, connection); // the connection is not registered, so no other traffic uses it
         }
+        else if (header.Kind == PacketKind.AgreementBypass)
+        {
+            Dispatch(header with { Kind = PacketKind.Agreement }, packet.Span, connection); // nor is this one
+        }
         else
         {
             var isFirstPacket = pump.Links.Add(connection, header.Sender);
@@ -122,7 +126,8 @@ internal sealed class PacketSwitch(
 
     public void OnAcceptFailed(Exception error) => report.OnAcceptFailed(transport.LocalEndpoint, error);
 
-    private static bool IsForPump(PacketKind kind) => kind is not (PacketKind.Data or PacketKind.Agreement or PacketKind.Stream or PacketKind.Lifeline);
+    private static bool IsForPump(PacketKind kind) =>
+        kind is not (PacketKind.Data or PacketKind.Agreement or PacketKind.AgreementBypass or PacketKind.Stream or PacketKind.Lifeline);
 
     private bool MayBeClient(in PacketHeader header, ITransportConnection connection) =>
         connection.Peer.IsNone && IsReadable(header) && views.Current.Find(header.Sender.Id) is null;

@@ -118,8 +118,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
     void IFrameSeal.Seal(ReadOnlySpan<byte> packet, Span<byte> destination)
     {
         Counters.Sealed.Add();
-        var overtakes = PacketHeader.HasKind(packet, PacketKind.Bypass) || PacketHeader.HasKind(packet, PacketKind.Lifeline);
-        var sealer = overtakes ? _datagramSealer : _streamSealer;
+        var sealer = PacketHeader.Overtakes(packet) ? _datagramSealer : _streamSealer;
         sealer.Seal(_keys.Ring.Primary!, packet, destination);
     }
 
@@ -208,7 +207,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
         }
 
         using var buffer = new RentedBuffer(packet.Length);
-        var overtakes = header.Kind is PacketKind.Bypass or PacketKind.Lifeline;
+        var overtakes = PacketHeader.Overtakes(packet.Span);
         var verdict = Open(overtakes ? _datagramOpener : _streamOpener, ring, header, packet.Span, buffer.Bytes);
         if (verdict == SealVerdict.Opened)
         {

@@ -26,13 +26,16 @@ internal enum PacketKind : byte
     Stream = 4,
 
     /// <summary>
-    /// A <see cref="Control"/> packet on a bypass: a second connection that carries only probes and their answers. It is sealed as a datagram, so that the
+    /// A <see cref="Control"/> packet on a bypass: a second connection on which probes overtake large frames. It is sealed as a datagram, so that the
     /// frames that it overtakes stay within their replay window.
     /// </summary>
     Bypass = 5,
 
     /// <summary>A packet between two silos, on a connection that carries no other kind. It is sealed like <see cref="Bypass"/>.</summary>
     Lifeline = 6,
+
+    /// <summary>The copy of a small <see cref="Agreement"/> packet on a bypass. It is sealed like <see cref="Bypass"/>.</summary>
+    AgreementBypass = 7,
 }
 
 /// <summary>
@@ -78,6 +81,10 @@ internal readonly record struct PacketHeader(byte Version, PacketKind Kind, byte
     }
 
     public static bool HasKind(ReadOnlySpan<byte> packet, PacketKind kind) => packet.Length >= Size && packet[KindOffset] == (byte)kind;
+
+    /// <summary>Whether a packet travels on a connection apart, and so can overtake frames that were sealed before it.</summary>
+    public static bool Overtakes(ReadOnlySpan<byte> packet) =>
+        packet.Length >= Size && (PacketKind)packet[KindOffset] is PacketKind.Bypass or PacketKind.Lifeline or PacketKind.AgreementBypass;
 
     public static void WriteKind(Span<byte> packet, PacketKind kind) => packet[KindOffset] = (byte)kind;
 

@@ -106,7 +106,7 @@ public sealed class ReleasedPacketTests
                 Assert.True(StreamFrame.TryRead(body, out var stream));
                 return string.Create(CultureInfo.InvariantCulture, $"{stream.Key} {stream.Offset} {stream.Ending} {Convert.ToHexString(stream.Payload)}");
             default:
-                Assert.True(AgreementPacket.TryRead(packet, out _, out var life, out var inner));
+                Assert.True(AgreementPacket.TryRead(packet, out _, out var life, out var inner, out _));
                 return string.Create(CultureInfo.InvariantCulture, $"{life} {Convert.ToHexString(inner)}");
         }
     }

@@ -121,17 +121,18 @@ public sealed class TakeoverTests
         }
     }
 
-    /// <summary>The voters stand still for 0.7 s every 7 s, together or one after the other. Each stall can change the coordinator.</summary>
+    /// <summary>The voters stand still every 7 s, together or one after the other. Each stall can change the coordinator.</summary>
     [Theory]
     [InlineData(0)]
     [InlineData(0.3)]
     [InlineData(2.33)]
     [InlineData(4.66)]
-    public void Crashed_holder_frees_its_lock_although_the_voters_stall(double offsetSeconds)
+    [InlineData(2.33, 1.6)]
+    public void Crashed_holder_frees_its_lock_although_the_voters_stall(double offsetSeconds, double stallSeconds = 0.7)
     {
         for (var seed = 1; seed <= 5; seed++)
         {
-            var (world, holder, next) = CreateWithStalls((ulong)seed, offsetSeconds);
+            var (world, holder, next) = CreateWithStalls((ulong)seed, offsetSeconds, stallSeconds);
 
             Assert.InRange(TimeUntilGranted(world, next, holder.Kill).TotalSeconds, 6, 12);
         }
@@ -140,7 +141,7 @@ public sealed class TakeoverTests
     [Fact]
     public void Stalls_keep_a_dead_holders_lock_if_coordinators_pass_on_no_note()
     {
-        var (world, holder, next) = CreateWithStalls(1, offsetSeconds: 2.33, new IgnoredNote());
+        var (world, holder, next) = CreateWithStalls(1, offsetSeconds: 2.33, stallSeconds: 1.6, new IgnoredNote());
 
         holder.Kill();
         world.Run(TimeSpan.FromSeconds(30));
@@ -291,7 +292,7 @@ public sealed class TakeoverTests
     }
 
     private static (CoordinationWorld World, CoordinationNode Holder, CoordinationNode Next) CreateWithStalls(
-        ulong seed, double offsetSeconds, CoordinationPlant? plant = null)
+        ulong seed, double offsetSeconds, double stallSeconds, CoordinationPlant? plant = null)
     {
         var world = Create(seed, plant: plant);
         var (holder, next) = (Outsider(world, 0), Outsider(world, 1));
@@ -299,7 +300,7 @@ public sealed class TakeoverTests
         Request(next);
         foreach (var (index, voter) in world.Nodes.Where(node => node.Engine.IsVoter).Index())
         {
-            world.After(TimeSpan.FromSeconds(index * offsetSeconds), () => voter.Stall(TimeSpan.FromSeconds(0.7), TimeSpan.FromSeconds(7)));
+            world.After(TimeSpan.FromSeconds(index * offsetSeconds), () => voter.Stall(TimeSpan.FromSeconds(stallSeconds), TimeSpan.FromSeconds(7)));
         }
 
         world.Run(TimeSpan.FromSeconds(20 + seed));

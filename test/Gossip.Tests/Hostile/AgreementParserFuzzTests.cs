@@ -69,14 +69,14 @@ public sealed class AgreementParserFuzzTests
         Assert.Equal([3, 5], AgreementPacket.ReadFurther(golden, static further => further.ToArray())!.Select(static further => further.Length));
         Fuzz.Run("agreement packet", [golden], 0, 0, static input =>
         {
-            if (PacketHeader.TryRead(input, out _) && AgreementPacket.TryRead(input, out _, out _, out var body))
+            if (PacketHeader.TryRead(input, out _) && AgreementPacket.TryRead(input, out _, out _, out var body, out _))
             {
                 Assert.True(body.Length <= input.Length);
             }
         });
         Fuzz.Run("further messages", [golden], 256, 32, static input =>
         {
-            if (PacketHeader.TryRead(input, out _) && AgreementPacket.TryRead(input, out _, out _, out _))
+            if (PacketHeader.TryRead(input, out _) && AgreementPacket.TryRead(input, out _, out _, out _, out _))
             {
                 Assert.True((AgreementPacket.ReadFurther(input, static _ => "")?.Count ?? 0) < input.Length);
             }

@@ -52,7 +52,7 @@ public sealed class ForgedReplyTests
     }
 
     private void Forge() => _wire.Claims = (to, from, packet) =>
-        from != to && AgreementPacket.TryRead(packet, out var kind, out _, out _) && kind == MessageKind.AcceptorReply ? Stranger : from;
+        from != to && AgreementPacket.TryRead(packet, out var kind, out _, out _, out _) && kind == MessageKind.AcceptorReply ? Stranger : from;
 
     private void Run(int from, int to)
     {

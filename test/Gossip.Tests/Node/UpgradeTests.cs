@@ -22,7 +22,7 @@ public sealed class UpgradeTests
         await b.SeesAsync(a.Id, MemberState.Alive);
         Assert.Equal(new ProtocolVersions(1, 2), old.View.Find(a.Id)!.Protocol);
         Assert.Equal(
-            ["key-changes", "receipt-rows", "coordination", "subscription-changes", "lanes", "large-store", "probe-bypass", "silo-messages", "lifelines", "large-contexts"], a.View.Find(old.Id)!.Features);
+            ["key-changes", "receipt-rows", "coordination", "subscription-changes", "lanes", "large-store", "probe-bypass", "silo-messages", "lifelines", "large-contexts", "agreement-bypass"], a.View.Find(old.Id)!.Features);
         Assert.All(new[] { old, a, b }, node => Assert.Equal(1, node.ProtocolVersion));
         await TalkAsync(a, old);
         await TalkAsync(old, b);

@@ -44,6 +44,10 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     public Task Silos_that_vote_on_silence_wait_for_its_whole_time() => PlayAsync("deaths 1 12 silence");
 
     [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    public Task Lossy_and_slow_networks_fail_no_call_and_cost_no_lock() => PlayAsync($"networks 1 {LongAttribute.Size(sample: 5, whole: 25)}");
+
+    [Fact]
     [Long(IsPatient = true)]
     public Task Messages_between_silos_follow_the_rule_for_overload() => PlayAsync("overload 1 6");
 

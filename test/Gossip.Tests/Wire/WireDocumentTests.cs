@@ -57,7 +57,7 @@ public class WireDocumentTests
             Check(message, message, bytes, used);
         }
 
-        var shared = AgreementPacket.Write(new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, 0, GoldenPackets.A), MessageKind.Proposal, 1, [1], [2]);
+        var shared = AgreementPacket.Write(new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, 0, GoldenPackets.A), MessageKind.Proposal, 1, id: 1, [[1], [2]]);
         Check("two proposals", Root, shared.AsSpan(PacketHeader.Size), used);
 
         // The packets must exercise the schema, or the check above would prove little.
@@ -143,11 +143,14 @@ public class WireDocumentTests
             ReplacesChanges = true,
             Next = question,
         };
-        AcceptorRequest[] requests = [new FetchChunk(position, [position], 1), new Inquiry(bytes), new Query(position, WantsDelta: true, questions)];
+        AcceptorRequest[] requests = [new FetchChunk(position, [position], 1), new Inquiry(bytes), new Query(position, WantsDelta: true, questions), new Heartbeat(true), new Prepare(Ballot.None, position) { Bases = [position] }];
         AcceptorReply[] replies =
         [
             new StateChunk(position, position, 1, bytes, EndsPiece: true),
             new InquiryReply(bytes),
+            new HeartbeatReply(HasOvertaken: true, new(1), 2, 3),
+            new NeedsBase(Ballot.None, position) { Bases = [position] },
+            new Promise(Ballot.None, Ballot.None, new(position, [], null, position)) { Bases = [position] },
             new Report(Ballot.None, position, null) { IsCatchingUp = true, Findings = findings },
         ];
         return

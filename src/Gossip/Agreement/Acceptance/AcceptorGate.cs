@@ -1,7 +1,8 @@
 namespace Gossip.Agreement;
 
 /// <summary>Decides which requests reach this node's acceptor, and passes on its replies. Pure (no I/O or clocks).</summary>
-internal sealed class AcceptorGate(AgreementContext context, EpochFollower follower, VoterHandover handover, StateTransfer transfer, AcceptorHandler handle)
+internal sealed class AcceptorGate(
+    AgreementContext context, EpochFollower follower, VoterHandover handover, StateTransfer transfer, ValueDifferences differences, AcceptorHandler handle)
 {
     private readonly RoundNoteKeeper _notes = new();
 
@@ -13,7 +14,8 @@ internal sealed class AcceptorGate(AgreementContext context, EpochFollower follo
             return false;
         }
 
-        var record = AskAcceptor(now, request, out var reply);
+        var record = AskAcceptor(now, differences.Expand(request), out var reply);
+        reply = differences.Shorten(request, reply, record);
         reply = _notes.OnReply(now, request, reply);
         if (reply is Report report && (handover.HasBegun || transfer.IsFetching))
         {

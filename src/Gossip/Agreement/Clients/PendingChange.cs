@@ -11,6 +11,9 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
     /// </summary>
     private const int MaxRedirects = 3;
 
+    /// <summary>The nodes that have a copy of the change or may still get one, and have not answered it.</summary>
+    private readonly List<(NodeId To, long SentAt)> _copies = new(1);
+
     public ChangeId Id { get; } = id;
 
     public ReadOnlyMemory<byte> Body { get; } = body;
@@ -34,13 +37,16 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
 
     public bool IsSent { get; set; }
 
-    /// <summary>When the change was last sent.</summary>
+    /// <summary>When the current attempt began.</summary>
     public long SentAt { get; set; }
 
     /// <summary>
     /// Whether the retry is being delayed, because a proposer was busy or was not the coordinator. No node is working on the change during the pause.
     /// </summary>
     public bool IsPausing { get; set; }
+
+    /// <summary>Whether the current attempt asks its target to take over.</summary>
+    public bool TakesOver { get; set; }
 
     public bool TakeOverOnRetry { get; set; }
 
@@ -56,4 +62,13 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
 
     /// <summary>The last other node that did not answer this change.</summary>
     public NodeId Silent { get; set; }
+
+    public bool IsWaitingFor(NodeId node) => Target == node && !IsPausing;
+
+    public bool HasCopyAt(NodeId node) => _copies.Exists(copy => copy.To == node);
+
+    public void AddCopy(long now) => _copies.Add((Target, now));
+
+    /// <summary>Forgets the copies for a node that are answered or lost.</summary>
+    public void RemoveCopies(NodeId node, long sentBefore = long.MaxValue) => _copies.RemoveAll(copy => copy.To == node && copy.SentAt < sentBefore);
 }

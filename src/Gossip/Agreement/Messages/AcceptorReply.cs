@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Wire;
 
 namespace Gossip.Agreement;
@@ -22,7 +23,12 @@ internal abstract partial record AcceptorReply
 /// <param name="Note">The note of the round with the accepted value, if the acceptor has it.</param>
 [WireKind(16, Order = [6, 7, 9, 16, 15])]
 internal sealed record Promise(
-    [Field(6)] Ballot Ballot, [Field(7)] Ballot Accepted, [Field(9)] ValueDelta Delta, [Inline] RoundNote? Note = null) : AcceptorReply;
+    [Field(6)] Ballot Ballot, [Field(7)] Ballot Accepted, [Field(9)] ValueDelta Delta, [Inline] RoundNote? Note = null) : AcceptorReply
+{
+    /// <summary>The acceptor's recent values. The delta of an accept request may start from any of them.</summary>
+    [Field(54, MaxCount = FetchChunk.MaxBases)]
+    public ImmutableArray<Position> Bases { get; init; } = [];
+}
 
 /// <summary>The acceptor accepted the value.</summary>
 /// <param name="Ballot">The ballot of the request.</param>
@@ -42,7 +48,12 @@ internal sealed record Rejected([Field(6)] Ballot Ballot, [Field(7)] Ballot Prom
 /// whole value.
 /// </param>
 [WireKind(19)]
-internal sealed record NeedsBase([Field(6)] Ballot Ballot, [Field(8)] Position Held) : AcceptorReply;
+internal sealed record NeedsBase([Field(6)] Ballot Ballot, [Field(8)] Position Held) : AcceptorReply
+{
+    /// <summary>The acceptor's recent values. The delta of an accept request may start from any of them.</summary>
+    [Field(54, MaxCount = FetchChunk.MaxBases)]
+    public ImmutableArray<Position> Bases { get; init; } = [];
+}
 
 /// <summary>The reply to a <see cref="Query"/>: the value that the acceptor last accepted.</summary>
 /// <param name="Accepted">The ballot of the value. None for the first value of an epoch.</param>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Wire;
 
 namespace Gossip.Agreement;
@@ -18,13 +19,21 @@ internal abstract partial record AcceptorRequest
     /// <summary>A number that the reply echoes, so that the sender can match the two.</summary>
     [Field(5)]
     public ulong Tag { get; init; }
+
+    /// <summary>Whether the request must not overtake earlier ones on the bypass. It is not encoded.</summary>
+    public bool KeepsOrder { get; init; }
 }
 
 /// <summary>Asks the acceptor to promise to reject all lower ballots, and to report the value that it last accepted (phase 1).</summary>
 /// <param name="Ballot">The ballot.</param>
 /// <param name="Known">The position (revision and digest) of the proposer's value, so that only the difference is sent.</param>
 [WireKind(1)]
-internal sealed record Prepare([Field(6)] Ballot Ballot, [Field(8)] Position Known) : AcceptorRequest;
+internal sealed record Prepare([Field(6)] Ballot Ballot, [Field(8)] Position Known) : AcceptorRequest
+{
+    /// <summary>The recent values of the proposer's node. The delta may start from any of them.</summary>
+    [Field(54, MaxCount = FetchChunk.MaxBases)]
+    public ImmutableArray<Position> Bases { get; init; } = [];
+}
 
 /// <summary>Asks the acceptor to accept a value (phase 2).</summary>
 /// <param name="Ballot">The ballot.</param>

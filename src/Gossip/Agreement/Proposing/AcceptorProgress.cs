@@ -4,13 +4,31 @@ namespace Gossip.Agreement;
 /// Tracks which value each acceptor probably holds, so that an accept request carries only the batches since that value. A wrong guess costs one round trip:
 /// the acceptor replies with <see cref="NeedsBase"/>. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class AcceptorProgress(ProposerState state, ProposerTiming timing)
+internal sealed class AcceptorProgress(ProposerState state)
 {
     private readonly Dictionary<AcceptorId, Position> _held = [];
-    private readonly Dictionary<AcceptorId, (Position Held, Position After, long Until)> _catchingUp = [];
+
+    /// <summary>The last large delta that each acceptor was sent to catch up: where it starts, and the tag of its round.</summary>
+    private readonly Dictionary<AcceptorId, (Position Held, ulong Tag)> _catchingUp = [];
     private readonly History _history = new();
 
-    public ValueDelta DeltaFor(AcceptorId acceptor, RegisterValue value) => _history.Since(_held[acceptor], value);
+    /// <summary>Gets the delta for an accept request that is being sent.</summary>
+    public ValueDelta DeltaFor(AcceptorId acceptor, RegisterValue value)
+    {
+        var held = _held[acceptor];
+        var delta = _history.Since(held, value);
+        var isBehind = held != state.Value!.Position;
+        if (isBehind && (value.State.IsLarge || delta.SizeHint > SlowLinks.SmallBytes))
+        {
+            _catchingUp[acceptor] = (held, state.Tag);
+            if (state.Phase == ProposerPhase.Leading)
+            {
+                _held[acceptor] = value.Position; // the round is over, so OnChosen will not do this
+            }
+        }
+
+        return delta;
+    }
 
     public ValueDelta DeltaSince(Position held, RegisterValue value) => _history.Since(held, value);
 
@@ -35,42 +53,25 @@ internal sealed class AcceptorProgress(ProposerState state, ProposerTiming timin
         }
     }
 
-    /// <summary>Corrects a wrong guess. Returns the position from which the acceptor needs the batches.</summary>
-    public Position OnNeedsBase(NeedsBase needs, RegisterValue? proposed)
+    /// <summary>
+    /// Corrects a wrong guess. Returns false if the reply is outdated: an acceptor refuses every round that was sent before the delta that it needs, and
+    /// sending that delta for each refusal would flood it.
+    /// </summary>
+    public bool TryCorrect(NeedsBase needs)
     {
-        if (state.Configuration?.Contains(needs.From) != true)
+        var isOutdated = _catchingUp.TryGetValue(needs.From, out var sent) && sent.Held == needs.Held && needs.Tag <= sent.Tag;
+        if (isOutdated || state.Configuration?.Contains(needs.From) != true)
         {
-            return needs.Held;
+            return false;
         }
 
-        var held = proposed is { State.IsLarge: true } ? SkipBatchesInFlight(needs, proposed) : needs.Held;
-        _held[needs.From] = held;
-        return held;
+        _held[needs.From] = needs.Held;
+        return true;
     }
 
-    public void OnEpochChanged()
+    public void Reset()
     {
         _held.Clear();
         _catchingUp.Clear();
-    }
-
-    /// <summary>
-    /// Assumes that an acceptor will apply the batches that it was just sent. Until they arrive, it refuses every round. A large state has a long history, so
-    /// resending the batches for each refusal would flood the acceptor.
-    /// </summary>
-    private Position SkipBatchesInFlight(NeedsBase needs, RegisterValue latest)
-    {
-        if (_catchingUp.TryGetValue(needs.From, out var sent) && sent.Held == needs.Held && state.Now < sent.Until)
-        {
-            return sent.After;
-        }
-
-        var willResend = state.Phase == ProposerPhase.Accepting || state.Chosen?.Ballot == needs.Ballot;
-        if (willResend && _history.Since(needs.Held, latest).Full is null)
-        {
-            _catchingUp[needs.From] = (needs.Held, latest.Position, state.Now + timing.ResendInterval.Ticks);
-        }
-
-        return needs.Held;
     }
 }

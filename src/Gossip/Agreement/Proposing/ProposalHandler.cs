@@ -17,6 +17,7 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
     private const int MaxRoundAnswerBytes = 16 * 1024 * 1024;
 
     private readonly Dictionary<long, Proposal> _pending = [];
+    private readonly Dictionary<NodeInstance, List<ulong>> _sequencesOfClients = [];
     private readonly Dictionary<(NodeInstance Client, Position Known), int> _deltaCopies = [];
     private Ballot _answeredRound;
     private int _answerBytes;
@@ -25,6 +26,10 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
 
     /// <summary>The number of changes that are waiting for an answer.</summary>
     public int WaitingCount => _pending.Count;
+
+    /// <summary>Gets the range of the sequence numbers of a client's waiting changes, or zeros.</summary>
+    public (ulong First, ulong Last) FindHeld(NodeInstance client) =>
+        _sequencesOfClients.TryGetValue(client, out var sequences) ? (sequences.Min(), sequences.Max()) : default;
 
     /// <summary>
     /// Submits a change to the proposer and returns null. Returns a refusal instead if the pending changes are too large, or the change is for a different
@@ -49,6 +54,7 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
         var ticket = ++_lastTicket;
         _pending.Add(ticket, proposal);
         _bytes += proposal.Size;
+        AddSequence(proposal.Change.Id);
         proposer.Submit(now, ticket, proposal.Change, now + Math.Min(proposal.Remaining.Ticks, maxTicks), proposal.TakeOver, proposal.After);
         return null;
     }
@@ -65,6 +71,7 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
         }
 
         _bytes -= proposal.Size;
+        RemoveSequence(proposal.Change.Id);
         var decided = outcome.Verdict == Verdict.Decided ? outcome.Value : null;
         if (decided is not null && outcome.Ballot != _answeredRound)
         {
@@ -82,6 +89,27 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
             Findings = findings,
             Height = answerer is null ? 0 : decided?.State.Height ?? 0,
         };
+    }
+
+    private void AddSequence(ChangeId change)
+    {
+        if (!_sequencesOfClients.TryGetValue(change.Session, out var sequences))
+        {
+            sequences = [];
+            _sequencesOfClients.Add(change.Session, sequences);
+        }
+
+        sequences.Add(change.Sequence);
+    }
+
+    private void RemoveSequence(ChangeId change)
+    {
+        var sequences = _sequencesOfClients[change.Session];
+        sequences.Remove(change.Sequence);
+        if (sequences.Count == 0)
+        {
+            _sequencesOfClients.Remove(change.Session);
+        }
     }
 
     private Findings? Answer(long now, Questions? questions, RegisterValue value)

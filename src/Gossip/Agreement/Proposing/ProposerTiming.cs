@@ -4,10 +4,13 @@ namespace Gossip.Agreement;
 internal sealed record ProposerTiming
 {
     /// <summary>
-    /// The time after which an unanswered request to an acceptor is resent. It is many times longer than a round trip including a disk flush, so that an
-    /// acceptor with a slow disk is not asked twice.
+    /// The time after which an unanswered request to an acceptor is first resent. It is many times longer than a round trip including a disk flush, so that
+    /// an acceptor with a slow disk is not asked twice.
     /// </summary>
     public TimeSpan ResendInterval { get; init; } = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The value at which the resend interval of a phase stops doubling.</summary>
+    public TimeSpan ResendIntervalMax { get; init; } = TimeSpan.FromMilliseconds(1600);
 
     /// <summary>
     /// The initial upper limit of the backoff after a lost ballot. The limit doubles with each further loss. The backoff is a random time below the limit, so

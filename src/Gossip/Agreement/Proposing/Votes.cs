@@ -10,6 +10,8 @@ internal sealed class Votes
 
     public bool IsWon => _for.Count >= _needed;
 
+    public int Lacking => _needed - _for.Count;
+
     /// <summary>Whether so many acceptors have refused that the ballot cannot win.</summary>
     public bool IsLost => _configuration.Acceptors.Length - _against.Count < _needed;
 

@@ -108,13 +108,10 @@ internal sealed class StateTransfer
             return null;
         }
 
-        var ownBallot = _context.Acceptor.AcceptedBallot;
         return message switch
         {
-            // Paxos lets a proposer build on any earlier proposal whose ballot is at least as high as all that its majority reports.
-            Promise promise when promise.Accepted < ownBallot && ownBallot < promise.Ballot =>
-                promise with { Accepted = ownBallot, Delta = ValueDelta.Of(own), Note = null },
-            Report report when report.Accepted < ownBallot => report with { Delta = null },
+            Promise promise => WholeValue.WithLaterValue(promise, _context.Acceptor),
+            Report report when report.Accepted < _context.Acceptor.AcceptedBallot => report with { Delta = null },
             _ => null,
         };
     }

@@ -15,6 +15,14 @@ internal static class WholeValue
         _ => null,
     };
 
+    /// <summary>
+    /// Puts the value of the proposer's own acceptor in place of an older one of the same epoch, which then need not be fetched. Returns null if it is not
+    /// later. Paxos lets a proposer build on any earlier proposal whose ballot is at least as high as all that its majority reports.
+    /// </summary>
+    public static Promise? WithLaterValue(Promise promise, Acceptor own) => promise.Accepted < own.AcceptedBallot && own.AcceptedBallot < promise.Ballot
+        ? promise with { Accepted = own.AcceptedBallot, Delta = ValueDelta.Of(own.Value!), Note = null }
+        : null;
+
     public static T WithState<T>(T message, IRegisterState state)
         where T : class
     {

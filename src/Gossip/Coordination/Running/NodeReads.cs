@@ -78,7 +78,7 @@ internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeS
                     break;
                 }
 
-                register.Router.SendInquiry(question.Source, inquiry);
+                register.Router.Inquire(question.Source, inquiry);
                 await ((Task)page).WaitAsync(delay < remaining ? delay : remaining, node.TimeProvider, CancellationToken.None)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

@@ -29,7 +29,7 @@ internal enum NodeFeatures : ulong
     /// <summary>The node can vote on and use a key-value store that exceeds one frame.</summary>
     LargeStore = 32,
 
-    /// <summary>The node answers probes on a second connection, and uses that connection for nothing else.</summary>
+    /// <summary>The node answers probes on a second connection, and sends no messages there.</summary>
     ProbeBypass = 64,
 
     /// <summary>The node reads bundles of payloads, and takes notice of silos that start or stop. As a silo, it gives such notice.</summary>
@@ -41,8 +41,12 @@ internal enum NodeFeatures : ulong
     /// <summary>The node accepts the caller's context beyond the limits of a message's headers, and frames that are larger by that context.</summary>
     LargeContexts = 512,
 
+    /// <summary>The node answers the heartbeats of the agreement, and reads its small packets on the connection for probes too.</summary>
+    AgreementBypass = 1024,
+
     /// <summary>All features of this version of the library.</summary>
-    All = KeyChanges | ReceiptRows | Coordination | InterestChanges | Lanes | LargeStore | ProbeBypass | SiloMessages | Lifelines | LargeContexts,
+    All = KeyChanges | ReceiptRows | Coordination | InterestChanges | Lanes | LargeStore | ProbeBypass | SiloMessages | Lifelines | LargeContexts
+        | AgreementBypass,
 }
 
 /// <summary>The feature names that <see cref="ClusterMember.Features"/> reports.</summary>
@@ -58,6 +62,7 @@ internal static class FeatureNames
     private const string SiloMessages = "silo-messages";
     private const string Lifelines = "lifelines";
     private const string LargeContexts = "large-contexts";
+    private const string AgreementBypass = "agreement-bypass";
 
     private const int Bits = 64;
 
@@ -85,6 +90,7 @@ internal static class FeatureNames
                     NodeFeatures.SiloMessages => SiloMessages,
                     NodeFeatures.Lifelines => Lifelines,
                     NodeFeatures.LargeContexts => LargeContexts,
+                    NodeFeatures.AgreementBypass => AgreementBypass,
                     _ => string.Create(CultureInfo.InvariantCulture, $"feature-{bit}"), // a feature of a later version
                 });
             }

@@ -61,6 +61,9 @@ internal readonly record struct PeerCapabilities
     /// <summary>Whether the peer accepts and relays a caller's context beyond the limits of a message's headers. Since 0.6.</summary>
     public bool TakesLargeContexts => Has(NodeFeatures.LargeContexts);
 
+    /// <summary>Whether the peer answers the heartbeats of the agreement, and reads its packets on a bypass. Since 0.10.</summary>
+    public bool UsesAgreementBypass => Has(NodeFeatures.AgreementBypass);
+
     /// <summary>Adds the features of a further announcement. None is taken away, because a poll may name none.</summary>
     public PeerCapabilities With(NodeFeatures features) => new((NodeFeatures)_features | features);
 

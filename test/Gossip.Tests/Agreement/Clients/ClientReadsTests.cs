@@ -50,20 +50,22 @@ public sealed class ClientReadsTests
     }
 
     [Fact]
-    public void Replies_to_an_earlier_query_are_ignored()
+    public void Replies_to_an_earlier_query_serve_no_read_that_began_after_it()
     {
         Write("a");
         _client.Read(_now, 1, Deadline);
-        var stale = Take().ConvertAll(Reply);
+        var late = Take().ConvertAll(Reply);
         Write("b");
-        Tick();
         _client.Read(_now, 2, Deadline);
-        var look = Take();
-        stale.ForEach(reply => _client.OnReply(_now, reply));
-        Assert.Empty(Results());
+        Tick();
+        _client.Read(_now, 3, Deadline);
+        late.ForEach(reply => _client.OnReply(_now, reply));
+        Assert.Equal(["1=a"], Results());
 
-        Hear(look);
-        Assert.Equal(["1=a b"], Results());
+        late.ForEach(reply => _client.OnReply(_now, reply));
+        Assert.Empty(Results());
+        Hear(Take());
+        Assert.Equal(["2=a b", "3=a b"], Results());
     }
 
     [Fact]

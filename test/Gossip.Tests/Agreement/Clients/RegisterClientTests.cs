@@ -160,13 +160,68 @@ public sealed class RegisterClientTests
         Assert.True(TickOne().Proposal.TakeOver);
     }
 
+    [Theory]
+    [InlineData(5000, 600)]
+    [InlineData(1000, 200)]
+    [InlineData(500, 150)]
+    public void Takeover_leaves_a_short_call_the_time_to_succeed(int callMs, int timeoutMs)
+    {
+        Follow();
+        _client.Change(_now, 1, new byte[1], TimeSpan.FromMilliseconds(callMs).Ticks);
+
+        Assert.InRange(TimeSpan.FromTicks(_client.NextDeadline).TotalMilliseconds, timeoutMs, timeoutMs * 1.5);
+    }
+
+    [Fact]
+    public void Voter_whose_connection_has_ended_gets_the_short_timeout_until_it_answers()
+    {
+        Follow();
+        _client.OnUnreachable(_now, A);
+        var sent = Change(1);
+        Assert.InRange(_client.NextDeadline, Timing.Timeout.Ticks, Timing.Timeout.Ticks * 3 / 2);
+
+        Answer(A, sent, Verdict.Decided);
+        Change(2);
+        Assert.True(_client.NextDeadline >= Timing.TakeoverTimeout.Ticks);
+    }
+
+    [Theory]
+    [InlineData(false, 0, 1)]
+    [InlineData(false, 1, 0)]
+    [InlineData(true, 0, 0)]
+    public void Heartbeat_resends_only_a_change_that_is_provably_lost(bool hasOvertaken, ulong held, int resent)
+    {
+        Follow();
+        Change(1);
+
+        _client.OnHeartbeatReply(_now + 2, A, new HeartbeatReply(hasOvertaken, TimeSpan.Zero, held, held) { Tag = 1 });
+        _client.OnHeartbeatReply(_now + 3, A, new HeartbeatReply(hasOvertaken, TimeSpan.Zero, held, held) { Tag = 2 });
+
+        Assert.Equal(resent, Take().Count);
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(500, false)]
+    public void Heartbeat_postpones_a_takeover_only_while_the_coordinator_makes_progress(int stalledMs, bool isPostponed)
+    {
+        Follow();
+        Change(1);
+        var due = _client.NextDeadline;
+
+        var reply = new HeartbeatReply(HasOvertaken: true, TimeSpan.FromMilliseconds(stalledMs), 1, 1);
+        _client.OnHeartbeatReply(TimeSpan.FromMilliseconds(500).Ticks, A, reply);
+
+        Assert.Equal(isPostponed, _client.NextDeadline > due);
+    }
+
     [Fact]
     public void Retry_delay_doubles_while_no_proposer_answers()
     {
         Follow();
         var sent = Change(1);
         List<NodeId> asked = [sent.To];
-        var wait = Timing.Timeout;
+        var wait = Timing.TakeoverTimeout;
         for (var i = 0; i < 8; i++)
         {
             Assert.InRange(_client.NextDeadline - _now, wait.Ticks, wait.Ticks * 3 / 2);
@@ -253,7 +308,7 @@ public sealed class RegisterClientTests
         Assert.InRange(_client.NextDeadline - _now, Timing.BusyDelay.Ticks, 2 * Timing.BusyDelay.Ticks);
         var again = TickOne();
         Assert.Equal((A, false, sent.Proposal.Change.Id), (again.To, again.Proposal.TakeOver, again.Proposal.Change.Id));
-        Assert.InRange(_client.NextDeadline - _now, Timing.Timeout.Ticks, Timing.Timeout.Ticks * 3 / 2); // it answered
+        Assert.InRange(_client.NextDeadline - _now, Timing.TakeoverTimeout.Ticks, Timing.TakeoverTimeout.Ticks * 3 / 2); // it answered
     }
 
     [Fact]

@@ -46,7 +46,7 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
     /// <summary>Tags are only compared, and <see cref="Belonging"/> replaces them.</summary>
     private static readonly HashSet<FieldInfo> Tags = [.. Existing<ProposerState>("Tag", "_lastTag", "Now"), .. Existing<VoterChange>("StageTag")];
 
-    private static readonly HashSet<FieldInfo> Clocks = [.. Existing<ProposerState>("ResendAt"), .. Existing<VoterChange>("StageDeadline")];
+    private static readonly HashSet<FieldInfo> Clocks = [.. Existing<ProposerState>("ResendAt", "PhaseBeganAt"), .. Existing<VoterChange>("StageDeadline")];
 
     public required bool HasTimeouts { get; init; }
 

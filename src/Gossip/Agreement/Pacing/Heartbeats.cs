@@ -1,0 +1,90 @@
+namespace Gossip.Agreement;
+
+/// <summary>
+/// Tells a slow link from a failed node. While an answer is late, its node gets a <see cref="Heartbeat"/>, which can overtake large frames. The replies keep
+/// clients from replacing a coordinator that is sending a large round, and show which changes were lost. Pure (no I/O or clocks).
+/// </summary>
+internal sealed class Heartbeats(AgreementContext context, ProposalHandler proposals, RepeatFilter repeats)
+{
+    /// <summary>The wait from which an answer is late, and the interval of the heartbeats. Four fit into <see cref="ClientTiming.TakeoverTimeout"/>.</summary>
+    private static readonly long Period = TimeSpan.FromMilliseconds(150).Ticks;
+
+    /// <summary>When the voters whose votes are missing have last replied.</summary>
+    private readonly Dictionary<NodeId, long> _repliedAt = [];
+
+    public long NextDeadline { get; private set; } = long.MaxValue;
+
+    /// <summary>Sends the heartbeats that are due.</summary>
+    public void Update(long now)
+    {
+        if (context.Client.WaitingCount == 0 && !context.Proposer.AwaitsVotes)
+        {
+            NextDeadline = long.MaxValue;
+            _repliedAt.Clear();
+        }
+        else if (NextDeadline == long.MaxValue)
+        {
+            NextDeadline = now + Period;
+        }
+        else if (now >= NextDeadline)
+        {
+            NextDeadline = now + Period;
+            Send(now);
+        }
+    }
+
+    public void OnHeartbeat(long now, NodeInstance from, Heartbeat heartbeat)
+    {
+        var (first, last) = proposals.FindHeld(from);
+        var stalledFor = TimeSpan.FromTicks(now - GetProgressTime(now));
+        var reply = new HeartbeatReply(heartbeat.HasOvertaken, stalledFor, first, last) { From = context.Setup.Acceptor, Tag = heartbeat.Tag };
+        context.Outbox.Replies.Add(new GatedReply(from, reply, null, null));
+    }
+
+    public void OnReply(long now, NodeId from, HeartbeatReply reply)
+    {
+        if (context.Proposer.AwaitedNodes.Contains(from))
+        {
+            _repliedAt[from] = now;
+        }
+
+        if (!reply.HasOvertaken)
+        {
+            context.Proposer.OnLinkEmpty(now, from);
+        }
+
+        context.Client.OnHeartbeatReply(now, from, reply);
+    }
+
+    private void Send(long now)
+    {
+        var late = context.Client.FindAwaitedNodes(since: now - Period);
+        if (context.Proposer.PhaseBeganAt <= now - Period)
+        {
+            late = late.Concat(context.Proposer.AwaitedNodes);
+        }
+
+        foreach (var node in late.Distinct().Where(context.AnswersHeartbeats))
+        {
+            context.Outbox.Requests.Add((node, new Heartbeat { Tag = (ulong)now }));
+        }
+    }
+
+    /// <summary>
+    /// A phase makes progress while a majority replies, but only for as long as its bytes can explain the wait. Otherwise another voter may do better.
+    /// </summary>
+    private long GetProgressTime(long now)
+    {
+        var proposer = context.Proposer;
+        var awaited = proposer.AwaitedNodes.ToList();
+        if (awaited.Count == 0)
+        {
+            return now;
+        }
+
+        var firstRepliesDueAt = proposer.PhaseBeganAt + (2 * Period);
+        var majorityRepliedAt = awaited.Select(node => _repliedAt.GetValueOrDefault(node)).OrderDescending().ElementAtOrDefault(proposer.VotesLacking - 1);
+        var transferEndsBy = proposer.PhaseBeganAt + SlowLinks.GetAllowance(awaited.Max(repeats.GetUnansweredBytes));
+        return Math.Min(Math.Max(majorityRepliedAt, firstRepliesDueAt), Math.Min(transferEndsBy, now));
+    }
+}
