@@ -1,3 +1,4 @@
+using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Simulation.Coordination;
 using Xunit;
@@ -121,27 +122,36 @@ public sealed class TakeoverTests
         }
     }
 
-    /// <summary>The voters stand still every 7 s, together or one after the other. Each stall can change the coordinator.</summary>
+    /// <summary>The voters stand still for 0.7 s every 7 s, together or one after the other. Each stall can change the coordinator.</summary>
     [Theory]
     [InlineData(0)]
     [InlineData(0.3)]
     [InlineData(2.33)]
     [InlineData(4.66)]
-    [InlineData(2.33, 1.6)]
-    public void Crashed_holder_frees_its_lock_although_the_voters_stall(double offsetSeconds, double stallSeconds = 0.7)
+    public void Crashed_holder_frees_its_lock_although_the_voters_stall(double offsetSeconds)
     {
         for (var seed = 1; seed <= 5; seed++)
         {
-            var (world, holder, next) = CreateWithStalls((ulong)seed, offsetSeconds, stallSeconds);
+            var (world, holder, next) = CreateWithStalls((ulong)seed, offsetSeconds);
 
             Assert.InRange(TimeUntilGranted(world, next, holder.Kill).TotalSeconds, 6, 12);
         }
     }
 
     [Fact]
+    public void Crashed_holder_frees_its_lock_although_stalls_change_the_coordinator()
+    {
+        var (world, holder, next) = CreateWithStalls(1, offsetSeconds: 2.33);
+        TakeOverAgainAndAgain(world);
+
+        Assert.InRange(TimeUntilGranted(world, next, holder.Kill).TotalSeconds, 6, 12);
+    }
+
+    [Fact]
     public void Stalls_keep_a_dead_holders_lock_if_coordinators_pass_on_no_note()
     {
-        var (world, holder, next) = CreateWithStalls(1, offsetSeconds: 2.33, stallSeconds: 1.6, new IgnoredNote());
+        var (world, holder, next) = CreateWithStalls(1, offsetSeconds: 2.33, new IgnoredNote());
+        TakeOverAgainAndAgain(world);
 
         holder.Kill();
         world.Run(TimeSpan.FromSeconds(30));
@@ -292,7 +302,7 @@ public sealed class TakeoverTests
     }
 
     private static (CoordinationWorld World, CoordinationNode Holder, CoordinationNode Next) CreateWithStalls(
-        ulong seed, double offsetSeconds, double stallSeconds, CoordinationPlant? plant = null)
+        ulong seed, double offsetSeconds, CoordinationPlant? plant = null)
     {
         var world = Create(seed, plant: plant);
         var (holder, next) = (Outsider(world, 0), Outsider(world, 1));
@@ -300,13 +310,22 @@ public sealed class TakeoverTests
         Request(next);
         foreach (var (index, voter) in world.Nodes.Where(node => node.Engine.IsVoter).Index())
         {
-            world.After(TimeSpan.FromSeconds(index * offsetSeconds), () => voter.Stall(TimeSpan.FromSeconds(stallSeconds), TimeSpan.FromSeconds(7)));
+            world.After(TimeSpan.FromSeconds(index * offsetSeconds), () => voter.Stall(TimeSpan.FromSeconds(0.7), TimeSpan.FromSeconds(7)));
         }
 
         world.Run(TimeSpan.FromSeconds(20 + seed));
         Assert.Equal(LockUpdateKind.Granted, Assert.Single(holder.Updates).News.Kind);
         return (world, holder, next);
     }
+
+    /// <summary>A stall of 0.7 s only sometimes outlasts the timeout of a takeover.</summary>
+    private static void TakeOverAgainAndAgain(CoordinationWorld world) => world.After(TimeSpan.FromSeconds(2.33), () =>
+    {
+        var voter = world.Nodes.First(static node => node.Engine is { IsVoter: true, IsLeading: false });
+        var change = new Change(new ChangeId(new NodeInstance(voter.Id, 0), 1), 1, default);
+        voter.Use((_, now) => voter.Engine.OnProposal(now.Ticks, new Proposal(change, TimeSpan.FromSeconds(2), TakeOver: true, Position.None)));
+        TakeOverAgainAndAgain(world);
+    });
 
     /// <summary>A node that does not vote.</summary>
     private static CoordinationNode Outsider(CoordinationWorld world, int index) =>
