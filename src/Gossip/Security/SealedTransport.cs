@@ -143,7 +143,8 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
     public bool IsReceivingFrom(in NodeEndpoint peer) => _inner.IsReceivingFrom(peer);
 
     // Wrap would keep an entry for ever if the dial fails.
-    public ITransportConnection? GetBypass(in NodeEndpoint peer) => _inner.GetBypass(peer) is { } bypass ? new SealedConnection(this, bypass) : null;
+    public ITransportConnection? GetBypass(in NodeEndpoint peer, bool isStalled = false) =>
+        _inner.GetBypass(peer, isStalled) is { } bypass ? new SealedConnection(this, bypass) : null;
 
     public ITransportConnection? DialPrivate(in NodeEndpoint peer) => _inner.DialPrivate(peer) is { } dialled ? new SealedConnection(this, dialled) : null;
 

@@ -61,11 +61,11 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     }
 
     /// <inheritdoc cref="ITransport.GetBypass"/>
-    public StreamConnection? GetBypass(in NodeEndpoint peer)
+    public StreamConnection? GetBypass(in NodeEndpoint peer, bool isStalled)
     {
         lock (_gate)
         {
-            if (_closed || _selected.GetValueOrDefault(peer) is not { IsLoaded: true })
+            if (_closed || _selected.GetValueOrDefault(peer) is not { IsEstablished: true } first || !(isStalled || first.IsLoaded))
             {
                 return null;
             }

@@ -188,7 +188,9 @@ internal interface ITransport : IAsyncDisposable
     /// Gets or dials a second connection to a peer, if large frames may hold up the first one. Otherwise returns null. Send only copies on it, because lost
     /// frames are not reported: a peer that accepts no new connection may still be running. It has no <see cref="ITransportConnection.Peer"/>.
     /// </summary>
-    ITransportConnection? GetBypass(in NodeEndpoint peer) => null;
+    /// <param name="peer">The peer.</param>
+    /// <param name="isStalled">Whether the caller has seen the first connection stall. It then gets a bypass without large frames too.</param>
+    ITransportConnection? GetBypass(in NodeEndpoint peer, bool isStalled = false) => null;
 
     /// <summary>
     /// Dials a connection that only the caller uses. It has no <see cref="ITransportConnection.Peer"/>, and outlasts <see cref="Disconnect"/>. Neither a

@@ -157,7 +157,7 @@ internal sealed class SocketTransport : ITransport
 
     public bool IsReceivingFrom(in NodeEndpoint peer) => Table.IsReceivingFrom(peer);
 
-    public ITransportConnection? GetBypass(in NodeEndpoint peer) => Table.GetBypass(peer);
+    public ITransportConnection? GetBypass(in NodeEndpoint peer, bool isStalled = false) => Table.GetBypass(peer, isStalled);
 
     public ITransportConnection? DialPrivate(in NodeEndpoint peer) => Table.DialPrivate(peer);
 

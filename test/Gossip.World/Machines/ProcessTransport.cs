@@ -74,7 +74,7 @@ internal sealed class ProcessTransport : ITransport, IVirtualNetwork, ILoopback
     public ValueTask SendFrameAsync(NodeEndpoint to, ReadOnlyMemory<byte> packet, CancellationToken cancellationToken) =>
         _connections.SendFrameAsync(to, packet, cancellationToken);
 
-    public ITransportConnection? GetBypass(in NodeEndpoint peer) => _connections.GetBypass(peer);
+    public ITransportConnection? GetBypass(in NodeEndpoint peer, bool isStalled = false) => _connections.GetBypass(peer, isStalled);
 
     public ITransportConnection? DialPrivate(in NodeEndpoint peer) => _connections.DialPrivate(peer);
 

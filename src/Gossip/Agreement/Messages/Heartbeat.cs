@@ -5,7 +5,11 @@ namespace Gossip.Agreement;
 /// <summary>Asks a node whose answer is late how far it has got. The tag is the sender's time. Only nodes that announce the feature get one.</summary>
 /// <param name="HasOvertaken">Whether this copy took the bypass, so that earlier messages may still be under way.</param>
 [WireKind(13)]
-internal sealed record Heartbeat([Field(11)] bool HasOvertaken = false) : AcceptorRequest;
+internal sealed record Heartbeat([Field(11)] bool HasOvertaken = false) : AcceptorRequest
+{
+    /// <summary>Whether earlier heartbeats are unanswered too, as while TCP backs off after several losses. It is not encoded.</summary>
+    public bool IsLinkStalled { get; init; }
+}
 
 /// <summary>The reply to a <see cref="Heartbeat"/>. It is no vote, and does not wait for the disk.</summary>
 /// <param name="HasOvertaken">Whether the heartbeat or this reply took the bypass.</param>

@@ -6,11 +6,17 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class Heartbeats(AgreementContext context, ProposalHandler proposals, RepeatFilter repeats)
 {
+    /// <summary>The unanswered heartbeats from which a link counts as stalled. They outlast one retransmission, and the longest supported round trip.</summary>
+    private const int StalledAfter = 2;
+
     /// <summary>The wait from which an answer is late, and the interval of the heartbeats. Four fit into <see cref="ClientTiming.TakeoverTimeout"/>.</summary>
     private static readonly long Period = TimeSpan.FromMilliseconds(150).Ticks;
 
     /// <summary>When the voters whose votes are missing have last replied.</summary>
     private readonly Dictionary<NodeId, long> _repliedAt = [];
+
+    /// <summary>The heartbeats that each late node was sent since its last reply on the ordinary connection.</summary>
+    private Dictionary<NodeId, int> _unanswered = [];
 
     public long NextDeadline { get; private set; } = long.MaxValue;
 
@@ -21,6 +27,7 @@ internal sealed class Heartbeats(AgreementContext context, ProposalHandler propo
         {
             NextDeadline = long.MaxValue;
             _repliedAt.Clear();
+            _unanswered.Clear();
         }
         else if (NextDeadline == long.MaxValue)
         {
@@ -50,6 +57,7 @@ internal sealed class Heartbeats(AgreementContext context, ProposalHandler propo
 
         if (!reply.HasOvertaken)
         {
+            _unanswered.Remove(from);
             context.Proposer.OnLinkEmpty(now, from);
         }
 
@@ -64,9 +72,10 @@ internal sealed class Heartbeats(AgreementContext context, ProposalHandler propo
             late = late.Concat(context.Proposer.AwaitedNodes);
         }
 
-        foreach (var node in late.Distinct().Where(context.AnswersHeartbeats))
+        _unanswered = late.Distinct().Where(context.AnswersHeartbeats).ToDictionary(static node => node, node => _unanswered.GetValueOrDefault(node) + 1);
+        foreach (var (node, count) in _unanswered)
         {
-            context.Outbox.Requests.Add((node, new Heartbeat { Tag = (ulong)now }));
+            context.Outbox.Requests.Add((node, new Heartbeat { Tag = (ulong)now, IsLinkStalled = count > StalledAfter }));
         }
     }
 
