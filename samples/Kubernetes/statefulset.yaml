@@ -46,6 +46,8 @@ spec:
         - { name: Gossip__SeedsListAllNodes, value: "true" }     # the Service name resolves to all pods
         - { name: Gossip__Table__InitialNodes, value: "3" }      # the fewest pods that create a table; keep it when you scale
         - { name: Gossip__Table__DataDirectory, value: "/data/table" }
+        # Add this once the cluster runs. Pods with empty volumes then wait, and lose no write. Two really lost volumes need `gossip table recover`.
+        # - { name: Gossip__Table__Founding, value: "Never" }
         # A silo waits up to three minutes for its table before the web server listens.
         startupProbe: { httpGet: { path: /live, port: 8080 }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 120 }
         livenessProbe: { httpGet: { path: /live, port: 8080 }, periodSeconds: 10, timeoutSeconds: 5 }

@@ -1,11 +1,10 @@
 using Gossip.Messaging;
-using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Operations;
 
 /// <summary>Asks members for their current activity, and answers their requests.</summary>
-internal sealed class Activities(NodeContext node, MessagingService messages, GossipProfile profile, Func<SlowFlush?> getSlowFlush)
+internal sealed class Activities(NodeContext node, MessagingService messages, GossipProfile profile, Func<NodeActivity> describeDisk)
 {
     /// <summary>The reserved message type number for an activity request.</summary>
     private const int ActivityMessageType = 33;
@@ -31,8 +30,7 @@ internal sealed class Activities(NodeContext node, MessagingService messages, Go
     {
         var runtime = node.Runtime;
         var counters = messages.Counters;
-        var flush = getSlowFlush();
-        return new NodeActivity
+        return describeDisk() with
         {
             MessagesSent = counters.Sent.Value,
             MessagesReceived = counters.Received.Value,
@@ -44,8 +42,6 @@ internal sealed class Activities(NodeContext node, MessagingService messages, Go
             RoundTrip = runtime.Probes.RoundTrip,
             Time = node.TimeProvider.GetUtcNow(),
             Profile = profile,
-            SlowFlush = flush?.Duration,
-            IsSlowFlushSingle = flush is { IsSingle: true },
         };
     }
 }

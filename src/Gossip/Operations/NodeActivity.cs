@@ -49,6 +49,16 @@ public sealed partial record NodeActivity
     [Field(12)]
     public bool IsSlowFlushSingle { get; init; }
 
+    /// <summary>
+    /// Whether the node has a data directory, but not <see cref="TableFounding.Never"/>. It then takes an unmounted volume for a lost one. False before 0.10.
+    /// </summary>
+    [Field(13)]
+    public bool TrustsEmptyDirectories { get; init; }
+
+    /// <summary>Whether the node warns that the store may lack writes after a recovery. <c>GossipNode.AcknowledgeRecoveryAsync</c> ends that.</summary>
+    [Field(14)]
+    public bool HasUnacknowledgedRecovery { get; init; }
+
     [Field(7, IsOptional = true)]
     private NodeId ProbedId { get => Probed ?? default; init => Probed = value.IsNone ? null : value; }
 

@@ -78,7 +78,7 @@ internal static partial class AgreementLog
         64,
         LogLevel.Error,
         "A member uses the {Register} of another cluster. {Text}. Two clusters never merge. "
-            + "Stop the nodes of one cluster, remove their data directories, and start them with Seeds that point to the other cluster. "
+            + $"{DataLoss.CompareFirst} Stop the other side's nodes, and start them on empty directories, with Seeds that point to the side that you keep. "
             + $"All data of the stopped cluster is lost, so export its store first. {DataLoss.OfDirectory}.")]
     public static partial void ForeignCluster(ILogger logger, string register, string text);
 
@@ -182,9 +182,12 @@ internal static partial class AgreementLog
         82,
         LogLevel.Error,
         "A member uses another successor of the same {Register}. {Text}. The two never merge. "
-            + "Stop the nodes that use one of them, remove their data directories, and start them again. "
+            + $"{DataLoss.CompareFirst} Stop the other side's nodes, and start them again on empty directories. "
             + $"What those nodes wrote since the split is lost, so export their store first. {DataLoss.OfDirectory}.")]
     public static partial void RivalSuccessor(ILogger logger, string register, string text);
+
+    [LoggerMessage(118, LogLevel.Warning, RecoveryMark.Problem)]
+    public static partial void MayLackWrites(ILogger logger);
 
     [LoggerMessage(
         83,

@@ -30,6 +30,9 @@ internal sealed record RegisterRole(
     Func<string, GossipException> CreateSupersededException,
     RegisterExport Export)
 {
+    /// <summary>Whether the register has a <see cref="RecoveryMark"/>. The table needs none, because silos write their rows again.</summary>
+    public bool MarksRecoveries { get; init; }
+
     /// <summary>Converts a general message kind, such as <see cref="MessageKind.AcceptorRequest"/>, to the kind that this register sends.</summary>
     public MessageKind ToWire(MessageKind kind) => kind - MessageKind.AcceptorRequest + FirstMessageKind;
 

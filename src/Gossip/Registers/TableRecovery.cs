@@ -134,14 +134,19 @@ public sealed class TableRecoveryException : GossipException
 }
 
 /// <summary>
-/// Thrown when this node's table has no majority, and reachable members use a different successor table that has a majority. The two tables never merge, and
-/// a retry does not help. Stop this node, remove its data directory, and start it again. Data that only this node has is then lost.
+/// Thrown when this node's table has no majority, and reachable members use a different table that has a majority. The two tables never merge, and
+/// a retry does not help. Follow the message, and keep the data directory: it may have the only copy of some data.
 /// </summary>
 public sealed class TableSupersededException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public TableSupersededException(string message)
-        : base($"{message} Stop this node, remove its data directory, and start it again. {DataLoss.OfDirectory}.")
+        : this(message, DataLoss.BeginAnew)
+    {
+    }
+
+    internal TableSupersededException(string message, string remedy)
+        : base($"{message} {remedy}".TrimEnd())
     {
     }
 }

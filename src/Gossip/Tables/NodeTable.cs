@@ -24,7 +24,7 @@ internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
         new RegisterKeys("agreement", TableMetadataKeys.Version),
         MessageKind.AcceptorRequest,
         static (message, mayHaveHappened) => new TableUnavailableException(message, mayHaveHappened),
-        static message => new TableSupersededException(message),
+        static message => new TableSupersededException(message, remedy: ""), // the message has one
         new RegisterExport(".json", static (state, path, _) => ExportAsync((TableState)state, path)));
 
     /// <summary>Opens the node's replica of the table. <paramref name="random"/> gives the id of a new replica, and the seed of the engine.</summary>

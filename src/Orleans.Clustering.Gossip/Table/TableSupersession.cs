@@ -36,7 +36,7 @@ internal sealed partial class TableSupersession(IHostApplicationLifetime? host, 
     }
 
     [LoggerMessage(EventId = 6, Level = LogLevel.Critical,
-        Message = "While this silo was unreachable, the other members replaced its membership table with a successor. "
-            + "The silo is shutting down, because the old table will never answer again. {Reason}")]
+        Message = "The other members use another membership table than this silo. "
+            + "The silo is shutting down, because its own table has no majority. {Reason}")]
     private partial void LogSuperseded(string reason);
 }

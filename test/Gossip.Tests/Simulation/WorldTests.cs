@@ -48,6 +48,10 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     public Task Lossy_and_slow_networks_fail_no_call_and_cost_no_lock() => PlayAsync($"networks 1 {LongAttribute.Size(sample: 5, whole: 25)}");
 
     [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    public Task Unmounted_volumes_lose_no_write_with_Founding_Never() => PlayAsync($"mounts 1 {LongAttribute.Size(sample: 3, whole: 50)} never");
+
+    [Fact]
     [Long(IsPatient = true)]
     public Task Messages_between_silos_follow_the_rule_for_overload() => PlayAsync("overload 1 6");
 

@@ -34,6 +34,20 @@ public sealed class SeveralCardsTests
     }
 
     [Fact]
+    public async Task Rollout_of_Founding_Never_keeps_the_addresses()
+    {
+        await using var site = await CardSite.CreateAsync();
+        var silos = await site.AddServersAsync(3, Front, Card.Seeds);
+        var client = await site.AddServerAsync(Card.Seeds);
+        await silos.StartAsync(Silo);
+
+        await silos.RollOutAsync(Silo.WithNever());
+
+        await client.StartAsync(Client);
+        await client.ExpectAsync(Verb.Send, silos.Length);
+    }
+
+    [Fact]
     public async Task Client_and_doctor_name_the_address_that_they_cannot_reach_and_the_setting_that_mends_it()
     {
         await using var site = await CardSite.CreateAsync();

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Gossip.Tests;
 using Xunit;
 
@@ -15,7 +14,7 @@ public sealed class OutagePageTests
     {
         await using var site = await ShopSite.CreateAsync(chosen);
         var release = Release.WithoutDatabase(chosen);
-        var silos = await StartWithRemindersAsync(site, release);
+        var silos = await site.StartWithRemindersAsync(release);
         var last = silos[0];
         await silos.WaitForRemindersAsync();
 
@@ -56,7 +55,8 @@ public sealed class OutagePageTests
     {
         await using var site = await ShopSite.CreateAsync(chosen);
         var release = Release.WithoutDatabase(chosen);
-        var silos = await StartWithRemindersAsync(site, release);
+        var silos = await site.StartWithRemindersAsync(release);
+        await silos.RollOutAsync(release.WithNever());
         await silos[0].RunToolAsync("store", "export", "shop.backup");
 
         // Step 1
@@ -71,7 +71,7 @@ public sealed class OutagePageTests
         await silos[0].RunToolAsync("store", "import", "shop.backup");
 
         // Step 4
-        await silos.RollOutAsync(release);
+        await silos.RollOutAsync(release.WithNever());
         var client = await site.AddServerAsync();
         await client.StartAsync(Release.GossipClient(chosen));
 
@@ -87,7 +87,7 @@ public sealed class OutagePageTests
     {
         await using var site = await ShopSite.CreateAsync(chosen);
         var release = Release.WithoutDatabase(chosen);
-        var seeds = await StartWithRemindersAsync(site, release);
+        var seeds = await site.StartWithRemindersAsync(release);
         var added = await site.AddServerAsync();
         await added.StartAsync(release);
         ShopServer[] silos = [.. seeds, added];
@@ -132,57 +132,5 @@ public sealed class OutagePageTests
         await silos.WaitForHealthAsync();
         await silos.WaitForRemindersAsync();
         await second[0].ExpectAsync(Verb.CountReminders, ShopProtocol.Grains);
-    }
-
-    [Theory(Explicit = true)]
-    [InlineData(ChosenIn.Code, 1)]
-    [InlineData(ChosenIn.Configuration, 2)]
-    [Follows("outage.md", "A directory is outdated", 4)]
-    public async Task Marked_directories_vote_again(ChosenIn chosen, int markedCount)
-    {
-        await using var site = await ShopSite.CreateAsync(chosen);
-        var release = Release.WithoutDatabase(chosen);
-        var silos = await StartWithRemindersAsync(site, release);
-        var marked = silos[..markedCount];
-        var others = silos[markedCount..];
-        var copies = await site.AddServersAsync(markedCount);
-        foreach (var (old, copy) in marked.Zip(copies))
-        {
-            await old.CrashAsync();
-            await old.CopyDataToAsync(copy);
-            await copy.StartAsync(release);
-            await old.LaunchAsync(release);
-            await old.Process.WaitForExitAsync();
-            Assert.Contains("marked as outdated", old.Process.Output, StringComparison.Ordinal);
-        }
-
-        await others[0].ExpectAsync(Verb.Increment, 1);
-
-        // Step 1
-        await copies.LoseAsync();
-
-        // Step 2
-        await others.StopAsync();
-
-        // Step 3
-        Array.ForEach(marked, static silo => File.WriteAllText(Path.Combine(silo.DataDirectory, "use-anyway"), ""));
-
-        // Step 4
-        await silos.StartAsync(release);
-
-        await silos.ExpectAsync(Verb.CountReminders, ShopProtocol.Grains);
-        var visits = int.Parse(await marked[0].AskAsync(Verb.Increment), CultureInfo.InvariantCulture);
-        await others[0].ExpectAsync(Verb.Increment, visits + 1);
-        await silos.RollOutAsync(release);
-        await marked[0].ExpectAsync(Verb.Increment, visits + 2);
-    }
-
-    private static async Task<ShopServer[]> StartWithRemindersAsync(ShopSite site, Release release)
-    {
-        await site.OpenPortAndDistributeKeyAsync();
-        var silos = await site.AddServersAsync(3);
-        await silos.StartAsync(release);
-        await silos[0].ExpectAsync(Verb.RegisterReminders, ShopProtocol.Grains);
-        return silos;
     }
 }

@@ -63,6 +63,14 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
 
     public void MoveDataAway() => Directory.Move(DataDirectory, Path.Combine(folder, $"data-{Process.Id}"));
 
+    public void Unmount() => Directory.Move(DataDirectory, Path.Combine(folder, "volume"));
+
+    public void Mount()
+    {
+        MoveDataAway();
+        Directory.Move(Path.Combine(folder, "volume"), DataDirectory);
+    }
+
     public Task CopyDataToAsync(ShopServer other) => machine.RunAsync("cp", "-a", DataDirectory, other.DataDirectory);
 
     /// <summary>Gets a server with this disk on another machine.</summary>

@@ -65,4 +65,13 @@ internal static class SiloGroups
 
         Task<string> CountAsync() => Task.FromResult($"{silos.SelectMany(static silo => silo.Ticks).Distinct().Count()}");
     }
+
+    public static async Task<ShopServer[]> StartWithRemindersAsync(this ShopSite site, Release release)
+    {
+        await site.OpenPortAndDistributeKeyAsync();
+        var silos = await site.AddServersAsync(3);
+        await silos.StartAsync(release);
+        await silos[0].ExpectAsync(Verb.RegisterReminders, ShopProtocol.Grains);
+        return silos;
+    }
 }

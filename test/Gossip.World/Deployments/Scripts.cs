@@ -36,6 +36,16 @@ internal static class Scripts
         ["client-vanished"] = On(new(3, Seeds: 3), VanishedClient.PlayAsync),
         ["client-backlog"] = OverloadStory.PlayClientBacklogAsync,
         ["past-clients"] = On(new(1, Seeds: 1), Visits.PlayAsync),
+        ["never-ordinary-life"] = EmptyDirectories.LiveWithNeverAsync,
+        ["never-two-disks-lost"] = On(Copies.Three, EmptyDirectories.RecoverWithNeverAsync),
+        ["never-node-id-twice-at-once"] = On(Copies.Three, static cluster =>
+        {
+            cluster.Founding = TableFounding.Never;
+            return Copies.StartIdTwiceAtOnceAsync(cluster);
+        }),
+        ["recovery-acknowledged"] = On(Copies.Three, EmptyDirectories.AcknowledgeAsync),
+        ["recovery-without-directories"] = On(new(3, Seeds: 3), EmptyDirectories.RecoverWithoutDirectoriesAsync),
+        ["intact-disk-last"] = EmptyDirectories.BootIntactDiskLastAsync,
         ["past-members"] = FormerMembers.PlayAsync,
         ["slow-broadcast"] = SlowTransfers.BroadcastAsync,
         ["slow-parts"] = SlowTransfers.SendInPartsAsync,

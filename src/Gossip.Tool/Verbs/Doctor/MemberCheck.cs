@@ -32,6 +32,7 @@ internal static class MemberCheck
         return members.SelectMany(member => Examine(member, successors.GetValueOrDefault(member.Id), options))
             .Concat(answers.Select(CompareClocks))
             .Concat(answers.Select(static answer => FindSlowDisk(Subject(answer.Member), answer.Activity)).OfType<Finding>())
+            .Concat(DirectoryCheck.Run([.. answers.Select(static answer => (answer.Member, answer.Activity))]))
             .Concat(CompareProfiles(answers, options.Profile))
             .Concat(datagramFindings.OfType<Finding>());
     }

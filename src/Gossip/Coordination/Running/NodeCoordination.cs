@@ -29,9 +29,11 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
         new RegisterKeys("coordination", "coordination.version", HeightStep, NodeTable.Role.Keys.Notice),
         MessageKind.CoordinationRequest,
         static (message, mayHaveHappened) => new CoordinationUnavailableException(message, mayHaveHappened),
-        static message => new CoordinationUnavailableException(
-            $"{message} Stop this node, remove its data directory, and start it again. {DataLoss.OfDirectory}.", mayHaveHappened: false),
-        new RegisterExport(".backup", static (state, path, now) => LockStoreDirectory.ExportAsync((CoordinationState)state, path, now)));
+        static message => new CoordinationUnavailableException(message, mayHaveHappened: false),
+        new RegisterExport(".backup", static (state, path, now) => LockStoreDirectory.ExportAsync((CoordinationState)state, path, now)))
+    {
+        MarksRecoveries = true,
+    };
 
     /// <inheritdoc cref="LockStoreOpener.Host"/>
     public CoordinationHost? Host => opener.Host;

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Gossip.Node;
 
 /// <summary>
-/// Chooses the address of a node that listens on all addresses, and has no <see cref="GossipOptions.AdvertiseAddress"/>. Pure. The provider compiles this file
+/// Chooses the address of a node that listens on all addresses, and has no <see cref="GossipOptions.AdvertiseAddress"/>. The provider compiles this file
 /// too, so it uses only the public API.
 /// </summary>
 /// <remarks>
@@ -65,7 +65,7 @@ internal sealed class AddressRule(GossipOptions options, MachineAddresses machin
         var towardsSeeds = TowardsSeeds;
         if (towardsSeeds != FirstInterface)
         {
-            if (towardsSeeds is not null && SeedsCreateTable && _seeds.Exists(towardsSeeds.IsNeighbourOf))
+            if (towardsSeeds is not null && (SeedsCreateTable || KeepsAddressOf(towardsSeeds)) && _seeds.Exists(towardsSeeds.IsNeighbourOf))
             {
                 return towardsSeeds.Address;
             }
@@ -78,6 +78,11 @@ internal sealed class AddressRule(GossipOptions options, MachineAddresses machin
 
         return LowestInterface is { IsHostBridge: true } ? FirstInterface!.Address : null;
     }
+
+    /// <summary>Whether a node that no longer creates tables has used an interface last. Setting <c>Never</c> must not move it to another one.</summary>
+    private bool KeepsAddressOf(InterfaceAddress candidate) =>
+        options is { SeedsListAllNodes: false, Table: { Votes: true, Founding: TableFounding.Never, InitialNodes: 0 } table }
+        && IPAddress.TryParse(HostOf(table.ReadLastAddress()), out var last) && last.Equals(candidate.Address);
 
     private static IPAddress? BindOf(GossipOptions options) => IPEndPoint.TryParse(options.BindAddress ?? "", out var bind) ? bind.Address : null;
 }

@@ -36,6 +36,22 @@ public sealed class AddressRuleTests
         Assert.Equal(expected, Choose(Options(seed, initialNodes: 3), IPAddress.Parse(silo)));
 
     [Theory]
+    [InlineData(Back, Back)]
+    [InlineData(Front, null)]
+    public void Founding_Never_keeps_the_address_of_the_directory(string last, string? expected)
+    {
+        var directory = Directory.CreateTempSubdirectory("gossip-address-");
+        (Gossip.Agreement.ReplicaNote.Assumed with { Advertised = $"{last}:11511" }).Save(directory.FullName);
+        var options = Options("10.9.0.4", initialNodes: 0);
+        options.Table = new TableOptions { Founding = TableFounding.Never, DataDirectory = directory.FullName };
+
+        var chosen = Choose(options);
+
+        directory.Delete(recursive: true);
+        Assert.Equal(expected, chosen);
+    }
+
+    [Theory]
     [InlineData("docker0", Front)]
     [InlineData("br-3f2a9c41d07e", Front)]
     [InlineData("br-mgmt", null)]
