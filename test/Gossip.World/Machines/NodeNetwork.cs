@@ -36,6 +36,9 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     /// <summary>The quality of all links, or null for fast ones that take fewer events. It can change, but must be set before the first connection.</summary>
     public LinkQuality? Quality { get; set; }
 
+    /// <summary>The machines whose own links differ from <see cref="Quality"/>, in their latency and bandwidth.</summary>
+    public Dictionary<int, LinkQuality> OwnLinks { get; } = [];
+
     /// <summary>The bytes that all machines have sent over links with a <see cref="Quality"/>, without TCP's retransmissions.</summary>
     public long BytesSent { get; private set; }
 
@@ -127,7 +130,7 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     }
 
     /// <summary>Draws the time that bytes take to arrive.</summary>
-    public TimeSpan Delay() => Quality is { } link
+    public TimeSpan Delay(int from, int to) => (OwnLinks.GetValueOrDefault(from) ?? OwnLinks.GetValueOrDefault(to) ?? Quality) is { } link
         ? link.RoundTrip * (0.45 + (random.NextDouble() / 10))
         : TimeSpan.FromTicks(1 + random.NextTicks(LongestDelay.Ticks));
 
@@ -142,10 +145,10 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
         }
 
         BytesSent += bytes + HeaderBytes;
-        return new[] { (from, true), (to, false) }.Max(cable =>
+        return new (int Machine, bool IsSending)[] { (from, true), (to, false) }.Max(cable =>
         {
             var start = new[] { time.Now, _busyUntil.GetValueOrDefault(cable) }.Max();
-            _busyUntil[cable] = start + link.TimeToSend(bytes + HeaderBytes);
+            _busyUntil[cable] = start + OwnLinks.GetValueOrDefault(cable.Machine, link).TimeToSend(bytes + HeaderBytes);
             return _busyUntil[cable] - time.Now;
         });
     }
@@ -167,7 +170,7 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
         var queueing = Occupy(from, MachineOf(to), datagram.Length);
         if (!IsCut(from, MachineOf(to)) && random.NextDouble() >= Loss && !LosesPacket())
         {
-            time.After(queueing + Delay(), () => _listening.GetValueOrDefault(MachineOf(to))?.Receive(AddressOf(from), datagram));
+            time.After(queueing + Delay(from, MachineOf(to)), () => _listening.GetValueOrDefault(MachineOf(to))?.Receive(AddressOf(from), datagram));
         }
 
         return true;
@@ -188,7 +191,7 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
             await Task.Delay(DialRetry, from.Time, cancellationToken);
         }
 
-        await Task.Delay(TimeSpan.FromMilliseconds(1) + Delay() + Delay(), from.Time, cancellationToken);
+        await Task.Delay(TimeSpan.FromMilliseconds(1) + Delay(from.Machine, to) + Delay(to, from.Machine), from.Time, cancellationToken);
         if (from.IsUnplugged || (Rejects && IsCut(from.Machine, to)) || !_listening.TryGetValue(to, out var listener))
         {
             counts.Count(Happening.DialRefused);

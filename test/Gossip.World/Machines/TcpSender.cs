@@ -72,18 +72,18 @@ internal sealed class TcpSender(NodeNetwork network, int from, int to, Action<by
         var now = network.Time.Now;
         var queueing = network.Occupy(from, to, segment.Length);
         var repair = DrawRepairTime();
-        var arrival = now + queueing + repair + network.Delay();
+        var arrival = now + queueing + repair + network.Delay(from, to);
         if ((repair > TimeSpan.Zero || queueing > LongestQueue) && now >= _recoversAt)
         {
             _window = Math.Max(2, _window * Decrease);
             _slowStartLimit = _window;
-            _recoversAt = arrival + network.Delay();
+            _recoversAt = arrival + network.Delay(from, to);
         }
 
         _inFlight++;
         _lastArrival = arrival > _lastArrival ? arrival : _lastArrival;
         network.Time.After(_lastArrival - now, () => arrive(segment));
-        network.Time.After(_lastArrival - now + network.Delay(), OnAcknowledged);
+        network.Time.After(_lastArrival - now + network.Delay(from, to), OnAcknowledged);
     }
 
     private TimeSpan DrawRepairTime()

@@ -138,7 +138,7 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
         }
 
         var effort = EffortOfPiece * (part.Length / Piece);
-        var earliest = network.Time.Now + network.Delay();
+        var earliest = network.Time.Now + network.Delay(from, to);
         _latest = (earliest > _latest ? earliest : _latest) + effort;
         network.Time.After(_latest - network.Time.Now, () => Arrive(part));
     }

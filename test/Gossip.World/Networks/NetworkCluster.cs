@@ -18,14 +18,16 @@ internal sealed class NetworkCluster(NodeWorld world)
 
     public long Elections => Members.Sum(static member => StoreOf(member).Elections);
 
-    public async Task StartAsync(int count)
+    public NodeProcess Coordinator => Members.Where(static member => StoreOf(member).Engine.IsLeading).MaxBy(static member => StoreOf(member).Engine.Proposer.ChosenBallot)!;
+
+    public async Task StartAsync(int count, int leaseSeconds = 10)
     {
         var key = Convert.ToBase64String(CreateBytes(32));
         foreach (var machine in Enumerable.Range(1, count))
         {
             var member = new NodeProcess(world, machine, world.CreateDisk(), options =>
             {
-                options.Table = new TableOptions();
+                options.Table = new TableOptions { LeaseTime = TimeSpan.FromSeconds(leaseSeconds) };
                 options.EncryptionKeys.Add(key);
                 foreach (var seed in Enumerable.Range(1, 3))
                 {
@@ -72,6 +74,20 @@ internal sealed class NetworkCluster(NodeWorld world)
         var options = new SendOptions { Timeout = TimeSpan.FromSeconds(30) }; // as on a silo
         var result = await from.Node.Messages.SendAsync(Target.Node(to.Node.Id), Parcel, MessagePayload.FromBytes(CreateBytes(size)), options);
         result.EnsureHandled();
+    }
+
+    /// <summary>Takes the machines of the coordinator and of the voters after it away, without closing a connection.</summary>
+    public void LoseVoters(int count)
+    {
+        var coordinator = Coordinator;
+        var voters = StoreOf(coordinator).Voters!.Acceptors.Select(voter => Members.Single(member => member.Node.Id == voter.Node)).ToList();
+        foreach (var lost in voters.Concat(voters).SkipWhile(voter => voter != coordinator).Take(count))
+        {
+            lost.Time.Pause();
+            world.Network.Retire(lost.Machine);
+            _locks.RemoveAt(Members.IndexOf(lost));
+            Members.Remove(lost);
+        }
     }
 
     /// <summary>Asks a voter to take over, as a client does that gets no answer.</summary>

@@ -52,8 +52,14 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
 
     public long RetryAt { get; set; }
 
+    /// <summary>The least time that each target gets. It does not double, because a change may have to pass several silent voters.</summary>
+    public TimeSpan MinTimeout { get; init; }
+
+    /// <summary>The timeout that doubles after each unanswered attempt.</summary>
+    public TimeSpan Backoff { get; set; }
+
     /// <summary>The timeout of the next attempt.</summary>
-    public TimeSpan AttemptTimeout { get; set; }
+    public TimeSpan AttemptTimeout => Backoff > MinTimeout ? Backoff : MinTimeout;
 
     /// <summary>The number of redirects since the last pause or timeout.</summary>
     public int Redirects { get; set; }

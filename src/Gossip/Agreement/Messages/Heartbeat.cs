@@ -20,5 +20,9 @@ internal sealed record Heartbeat([Field(11)] bool HasOvertaken = false) : Accept
 internal sealed record HeartbeatReply(
     [Field(11)] bool HasOvertaken, [Field(15)] TimeSpan StalledFor, [Field(52)] ulong FirstHeld, [Field(53)] ulong LastHeld) : AcceptorReply
 {
+    /// <summary>Whether the node is the coordinator, and its rounds keep waiting for the network.</summary>
+    [Field(55)]
+    public bool HasSlowRounds { get; init; }
+
     public bool Holds(ChangeId change) => change.Sequence >= FirstHeld && change.Sequence <= LastHeld;
 }

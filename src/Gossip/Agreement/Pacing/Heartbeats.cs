@@ -4,7 +4,7 @@ namespace Gossip.Agreement;
 /// Tells a slow link from a failed node. While an answer is late, its node gets a <see cref="Heartbeat"/>, which can overtake large frames. The replies keep
 /// clients from replacing a coordinator that is sending a large round, and show which changes were lost. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class Heartbeats(AgreementContext context, ProposalHandler proposals, RepeatFilter repeats)
+internal sealed class Heartbeats(AgreementContext context, ProposalHandler proposals, RepeatFilter repeats, SlowCoordinator slowness)
 {
     /// <summary>The unanswered heartbeats from which a link counts as stalled. They outlast one retransmission, and the longest supported round trip.</summary>
     private const int StalledAfter = 2;
@@ -44,7 +44,12 @@ internal sealed class Heartbeats(AgreementContext context, ProposalHandler propo
     {
         var (first, last) = proposals.FindHeld(from);
         var stalledFor = TimeSpan.FromTicks(now - GetProgressTime(now));
-        var reply = new HeartbeatReply(heartbeat.HasOvertaken, stalledFor, first, last) { From = context.Setup.Acceptor, Tag = heartbeat.Tag };
+        var reply = new HeartbeatReply(heartbeat.HasOvertaken, stalledFor, first, last)
+        {
+            From = context.Setup.Acceptor,
+            Tag = heartbeat.Tag,
+            HasSlowRounds = slowness.HasSlowRounds(now),
+        };
         context.Outbox.Replies.Add(new GatedReply(from, reply, null, null));
     }
 
@@ -62,6 +67,7 @@ internal sealed class Heartbeats(AgreementContext context, ProposalHandler propo
         }
 
         context.Client.OnHeartbeatReply(now, from, reply);
+        slowness.OnHeartbeatReply(now, from, reply);
     }
 
     private void Send(long now)

@@ -221,14 +221,13 @@ public sealed class RegisterClientTests
         Follow();
         var sent = Change(1);
         List<NodeId> asked = [sent.To];
-        var wait = Timing.TakeoverTimeout;
-        for (var i = 0; i < 8; i++)
+        foreach (var milliseconds in new[] { 600, 600, 600, 1200, 2000, 2000, 2000, 2000 })
         {
+            var wait = TimeSpan.FromMilliseconds(milliseconds);
             Assert.InRange(_client.NextDeadline - _now, wait.Ticks, wait.Ticks * 3 / 2);
             var next = TickOne();
             Assert.Equal((sent.Proposal.Change.Id, true), (next.Proposal.Change.Id, next.Proposal.TakeOver));
             asked.Add(next.To);
-            wait = TimeSpan.FromTicks(Math.Min(wait.Ticks * 2, Timing.TimeoutMax.Ticks));
         }
 
         Assert.Equal([A, B, C, A, B, C, A, B, C], asked);

@@ -1,0 +1,79 @@
+namespace Gossip.Agreement;
+
+/// <summary>
+/// Replaces a coordinator whose own link is slow, which no timeout would do. The coordinator reports that its rounds keep waiting for the network. A client
+/// then asks another voter to take over, if a majority without the coordinator answers quickly. Pure (no I/O or clocks).
+/// </summary>
+internal sealed class SlowCoordinator(AgreementContext context)
+{
+    /// <summary>The wait for the other votes from which a round is slow. It begins with the coordinator's own vote, so slow disks do not count.</summary>
+    private static readonly long SlowRound = TimeSpan.FromMilliseconds(75).Ticks;
+
+    /// <summary>The longest round trip that counts as quick.</summary>
+    private static readonly long QuickReply = TimeSpan.FromMilliseconds(30).Ticks;
+
+    /// <summary>The time lost in slow rounds at which they are reported. One round adds at most half, so a lost packet is no reason.</summary>
+    private static readonly long LostTimeLimit = TimeSpan.FromSeconds(0.9).Ticks;
+
+    /// <summary>How long a coordinator stays after a takeover. If all links are equally narrow, each takeover only wastes a round.</summary>
+    private static readonly long MinTerm = TimeSpan.FromSeconds(30).Ticks;
+
+    private static readonly long ComparisonInterval = TimeSpan.FromSeconds(1).Ticks;
+
+    private readonly HashSet<NodeId> _quickVoters = [];
+    private (Ballot Ballot, long At)? _ownVote;
+    private (NodeId Coordinator, long At)? _comparison;
+    private long _lostTime;
+
+    /// <summary>Whether this node is a coordinator that should be compared with the other voters.</summary>
+    public bool HasSlowRounds(long now) =>
+        _lostTime >= LostTimeLimit && context.Proposer is { IsLeading: true, IsReconfiguring: false } && context.Proposer.LeaderSeenAt + MinTerm <= now;
+
+    /// <summary>Handles a vote that the proposer has counted.</summary>
+    public void OnVote(long now, AcceptorReply reply)
+    {
+        if (reply is Accepted vote && vote.From == context.Setup.Acceptor)
+        {
+            _ownVote = (vote.Ballot, now);
+        }
+
+        if (_ownVote is { } own && own.Ballot == context.Proposer.ChosenBallot)
+        {
+            var wait = now - own.At;
+            var change = wait >= SlowRound ? Math.Min(wait, LostTimeLimit / 2) : -SlowRound;
+            _lostTime = Math.Clamp(_lostTime + change, 0, 2 * LostTimeLimit);
+            _ownVote = null;
+        }
+    }
+
+    public void OnHeartbeatReply(long now, NodeId from, HeartbeatReply reply)
+    {
+        if (context.Configuration is not { } voters)
+        {
+            return;
+        }
+
+        if (reply.HasSlowRounds && from != context.Setup.Self.Id && !(now - _comparison?.At < ComparisonInterval))
+        {
+            Compare(now, from, voters);
+        }
+        else if (IsQuick(now, from, reply) && voters.HasVoterOn(from) && _quickVoters.Add(from) && _quickVoters.Count == voters.Majority)
+        {
+            // All clients choose the same voter, so that no two compete.
+            context.Client.RequestTakeover(now, CoordinatorTakeover.InternalTicket, _quickVoters.Min());
+        }
+    }
+
+    private void Compare(long now, NodeId coordinator, Configuration voters)
+    {
+        _comparison = (coordinator, now);
+        _quickVoters.Clear();
+        foreach (var voter in voters.Acceptors.Where(voter => voter.Node != coordinator && context.AnswersHeartbeats(voter.Node)))
+        {
+            context.Outbox.Requests.Add((voter.Node, new Heartbeat { Tag = (ulong)now }));
+        }
+    }
+
+    private bool IsQuick(long now, NodeId from, HeartbeatReply reply) =>
+        _comparison is var (coordinator, askedAt) && from != coordinator && !reply.HasOvertaken && reply.Tag == (ulong)askedAt && now - askedAt <= QuickReply;
+}

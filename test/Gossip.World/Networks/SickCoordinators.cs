@@ -1,0 +1,49 @@
+namespace Gossip.World;
+
+/// <summary>The patience with a late coordinator must not cost the healthy nodes their speed or their locks.</summary>
+internal static class SickCoordinators
+{
+    public static async Task SlowDownAsync(NodeWorld world, LinkQuality link, int size)
+    {
+        var cluster = await StartAsync(world, members: 3, leaseSeconds: 10);
+        var slow = cluster.Coordinator;
+        var writer = cluster.Members.First(member => member != slow);
+        world.Network.OwnLinks[slow.Machine] = link;
+        await cluster.FloodAsync("a write", callers: 1, seconds: 5, async () =>
+        {
+            await cluster.WriteAsync(writer, size);
+            await world.PassAsync(0.4);
+        });
+
+        await DemandWriteWithinAsync(world, cluster, writer, size, seconds: 0.1);
+    }
+
+    public static async Task VanishAsync(NodeWorld world, int voters)
+    {
+        var cluster = await StartAsync(world, members: voters == 1 ? 3 : 9, leaseSeconds: 2);
+        cluster.LoseVoters(voters);
+
+        await DemandWriteWithinAsync(world, cluster, cluster.Members[0], size: 100, seconds: voters);
+        await cluster.FloodAsync("a wait", callers: 1, seconds: 5, () => world.PassAsync(0.1));
+    }
+
+    private static async Task<NetworkCluster> StartAsync(NodeWorld world, int members, int leaseSeconds)
+    {
+        world.Network.Quality = new LinkQuality(RoundTripMs: 1, Mbit: 1000);
+        var cluster = new NetworkCluster(world);
+        await cluster.StartAsync(members, leaseSeconds);
+        await world.PassAsync(world.Between(3, 4));
+        return cluster;
+    }
+
+    private static async Task DemandWriteWithinAsync(NodeWorld world, NetworkCluster cluster, NodeProcess writer, int size, double seconds)
+    {
+        var began = world.Time.Now;
+        await cluster.WriteAsync(writer, size);
+        var taken = (world.Time.Now - began).TotalSeconds;
+        if (taken > seconds)
+        {
+            throw new ViolationException("delay", $"a write of the healthy {writer} takes {taken:F2} s");
+        }
+    }
+}
