@@ -9,7 +9,7 @@ internal static class DataLoss
         + "Any replica-N directories inside it belong to other nodes, and must stay";
 
     /// <summary>The remedy for a node that is left behind with a register of which it has no copy on a disk.</summary>
-    public const string BeginAnew = $"Stop this node, remove its data directory, and start it again. {OfDirectory}.";
+    public const string BeginAnew = $"Stop this node, remove its data directory, and start it again. {DataLoss.OfDirectory}.";
 
     /// <summary>The step before any choice between two groups of nodes.</summary>
     public const string CompareFirst = "Either side may have begun empty, so compare them with `gossip store list --seed ADDRESS`, and keep your data.";

@@ -186,9 +186,6 @@ internal static partial class AgreementLog
             + $"What those nodes wrote since the split is lost, so export their store first. {DataLoss.OfDirectory}.")]
     public static partial void RivalSuccessor(ILogger logger, string register, string text);
 
-    [LoggerMessage(118, LogLevel.Warning, RecoveryMark.Problem)]
-    public static partial void MayLackWrites(ILogger logger);
-
     [LoggerMessage(
         83,
         LogLevel.Warning,
@@ -235,4 +232,7 @@ internal static partial class AgreementLog
 
     [LoggerMessage(117, LogLevel.Warning, "{Problem} The directory is '{Directory}'.")]
     public static partial void FlushIsSlow(ILogger logger, string problem, string? directory);
+
+    [LoggerMessage(118, LogLevel.Warning, RecoveryMark.Problem)]
+    public static partial void MayLackWrites(ILogger logger);
 }

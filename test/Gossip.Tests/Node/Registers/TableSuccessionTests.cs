@@ -151,7 +151,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         await Awaiting.UntilAsync(async () => await SupersessionAsync(stranger) is not null);
         stranger.TableOrNull!.Client.Timeout = Timeout;
         var superseded = await Assert.ThrowsAsync<TableSupersededException>(() => stranger.Table.ReadAllAsync(Token));
-        Assert.Contains("remove its data directory", superseded.Message, StringComparison.Ordinal);
+        Assert.Contains("may have the only copy of some data. Keep it", superseded.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<TableSupersededException>(() => WriteAsync(stranger, "stranger"));
         Assert.Equal(["after", "before"], await KeysAsync(reader));
     }
