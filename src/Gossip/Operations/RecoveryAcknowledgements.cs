@@ -17,7 +17,8 @@ internal sealed class RecoveryAcknowledgements(NodeContext node, MessagingServic
     public async Task<int> AcknowledgeRecoveryAsync(CancellationToken cancellationToken)
     {
         node.GetRunningRuntime(nameof(AcknowledgeRecoveryAsync));
-        var answers = await messages.AskMembersAsync(node.View, MessageType, MessagePayload.Empty, cancellationToken).ConfigureAwait(false);
+        var others = node.View.Present.Where(static member => !member.IsLocal);
+        var answers = await Task.WhenAll(others.Select(member => AskAsync(member.Id, cancellationToken))).ConfigureAwait(false);
         if (answers.Length == 0 && !node.SpreadsMetadata)
         {
             throw new MemberUnreachableException("No member can be reached, so nothing was acknowledged. Check the seeds and the key.");
@@ -37,6 +38,10 @@ internal sealed class RecoveryAcknowledgements(NodeContext node, MessagingServic
 
         return count;
     }
+
+    private async Task<(NodeInstance Target, Answer Answer)> AskAsync(NodeId member, CancellationToken cancellationToken) =>
+        await messages.Sender.Requests
+            .RequestAsync(member, MessageType, MessagePayload.Empty, OperatorRequests.Options, cancellationToken).ConfigureAwait(false);
 
     private MessagePayload HandleRequest(MessageContext context)
     {
