@@ -54,6 +54,7 @@ public sealed class MixedClusterTests
             await VoteAsync([first, second], ours);
             var refusal = await Assert.ThrowsAsync<RequestRefusedException>(() => ours[0].RequestLeaveAsync(first.Id, Token));
             Assert.Contains("Upgrade that node", refusal.Message, StringComparison.Ordinal);
+            Assert.Equal(0, await ours[0].AcknowledgeRecoveryAsync(Token));
             await LockAsync(first, ours);
             await using var client = await ReleasedNode.StartClientAsync(assembly, cluster.Name, key, LocalCluster.Address(ours[0]));
             await ReachClientAsync(client, [first, second], ours);
