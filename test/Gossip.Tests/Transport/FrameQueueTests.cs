@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Gossip.Transport;
 using Xunit;
 
@@ -20,6 +21,25 @@ public sealed class FrameQueueTests
 
         await wake.AsTask().InTime();
         Assert.Equal([1, 0, 0, 0, 1, 2, 0, 0, 0, 2, 3], queue.Take().ToArray());
+    }
+
+    [Fact]
+    public void Past_burst_does_not_enlarge_the_buffer_of_a_large_frame()
+    {
+        var queue = new FrameQueue(capacity: 4 << 20);
+        var snapshot = new byte[900_000];
+        for (var i = 0; i < 4; i++)
+        {
+            Assert.Equal(EnqueueResult.Queued, queue.TryEnqueue(new(snapshot)));
+        }
+
+        queue.Take();
+        queue.Release();
+
+        queue.TryEnqueue(new(snapshot));
+
+        Assert.True(MemoryMarshal.TryGetArray(queue.Take(), out var batch));
+        Assert.Equal(1 << 20, batch.Array!.Length);
     }
 
     [Fact]

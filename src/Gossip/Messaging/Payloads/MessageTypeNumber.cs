@@ -26,6 +26,8 @@ public static class MessageTypeNumber
     /// <summary>The cache's reads and writes. Only the caller traces them, so that they never wait for the owner's thread pool.</summary>
     internal const int CacheCall = 125;
 
+    private const int FirstOfOwnPackages = 119;
+
     /// <summary>Gets the number that stands for a name. Messages, requests and replies can use it, but topics and streams cannot.</summary>
     /// <param name="name">The name, which is case-sensitive. A type without a registration has its full name, or that of Orleans' <c>[Alias]</c>.</param>
     /// <returns>A number above <see cref="Max"/>, which is the same in every process.</returns>
@@ -38,6 +40,9 @@ public static class MessageTypeNumber
 
     /// <summary>Whether a type is the application's. Only its messages pass the message host, and follow Orleans' membership.</summary>
     internal static bool IsApplication(int number) => number >= Unregistered;
+
+    /// <summary>Whether a type belongs to this library or its packages, and not to the application or another library.</summary>
+    internal static bool IsBuiltIn(int number) => number is < FirstLibrary or (>= FirstOfOwnPackages and < Unregistered);
 
     internal static int CheckedOrNamed(int number) => number >= MessageTypeNames.First ? number : Checked(number);
 

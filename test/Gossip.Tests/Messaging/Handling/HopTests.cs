@@ -85,9 +85,10 @@ public sealed class HopTests
     }
 
     [Theory]
-    [InlineData(false, Slots)]
-    [InlineData(true, 3 * Slots)]
-    public async Task Rounds_of_a_poller_share_the_slots_of_a_handler_until_that_sends(bool sends, int expected)
+    [InlineData(false, null, Slots)]
+    [InlineData(true, null, 3 * Slots)]
+    [InlineData(false, 600, 600)]
+    public async Task Rounds_of_a_poller_share_the_slots_of_a_handler_unless_that_sends_or_has_a_limit(bool sends, int? limit, int expected)
     {
         var (sender, middle, last) = AddNodes();
         var rounds = 0;
@@ -104,12 +105,35 @@ public sealed class HopTests
             _begun++;
             await Task.Delay(TimeSpan.FromSeconds(0.5), _cluster.Clock, token);
             await (sends ? SendAsync(middle, last, Inner) : _outerEnds.Task);
-        });
+        }, new() { MaxConcurrency = limit });
 
         _ = SendAsync(middle, sender, Inner);
         await PassAsync(seconds: 0.8);
 
         Assert.Equal(expected, _begun);
+    }
+
+    [Theory]
+    [InlineData(MessageTypeNumber.FirstLibrary)]
+    [InlineData(118)]
+    [InlineData(Outer)]
+    public async Task Burst_from_a_handler_can_await_its_own_type(int type)
+    {
+        var (sender, middle, _) = AddNodes();
+        bool[] results = [];
+        sender.Messages.Handle(Inner, async (_, _) => results = await SendManyAsync(sender, middle, Slots + 50, type));
+        middle.Messages.Handle(type, async (context, token) =>
+        {
+            await Task.Delay(TimeSpan.FromSeconds(0.2), _cluster.Clock, token);
+            if (context.Sender == sender.Self)
+            {
+                (await middle.Messages.SendAsync(Target.Tag("middle").IncludingSelf(), type, MessagePayload.Empty, cancellationToken: token)).EnsureHandled();
+            }
+        });
+
+        await _cluster.Run(SendAsync(middle, sender, Inner));
+
+        Assert.Equal(Slots + 50, results.Count(static isHandled => isHandled));
     }
 
     [Fact]
@@ -261,7 +285,8 @@ public sealed class HopTests
     private static async Task<bool> SendAsync(TestNode from, TestNode to, int type) =>
         (await from.Messages.SendAsync(Target.Node(to.Id), type, default, new() { Timeout = TimeSpan.FromMinutes(1) }, Token)).Succeeded;
 
-    private static Task<bool[]> SendManyAsync(TestNode from, TestNode to, int count) => Task.WhenAll(Enumerable.Range(0, count).Select(_ => SendAsync(from, to, Outer)));
+    private static Task<bool[]> SendManyAsync(TestNode from, TestNode to, int count, int type = Outer) =>
+        Task.WhenAll(Enumerable.Range(0, count).Select(_ => SendAsync(from, to, type)));
 
     private (TestNode Sender, TestNode Middle, TestNode Last) AddNodes(MessagingOptions? ofMiddle = null)
     {
