@@ -39,7 +39,7 @@ jobs:
           fetch-depth: 0 # released versions come from the history
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       # Root installs the programs of the tests, and makes the networks.
       - run: sudo -E env "PATH=$PATH" .ci/run ${{ matrix.stages }}
       - name: Make the silos' data directories readable

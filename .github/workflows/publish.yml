@@ -48,7 +48,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - run: dotnet pack Orleans.Gossip.sln -c Release -o packages -p:GossipStrict=true -p:Version=${{ needs.version.outputs.number }}
         env:
           # With this list, the tool's package only points to those of the next job. On the command line, semicolons would separate properties.
@@ -76,7 +76,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - run: dotnet pack src/Gossip.Tool -c Release -r ${{ matrix.rid }} -o packages -p:GossipStrict=true -p:Version=${{ needs.version.outputs.number }}
       - uses: actions/upload-artifact@v5
         with:
