@@ -163,6 +163,7 @@ public static class GossipServiceCollectionExtensions
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<GossipOptions>, GossipOptionsValidator>());
         services.AddSingleton(provider => CreateNode(services, provider));
         services.AddSingleton(_ => new SiloHost(services));
+        services.AddSingleton(static provider => new IgnoredReloadWarning(provider.GetService<IConfiguration>()));
         services.AddSingleton(provider => new HostedStart(provider.GetRequiredService<GossipNode>()));
         services.AddSingleton(provider => provider.GetRequiredService<GossipNode>().Messages);
         services.AddSingleton(provider => provider.GetRequiredService<GossipNode>().Topics);
@@ -214,6 +215,7 @@ public static class GossipServiceCollectionExtensions
 
         KeySource.Log(node, provider.GetService<IConfiguration>());
         provider.GetRequiredService<SiloHost>().Warn(node);
+        provider.GetRequiredService<IgnoredReloadWarning>().Start(node.Logger);
         node.Messages.Service.Hosted.Host = provider.GetService<IMessageHost>();
         foreach (var handler in provider.GetServices<ScopedHandler>().DistinctBy(static handler => handler.Identity))
         {
