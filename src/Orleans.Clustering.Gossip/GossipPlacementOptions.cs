@@ -8,14 +8,22 @@ public sealed class GossipPlacementOptions
 
     /// <summary>
     /// Whether a stopping silo first migrates the grains that ask for it (see <see cref="ShouldMigrate"/>). All other grains are left to Orleans' stop.
-    /// The drain ends when half of the host's <c>ShutdownTimeout</c> has passed since <c>ApplicationStopping</c>. Default: false.
+    /// The drain takes up to half of what is left of the host's <c>ShutdownTimeout</c>. Default: false.
     /// </summary>
     /// <remarks>
-    /// Requests, hosted services and the remaining grains share the other half, so double that timeout. The platform's grace period, and a token of
-    /// <c>StopAsync</c>, must be longer than it. The silo serves and stays ready while it drains.
+    /// The other grains save only afterwards, so also set <see cref="DrainOnStopTimeout"/>. The silo serves and stays ready while it drains.
     /// The drain comes before each <c>StopAsync</c>, but after the <c>StoppingAsync</c> of services that were registered later.
     /// </remarks>
     public bool DrainOnStop { get; set; }
+
+    /// <summary>
+    /// The longest time for <see cref="DrainOnStop"/>. It must be positive. Grains that have not migrated by then are deactivated. Default: null, so that
+    /// only the host's <c>ShutdownTimeout</c> limits the drain.
+    /// </summary>
+    /// <remarks>
+    /// Leave enough of the platform's grace period for the other grains to save. 3 s suits Docker's default of 10 s, and 10 s suits Kubernetes' 30 s.
+    /// </remarks>
+    public TimeSpan? DrainOnStopTimeout { get; set; }
 
     /// <summary>
     /// Chooses what a drain does with the grains of a class: true migrates them, and false deactivates them. With null, they migrate only if the class

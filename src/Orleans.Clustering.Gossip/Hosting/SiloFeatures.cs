@@ -93,6 +93,7 @@ internal static class SiloFeatures
     {
         services.AddPlacementFilter<RequireTagStrategy, RequireTagDirector>(ServiceLifetime.Transient); // each grain class has its own tags
         services.AddSingleton<IConfigureGrainContextProvider, IgnoredRuleWarning>();
+        OwnTagsFirst.Register(services);
     }
 
     private static async Task StopAsync(IServiceProvider services, CancellationToken cancellationToken)

@@ -48,6 +48,7 @@ public sealed class DrainOnStopTests : IAsyncDisposable
         await _cluster.StopAsync(1).WaitAsync(Token);
 
         Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("run out of time", StringComparison.Ordinal));
+        Assert.Contains(_cluster.Hosts.Warnings.Lines, AsksForTimeout);
         await Awaiting.UntilAsync(() => _cluster[0].Membership().GetSiloStatus(stopping) == SiloStatus.Dead);
         Assert.Equal([0], await _cluster.FindAsync(grains));
     }
@@ -97,7 +98,7 @@ public sealed class DrainOnStopTests : IAsyncDisposable
     {
         await StartAsync(static _ => { });
         await _cluster.FillAsync<PlainTally>(1, 5);
-        _cluster[1].Get<IOptions<HostOptions>>().Value.ShutdownTimeout = TimeSpan.FromSeconds(2);
+        _cluster[1].Get<IOptions<HostOptions>>().Value.ShutdownTimeout = TimeSpan.FromSeconds(1);
         _cluster[1].Get<IHostApplicationLifetime>().StopApplication();
         await Task.Delay(TimeSpan.FromSeconds(1.1), TimeProvider.System, Token); // as a service that waits for a load balancer
 
@@ -105,6 +106,42 @@ public sealed class DrainOnStopTests : IAsyncDisposable
 
         Assert.Null(_cluster[1].Get<SiloDrain>().Job);
         Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("run out of time after 0", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Drain_that_begins_late_gets_a_part_of_the_remaining_time()
+    {
+        await StartAsync(static _ => { });
+        var grains = await _cluster.FillAsync<PlainTally>(1, 5);
+        _cluster[1].Get<IOptions<HostOptions>>().Value.ShutdownTimeout = TimeSpan.FromSeconds(30);
+        _cluster[1].Get<IHostApplicationLifetime>().StopApplication();
+        await Task.Delay(TimeSpan.FromSeconds(15), TimeProvider.System, Token); // as a service that waits for a load balancer
+
+        await PrepareStopAsync(Token);
+
+        Assert.Equal([0], await _cluster.FindAsync(grains, expectedCount: 2));
+    }
+
+    [Fact]
+    public async Task Drain_ends_at_its_timeout_and_the_other_grains_save()
+    {
+        await StartAsync(static options => (options.MaxMovesPerSecond, options.DrainOnStopTimeout) = (1, TimeSpan.FromSeconds(4)));
+        await _cluster.FillAsync<PlainTally>(1, 100);
+        await _cluster.FillAsync<SavingTally>(1, 20);
+
+        await _cluster.StopAsync(1).WaitAsync(Token);
+
+        Assert.Equal(20, _cluster.Life.Saves.Count);
+        Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("run out of time after", StringComparison.Ordinal));
+        Assert.DoesNotContain(_cluster.Hosts.Warnings.Lines, AsksForTimeout);
+    }
+
+    [Fact]
+    public async Task Timeout_of_zero_prevents_the_start()
+    {
+        var error = await Assert.ThrowsAsync<OrleansConfigurationException>(() => StartAsync(static options => options.DrainOnStopTimeout = TimeSpan.Zero));
+
+        Assert.Contains("DrainOnStopTimeout", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -245,6 +282,8 @@ public sealed class DrainOnStopTests : IAsyncDisposable
 
         Assert.Equal(20, _cluster.Life.Saves.Count(static reason => reason != DeactivationReasonCode.Migrating));
     }
+
+    private static bool AsksForTimeout(string line) => line.Contains("Set GossipPlacementOptions.DrainOnStopTimeout", StringComparison.Ordinal);
 
     /// <summary>Runs the part of the second silo's stop that comes before its hosted services. The rest gets ample time.</summary>
     private async Task PrepareStopAsync(CancellationToken outOfTime)

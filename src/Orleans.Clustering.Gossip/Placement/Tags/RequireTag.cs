@@ -60,7 +60,7 @@ internal sealed class RequireTagStrategy(IReadOnlyList<string> tags, int order) 
     public IReadOnlyList<string> Tags { get; private set; } = tags;
 
     /// <summary>Whether a grain class's properties already list this filter.</summary>
-    public static bool IsListedIn(Dictionary<string, string> properties) =>
+    public static bool IsListedIn(IReadOnlyDictionary<string, string> properties) =>
         properties.TryGetValue(WellKnownGrainTypeProperties.PlacementFilter, out var filters)
             && filters.Split(',').Contains(nameof(RequireTagStrategy), StringComparer.Ordinal);
 
