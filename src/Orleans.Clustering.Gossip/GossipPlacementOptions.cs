@@ -8,7 +8,7 @@ public sealed class GossipPlacementOptions
 
     /// <summary>
     /// Whether a stopping silo first migrates the grains that ask for it (see <see cref="ShouldMigrate"/>). All other grains are left to Orleans' stop.
-    /// The drain takes up to half of what is left of the host's <c>ShutdownTimeout</c>. Default: false.
+    /// Default: false.
     /// </summary>
     /// <remarks>
     /// The other grains save only afterwards, so also set <see cref="DrainOnStopTimeout"/>. The silo serves and stays ready while it drains.
@@ -17,11 +17,12 @@ public sealed class GossipPlacementOptions
     public bool DrainOnStop { get; set; }
 
     /// <summary>
-    /// The longest time for <see cref="DrainOnStop"/>. It must be positive. Grains that have not migrated by then are deactivated. Default: null, so that
-    /// only the host's <c>ShutdownTimeout</c> limits the drain.
+    /// The time after <c>ApplicationStopping</c> at which <see cref="DrainOnStop"/> ends. It must be positive. Grains that have not migrated by then are
+    /// deactivated. Default: null, for half of the host's <c>ShutdownTimeout</c>.
     /// </summary>
     /// <remarks>
     /// Leave enough of the platform's grace period for the other grains to save. 3 s suits Docker's default of 10 s, and 10 s suits Kubernetes' 30 s.
+    /// A drain never takes more than half of what is left of <c>ShutdownTimeout</c>.
     /// </remarks>
     public TimeSpan? DrainOnStopTimeout { get; set; }
 

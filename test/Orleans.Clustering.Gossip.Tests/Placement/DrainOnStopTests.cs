@@ -98,7 +98,7 @@ public sealed class DrainOnStopTests : IAsyncDisposable
     {
         await StartAsync(static _ => { });
         await _cluster.FillAsync<PlainTally>(1, 5);
-        _cluster[1].Get<IOptions<HostOptions>>().Value.ShutdownTimeout = TimeSpan.FromSeconds(1);
+        _cluster[1].Get<IOptions<HostOptions>>().Value.ShutdownTimeout = TimeSpan.FromSeconds(2);
         _cluster[1].Get<IHostApplicationLifetime>().StopApplication();
         await Task.Delay(TimeSpan.FromSeconds(1.1), TimeProvider.System, Token); // as a service that waits for a load balancer
 
@@ -109,9 +109,9 @@ public sealed class DrainOnStopTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Drain_that_begins_late_gets_a_part_of_the_remaining_time()
+    public async Task Drain_that_begins_late_gets_the_rest_of_its_timeout()
     {
-        await StartAsync(static _ => { });
+        await StartAsync(static options => options.DrainOnStopTimeout = TimeSpan.FromSeconds(25));
         var grains = await _cluster.FillAsync<PlainTally>(1, 5);
         _cluster[1].Get<IOptions<HostOptions>>().Value.ShutdownTimeout = TimeSpan.FromSeconds(30);
         _cluster[1].Get<IHostApplicationLifetime>().StopApplication();

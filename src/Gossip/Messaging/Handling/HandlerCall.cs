@@ -4,7 +4,8 @@ namespace Gossip.Messaging;
 /// <param name="Slot">The slot in which the call began.</param>
 /// <param name="Hops">The <see cref="Arrival.Hops"/> of what it sends.</param>
 /// <param name="Load">The load of its handler. Unlike the handler itself, it keeps none of the application's objects alive.</param>
-internal sealed record HandlerCall(HandlerSlot Slot, int Hops, Load Load)
+/// <param name="Type">The <see cref="HandlerEntry.Type"/> of its handler.</param>
+internal sealed record HandlerCall(HandlerSlot Slot, int Hops, Load Load, int Type)
 {
     private static readonly AsyncLocal<HandlerCall?> Ambient = new();
 

@@ -192,7 +192,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
         }
 
         ExecutionContext.Restore(_plainContext!);
-        var call = new HandlerCall(this, hops, message.Handler.Load);
+        var call = new HandlerCall(this, hops, message.Handler.Load, message.Handler.Type);
         var context = call.Enter();
         _latest = (call, context);
         return context;

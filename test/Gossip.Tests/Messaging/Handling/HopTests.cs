@@ -85,10 +85,10 @@ public sealed class HopTests
     }
 
     [Theory]
-    [InlineData(false, null, Slots)]
-    [InlineData(true, null, 3 * Slots)]
-    [InlineData(false, 600, 600)]
-    public async Task Rounds_of_a_poller_share_the_slots_of_a_handler_unless_that_sends_or_has_a_limit(bool sends, int? limit, int expected)
+    [InlineData(null, Slots)]
+    [InlineData(MessageTypeNumber.FirstLibrary, Slots)]
+    [InlineData(Inner, 3 * Slots)]
+    public async Task Rounds_of_a_poller_share_the_slots_of_a_handler_until_that_sends(int? sentType, int expected)
     {
         var (sender, middle, last) = AddNodes();
         var rounds = 0;
@@ -104,8 +104,9 @@ public sealed class HopTests
         {
             _begun++;
             await Task.Delay(TimeSpan.FromSeconds(0.5), _cluster.Clock, token);
-            await (sends ? SendAsync(middle, last, Inner) : _outerEnds.Task);
-        }, new() { MaxConcurrency = limit });
+            await (sentType is { } type ? SendAsync(middle, last, type) : Task.CompletedTask);
+            await _outerEnds.Task;
+        });
 
         _ = SendAsync(middle, sender, Inner);
         await PassAsync(seconds: 0.8);
@@ -117,23 +118,20 @@ public sealed class HopTests
     [InlineData(MessageTypeNumber.FirstLibrary)]
     [InlineData(118)]
     [InlineData(Outer)]
-    public async Task Burst_from_a_handler_can_await_its_own_type(int type)
+    public async Task Burst_from_a_handler_can_request_its_own_type(int type)
     {
         var (sender, middle, _) = AddNodes();
-        bool[] results = [];
-        sender.Messages.Handle(Inner, async (_, _) => results = await SendManyAsync(sender, middle, Slots + 50, type));
-        middle.Messages.Handle(type, async (context, token) =>
+        sender.Messages.Handle(Inner, async (_, _) => await Task.WhenAll(Enumerable.Range(0, Slots + 50).Select(_ => AskAsync(sender))));
+        middle.Messages.HandleRequest(type, async (context, token) =>
         {
             await Task.Delay(TimeSpan.FromSeconds(0.2), _cluster.Clock, token);
-            if (context.Sender == sender.Self)
-            {
-                (await middle.Messages.SendAsync(Target.Tag("middle").IncludingSelf(), type, MessagePayload.Empty, cancellationToken: token)).EnsureHandled();
-            }
+            await (context.Sender == sender.Self ? AskAsync(middle) : Task.CompletedTask);
+            return MessagePayload.Empty;
         });
 
-        await _cluster.Run(SendAsync(middle, sender, Inner));
+        Assert.True(await _cluster.Run(SendAsync(middle, sender, Inner)));
 
-        Assert.Equal(Slots + 50, results.Count(static isHandled => isHandled));
+        async Task AskAsync(TestNode from) => await from.Messages.RequestAsync(Target.Tag("middle").IncludingSelf(), type, MessagePayload.Empty, cancellationToken: Token);
     }
 
     [Fact]
@@ -285,8 +283,7 @@ public sealed class HopTests
     private static async Task<bool> SendAsync(TestNode from, TestNode to, int type) =>
         (await from.Messages.SendAsync(Target.Node(to.Id), type, default, new() { Timeout = TimeSpan.FromMinutes(1) }, Token)).Succeeded;
 
-    private static Task<bool[]> SendManyAsync(TestNode from, TestNode to, int count, int type = Outer) =>
-        Task.WhenAll(Enumerable.Range(0, count).Select(_ => SendAsync(from, to, type)));
+    private static Task<bool[]> SendManyAsync(TestNode from, TestNode to, int count) => Task.WhenAll(Enumerable.Range(0, count).Select(_ => SendAsync(from, to, Outer)));
 
     private (TestNode Sender, TestNode Middle, TestNode Last) AddNodes(MessagingOptions? ofMiddle = null)
     {
