@@ -57,7 +57,15 @@ internal sealed class SlowCoordinator(AgreementContext context)
         {
             Compare(now, from, voters);
         }
-        else if (IsQuick(now, from, reply) && voters.HasVoterOn(from) && _quickVoters.Add(from) && _quickVoters.Count == voters.Majority)
+        else if (IsQuick(now, from, reply) && voters.HasVoterOn(from))
+        {
+            OnQuickVoter(now, from, voters);
+        }
+    }
+
+    private void OnQuickVoter(long now, NodeId voter, Configuration voters)
+    {
+        if (_quickVoters.Add(voter) && _quickVoters.Count == voters.Majority)
         {
             // All clients choose the same voter, so that no two compete.
             context.Client.RequestTakeover(now, CoordinatorTakeover.InternalTicket, _quickVoters.Min());
@@ -74,6 +82,13 @@ internal sealed class SlowCoordinator(AgreementContext context)
         }
     }
 
-    private bool IsQuick(long now, NodeId from, HeartbeatReply reply) =>
-        _comparison is var (coordinator, askedAt) && from != coordinator && !reply.HasOvertaken && reply.Tag == (ulong)askedAt && now - askedAt <= QuickReply;
+    private bool IsQuick(long now, NodeId from, HeartbeatReply reply)
+    {
+        if (_comparison is not { } comparison || from == comparison.Coordinator)
+        {
+            return false;
+        }
+
+        return !reply.HasOvertaken && reply.Tag == (ulong)comparison.At && now - comparison.At <= QuickReply;
+    }
 }
