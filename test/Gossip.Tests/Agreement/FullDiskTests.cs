@@ -10,7 +10,7 @@ public sealed class FullDiskTests
 {
     private const int Nodes = 3;
 
-    private readonly EngineCluster _cluster = new(7);
+    private readonly AgreementEngines _cluster = new(7);
 
     [Fact]
     public void Table_resumes_when_all_full_disks_have_space_again()

@@ -10,7 +10,7 @@ namespace Gossip.Tests.Agreement;
 /// <summary>Recovery by an operator in <c>AgreementEngine</c>, when the loss of the majority cannot be proven.</summary>
 public sealed class RecoveryTests
 {
-    private readonly EngineCluster _cluster = new(11);
+    private readonly AgreementEngines _cluster = new(11);
 
     [Fact]
     public void Recovery_creates_a_successor_without_the_unreachable_majority()

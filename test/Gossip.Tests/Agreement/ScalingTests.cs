@@ -7,7 +7,7 @@ namespace Gossip.Tests.Agreement;
 /// <summary>Tests how <c>AgreementEngine</c> keeps the table when nodes shut down in order and start again.</summary>
 public sealed class ScalingTests
 {
-    private readonly EngineCluster _cluster = new(3);
+    private readonly AgreementEngines _cluster = new(3);
 
     [Theory]
     [InlineData(true)]

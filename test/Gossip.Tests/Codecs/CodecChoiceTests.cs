@@ -12,7 +12,7 @@ public sealed class CodecChoiceTests
     [Fact]
     public async Task Nodes_with_different_default_codecs_understand_each_other()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         a.Types.DefaultCodec = JsonCodec.Default;
         List<PayloadKind> kinds = [];
@@ -33,7 +33,7 @@ public sealed class CodecChoiceTests
     [Fact]
     public async Task Custom_codec_works_and_is_named_by_a_node_that_lacks_it()
     {
-        var cluster = TestCluster.Of(3);
+        var cluster = MessagingCluster.Of(3);
         var (a, b, c) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         a.Types.Register<Version>(220, new TextCodec());
         b.Types.Register<Version>(220, new TextCodec());

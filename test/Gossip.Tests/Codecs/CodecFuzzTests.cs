@@ -86,7 +86,7 @@ public sealed class CodecFuzzTests
         var options = new MessagingOptions { CompressAbove = 64 };
         options.Compressors.Add(compressor);
         var compression = new PayloadCompression(options);
-        var cluster = TestCluster.Of(2, options: options);
+        var cluster = MessagingCluster.Of(2, options: options);
         cluster.Publish(); // now each sees what the other has
         var member = cluster.Nodes[0].View.Find(cluster.Nodes[1].Id);
         byte[][] golden = [.. new[] { 100, 1000, 5000 }.Select(size => compression.CompressFor(member, MessagePayload.FromBytes(new byte[size]))).Select(payload => payload.Encoded.ToArray())];

@@ -14,7 +14,7 @@ public sealed class ProtobufCodecTests
     [Fact]
     public async Task Request_and_reply_are_sent_as_Protobuf()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         foreach (var node in cluster.Nodes)
         {
@@ -59,7 +59,7 @@ public sealed class ProtobufCodecTests
     [Fact]
     public async Task Node_without_the_Protobuf_codec_refuses_and_names_it()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         a.Types.RegisterProtobuf<Struct>(210);
         using var handler = b.Messages.Handle(210, (_, _) => default);

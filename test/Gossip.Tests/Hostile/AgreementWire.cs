@@ -8,17 +8,17 @@ using Gossip.Wire;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>
-/// A story of four nodes of an <see cref="EngineCluster"/> that exchange encoded packets: they bootstrap a table, change it, read it and change its voters.
+/// A story of four nodes of <see cref="AgreementEngines"/> that exchange encoded packets: they bootstrap a table, change it, read it and change its voters.
 /// A test can intercept each packet and each notice. A packet takes one step.
 /// </summary>
 internal sealed class AgreementWire
 {
     private const int Founders = 3;
     private const int Nodes = 4;
-    private static readonly TimeSpan Period = TimeSpan.FromTicks(10 * EngineCluster.Step);
-    private static readonly long Timeout = 1500 * EngineCluster.Step;
+    private static readonly TimeSpan Period = TimeSpan.FromTicks(10 * AgreementEngines.Step);
+    private static readonly long Timeout = 1500 * AgreementEngines.Step;
 
-    private readonly EngineCluster _cluster;
+    private readonly AgreementEngines _cluster;
     private readonly AgreementLinks[] _links = new AgreementLinks[Nodes];
     private readonly AgreementNotice?[] _told = new AgreementNotice?[Nodes];
     private readonly Queue<ulong>[] _turns = [.. Enumerable.Range(0, Nodes).Select(_ => new Queue<ulong>())];
@@ -26,7 +26,7 @@ internal sealed class AgreementWire
 
     public AgreementWire(ulong seed)
     {
-        _cluster = new EngineCluster(seed)
+        _cluster = new AgreementEngines(seed)
         {
             Jitter = TimeSpan.Zero,
             Intercept = SendAsPackets,
@@ -105,7 +105,7 @@ internal sealed class AgreementWire
     /// <summary>Runs all nodes for some milliseconds with random calls.</summary>
     public void Run(int step)
     {
-        _cluster.Run(TimeSpan.FromTicks(EngineCluster.Step));
+        _cluster.Run(TimeSpan.FromTicks(AgreementEngines.Step));
         foreach (var node in _cluster.Members.Values)
         {
             Gossip(node);
@@ -114,7 +114,7 @@ internal sealed class AgreementWire
         }
     }
 
-    private void Gossip(EngineCluster.Member node)
+    private void Gossip(AgreementEngines.Member node)
     {
         if (ReferenceEquals(node.Engine.Notice, _told[node.Node]))
         {
@@ -133,7 +133,7 @@ internal sealed class AgreementWire
         }
     }
 
-    private void Use(EngineCluster.Member node, int step)
+    private void Use(AgreementEngines.Member node, int step)
     {
         const int Kinds = 5;
         const int Leaves = 120;
@@ -164,7 +164,7 @@ internal sealed class AgreementWire
         }
     }
 
-    private void SendAsPackets(EngineCluster.Member node)
+    private void SendAsPackets(AgreementEngines.Member node)
     {
         var (outbox, self) = (node.Outbox, node.Setup.Self);
         (NodeId To, MessageKind Kind, ulong Life, byte[] Body)[] said =

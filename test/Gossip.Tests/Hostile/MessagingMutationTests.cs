@@ -23,10 +23,10 @@ public sealed class MessagingMutationTests
     [InlineData(false)]
     public async Task Mutated_messages_reach_handlers_only_from_the_own_cluster(bool ours)
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var handled = 0;
-        using var handler = b.Messages.Handle(TestCluster.Type, (_, _) =>
+        using var handler = b.Messages.Handle(MessagingCluster.Type, (_, _) =>
         {
             Interlocked.Increment(ref handled);
             return default;
@@ -58,7 +58,7 @@ public sealed class MessagingMutationTests
         foreach (var (mode, payload) in Enum.GetValues<MessageMode>().SelectMany(mode => new[] { (mode, text), (mode, compressed) }))
         {
             var body = Gossip.Messaging.Envelope.EncodeBody(
-                mode, TestCluster.Type, payload, a.TimeProvider.GetUtcNow(), new Dictionary<string, string> { ["k"] = "v" }, TimeSpan.FromSeconds(1));
+                mode, MessagingCluster.Type, payload, a.TimeProvider.GetUtcNow(), new Dictionary<string, string> { ["k"] = "v" }, TimeSpan.FromSeconds(1));
             var packet = new byte[PacketHeader.Size + DataPacket.MaxFraming + DeliveryAddress.MaxSize + body.Length];
             packets.Add(packet[..DataPacket.WriteEnvelope(packet, header, new DeliveryAddress(b.Self, sequence++), body.Span)]);
         }

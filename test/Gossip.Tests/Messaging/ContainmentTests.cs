@@ -8,14 +8,14 @@ namespace Gossip.Tests.Messaging;
 [Virtual]
 public class ContainmentTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Send_is_retried_when_the_transport_throws()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         using var handler = b.Messages.Handle(Type, (_, _) => default);
         a.Failures = 2;
@@ -30,7 +30,7 @@ public class ContainmentTests
     [Fact]
     public async Task Handler_slot_is_released_when_the_log_provider_throws()
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([]);
         var b = cluster.Add([], new MessagingOptions { HandlerConcurrency = 1 });
         var log = new ThrowingLog();
@@ -49,7 +49,7 @@ public class ContainmentTests
     [Fact]
     public async Task Messages_behind_a_failed_one_reach_their_inline_handler_when_the_log_provider_throws()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var log = new ThrowingLog();
         b.Logger = log;
@@ -78,7 +78,7 @@ public class ContainmentTests
     [Fact]
     public async Task Request_is_answered_when_a_trace_listener_throws()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         using var handler = b.Messages.HandleRequest(Type, (_, _) => new(MessagePayload.FromText("yes")));
         using var root = new Activity("test").Start();
@@ -108,7 +108,7 @@ public class ContainmentTests
     [Fact]
     public async Task Disconnected_client_is_removed_from_the_known_peers()
     {
-        var cluster = TestCluster.Of(1);
+        var cluster = MessagingCluster.Of(1);
         var node = cluster.Nodes[0];
         var client = new NodeInstance(new NodeId(99), 5);
         node.Client = client;

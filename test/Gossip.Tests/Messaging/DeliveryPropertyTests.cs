@@ -10,7 +10,7 @@ namespace Gossip.Tests.Messaging;
 [Virtual]
 public class DeliveryPropertyTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
     private const int Messages = 150;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -22,7 +22,7 @@ public class DeliveryPropertyTests
     public async Task Reliable_messages_are_handled_at_most_once_and_results_are_true(int seed)
     {
         var random = new Random(seed);
-        var cluster = TestCluster.Of(3, seed, hasLanes: seed > 2);
+        var cluster = MessagingCluster.Of(3, seed, hasLanes: seed > 2);
         cluster.Network.Faults = RandomFaults(random, worst: 0.9);
         var handled = new ConcurrentDictionary<(NodeId, int), int>();
         Handle(cluster, handled);
@@ -57,7 +57,7 @@ public class DeliveryPropertyTests
     [MemberData(nameof(Seeds))]
     public async Task Retries_deliver_each_message_once_on_a_lossy_network(int seed)
     {
-        var cluster = TestCluster.Of(2, seed, hasLanes: seed > 2);
+        var cluster = MessagingCluster.Of(2, seed, hasLanes: seed > 2);
         cluster.Network.Faults = new Faults { Drop = 0.3, Duplicate = 0.3, Reorder = 0.3, Fail = 0.2, Full = 0.2 };
         var handled = new ConcurrentDictionary<(NodeId, int), int>();
         Handle(cluster, handled);
@@ -81,7 +81,7 @@ public class DeliveryPropertyTests
     public async Task Best_effort_messages_and_requests_are_handled_at_most_once(int seed)
     {
         var random = new Random(seed);
-        var cluster = TestCluster.Of(2, seed, hasLanes: seed > 2);
+        var cluster = MessagingCluster.Of(2, seed, hasLanes: seed > 2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         cluster.Network.Faults = RandomFaults(random, worst: 0.5);
         var handled = new ConcurrentDictionary<(NodeId, int), int>();
@@ -124,7 +124,7 @@ public class DeliveryPropertyTests
         Full = random.NextDouble() * worst,
     };
 
-    private static void Handle(TestCluster cluster, ConcurrentDictionary<(NodeId, int), int> handled)
+    private static void Handle(MessagingCluster cluster, ConcurrentDictionary<(NodeId, int), int> handled)
     {
         foreach (var node in cluster.Nodes)
         {
@@ -136,7 +136,7 @@ public class DeliveryPropertyTests
         }
     }
 
-    private static Task Settle(TestCluster cluster) =>
+    private static Task Settle(MessagingCluster cluster) =>
         cluster.RunUntil(() => cluster.Network.IsEmpty && cluster.Nodes.All(node => node.Messages.Service.RunningHandlers == 0));
 
     private static MessagePayload Number(int number)

@@ -5,14 +5,14 @@ namespace Gossip.Tests.Messaging;
 [Virtual]
 public class DrainTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Draining_finishes_handlers_and_sends_and_refuses_new_ones()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var release = new TaskCompletionSource();
         using var handler = b.Messages.Handle(Type, async (_, _) => await release.Task);
@@ -39,7 +39,7 @@ public class DrainTests
     [Real]
     public async Task Draining_waits_for_an_inline_handler_and_sends_its_answer()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         foreach (var node in cluster.Nodes)
         {
@@ -69,7 +69,7 @@ public class DrainTests
     [Fact]
     public async Task Drain_deadline_ends_unfinished_work_and_stops_sending()
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([]);
         var b = cluster.Add([], new MessagingOptions { HandlerConcurrency = 1 });
         var cancelled = new TaskCompletionSource();

@@ -18,9 +18,9 @@ public class FuzzTests
     public async Task Random_packets_neither_throw_nor_make_a_send_succeed(int seed)
     {
         var random = new Random(seed);
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
-        using var messages = b.Messages.Handle(TestCluster.Type, (context, _) =>
+        using var messages = b.Messages.Handle(MessagingCluster.Type, (context, _) =>
         {
             context.ReadText();
             return default;
@@ -29,7 +29,7 @@ public class FuzzTests
         var golden = Golden(a, b);
         var connection = new DeafConnection();
         cluster.Network.Cut = (_, _, _) => true;
-        var pending = b.Messages.SendAsync(Target.All, TestCluster.Type, MessagePayload.Empty, cancellationToken: TestContext.Current.CancellationToken).AsTask();
+        var pending = b.Messages.SendAsync(Target.All, MessagingCluster.Type, MessagePayload.Empty, cancellationToken: TestContext.Current.CancellationToken).AsTask();
         for (var i = 0; i < Rounds; i++)
         {
             var packet = i % 4 == 0 ? Noise(random) : Mutate(random, golden[random.Next(golden.Count)]);
@@ -49,10 +49,10 @@ public class FuzzTests
     private static List<byte[]> Golden(TestNode a, TestNode b)
     {
         var packets = new List<byte[]>();
-        Add(MessageMode.BestEffort, TestCluster.Type, MessagePayload.FromText("hello"));
-        Add(MessageMode.Reliable, TestCluster.Type, MessagePayload.FromText("hello"));
+        Add(MessageMode.BestEffort, MessagingCluster.Type, MessagePayload.FromText("hello"));
+        Add(MessageMode.Reliable, MessagingCluster.Type, MessagePayload.FromText("hello"));
         Add(MessageMode.Request, 200, a.Messages.Payload(new Order(1, "x")));
-        Add(MessageMode.Reliable, TestCluster.Type, TestCompression.Brotli(MessagePayload.FromText(new string('x', 2000))));
+        Add(MessageMode.Reliable, MessagingCluster.Type, TestCompression.Brotli(MessagePayload.FromText(new string('x', 2000))));
         var header = new PacketHeader(1, PacketKind.Data, 0, b.ClusterHash, a.Self);
         var address = new DeliveryAddress(b.Self, 77);
         var buffer = new byte[500];
@@ -62,7 +62,7 @@ public class FuzzTests
         packets.Add(buffer[..DataPacket.WriteAnswer(buffer, header, MessageKind.Reply, address, new Answer(SendOutcome.Failed, "why", "type"))]);
         packets.Add(buffer[..DataPacket.WriteCancel(buffer, header, address)]);
         var packer = new DatagramPacker(a, b.Self);
-        Assert.True(packer.TryAdd(new LaneMessage(MessageMode.BestEffort, TestCluster.Type, MessagePayload.FromText("hello"), MessageLimits.DefaultTimeout)));
+        Assert.True(packer.TryAdd(new LaneMessage(MessageMode.BestEffort, MessagingCluster.Type, MessagePayload.FromText("hello"), MessageLimits.DefaultTimeout)));
         var batch = packer.Take();
         packets.Add(batch.Buffer[..batch.Length]);
         return packets;

@@ -9,9 +9,9 @@ namespace Gossip.Tests.Messaging;
 [Virtual]
 public sealed class MessageSeriesTests : IDisposable
 {
-    private const int Type = TestCluster.Type, Count = 4000;
+    private const int Type = MessagingCluster.Type, Count = 4000;
 
-    private readonly TestCluster _cluster = new() { HoldsTime = true, Meter = new Meter(nameof(MessageSeriesTests)) };
+    private readonly MessagingCluster _cluster = new() { HoldsTime = true, Meter = new Meter(nameof(MessageSeriesTests)) };
     private readonly MeterListener _listener = new();
     private readonly ConcurrentDictionary<string, long> _values = new(StringComparer.Ordinal);
     private readonly TestNode _a;

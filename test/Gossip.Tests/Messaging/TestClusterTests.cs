@@ -9,7 +9,7 @@ public class TestClusterTests
     public async Task Clock_does_not_run_away_from_a_slow_thread_of_the_test()
     {
         const int polls = 100;
-        var cluster = TestCluster.Of(1);
+        var cluster = MessagingCluster.Of(1);
         using var timer = cluster.Clock.CreateTimer(static _ => { }, null, TimeSpan.FromDays(1), Timeout.InfiniteTimeSpan);
         var (begun, release, count) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), new TaskCompletionSource(), 0);
         var slow = StarvedPool.OnOwnThreadAsync(() =>
@@ -30,11 +30,11 @@ public class TestClusterTests
     public async Task Clock_does_not_run_away_from_a_call_that_has_ended_but_not_resumed_its_caller()
     {
         const int polls = 20;
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         using var timer = cluster.Clock.CreateTimer(static _ => { }, null, TimeSpan.FromDays(1), Timeout.InfiniteTimeSpan);
         var (ended, release, count) = (new TaskCompletionSource<long>(), new TaskCompletionSource(), 0);
         var sending = cluster.Nodes[0].Messages.SendAsync(
-            Target.Node(cluster.Nodes[1].Id), TestCluster.Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: TestContext.Current.CancellationToken).AsTask();
+            Target.Node(cluster.Nodes[1].Id), MessagingCluster.Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: TestContext.Current.CancellationToken).AsTask();
 
         // Without the test's execution context, like a thread that loses its core just before it reaches the caller.
         sending.GetAwaiter().UnsafeOnCompleted(() =>

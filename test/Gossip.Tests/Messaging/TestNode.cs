@@ -15,7 +15,7 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _deferred = new();
     private readonly TestNetwork _network;
 
-    public TestNode(TestCluster cluster, TestNetwork network, NodeInstance self, NodeEndpoint endpoint, string[] tags, MessagingOptions? options)
+    public TestNode(MessagingCluster cluster, TestNetwork network, NodeInstance self, NodeEndpoint endpoint, string[] tags, MessagingOptions? options)
         : base(cluster.Meter)
     {
         _network = network;
@@ -39,7 +39,7 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
         network.Join(this);
     }
 
-    public TestCluster Cluster { get; }
+    public MessagingCluster Cluster { get; }
 
     public MessageTypeRegistry Types { get; } = new();
 

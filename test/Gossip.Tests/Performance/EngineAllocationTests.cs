@@ -15,7 +15,7 @@ public sealed class EngineAllocationTests
     [Fact]
     public void Probes_and_exchanges_of_equal_views_allocate_nothing()
     {
-        var cluster = new EngineCluster(Nodes, ProtocolTiming.Lan.SyncInterval);
+        var cluster = new LosslessEngines(Nodes, ProtocolTiming.Lan.SyncInterval);
         cluster.Advance(WarmUp);
         var packets = cluster.Packets;
 
@@ -29,7 +29,7 @@ public sealed class EngineAllocationTests
     public void Rumours_about_members_allocate_nothing()
     {
         // A view exchange at that time would find a difference, and allocate for the answer.
-        var cluster = new EngineCluster(Nodes, syncInterval: TimeSpan.FromDays(1));
+        var cluster = new LosslessEngines(Nodes, syncInterval: TimeSpan.FromDays(1));
         Refute(cluster, 1000); // until every list has its final size
         var heard = cluster.Engines[1].Table.All.Single(member => member.Id == TestNodes.Id('a')).Incarnation;
         var packets = cluster.Packets;
@@ -47,7 +47,7 @@ public sealed class EngineAllocationTests
         const int Size = 1000;
         const int MostAround = 64 + 24 + 56; // what a rumour adds, what an array does, and what keeps it for others
         const int Broadcasts = 50;
-        var cluster = new EngineCluster(Nodes, syncInterval: TimeSpan.FromDays(1));
+        var cluster = new LosslessEngines(Nodes, syncInterval: TimeSpan.FromDays(1));
         Broadcast(cluster, Broadcasts, Size);
 
         var allocated = Allocations.LeastOf(() => Broadcast(cluster, Broadcasts, Size));
@@ -56,7 +56,7 @@ public sealed class EngineAllocationTests
     }
 
     /// <summary>Sends broadcasts one after the other, and all nodes receive each.</summary>
-    private static void Broadcast(EngineCluster cluster, int times, int size)
+    private static void Broadcast(LosslessEngines cluster, int times, int size)
     {
         Span<byte> payload = stackalloc byte[size];
         for (var i = 0; i < times; i++)
@@ -71,7 +71,7 @@ public sealed class EngineAllocationTests
     }
 
     /// <summary>The first node is repeatedly suspected, refutes it, and all nodes pass the refutation on.</summary>
-    private static void Refute(EngineCluster cluster, int times)
+    private static void Refute(LosslessEngines cluster, int times)
     {
         var statement = AboutTheFirst;
         for (var i = 0; i < times; i++)

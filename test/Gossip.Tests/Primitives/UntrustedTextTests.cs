@@ -10,7 +10,7 @@ namespace Gossip.Tests.Primitives;
 [Virtual]
 public sealed class UntrustedTextTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
     private const string Nasty = "one\r\ntwo\u001b[31m\u202Eeerht\u2028four";
     private const string Clean = "one  two?[31m?eerht four";
 
@@ -33,7 +33,7 @@ public sealed class UntrustedTextTests
     [Fact]
     public async Task Remote_errors_are_cleaned_in_exceptions_and_results()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         using var request = b.Messages.HandleRequest(Type, (_, _) => throw new InvalidOperationException(Nasty));
         using var message = b.Messages.Handle(Type, (_, _) => throw new InvalidOperationException(Nasty));
@@ -57,7 +57,7 @@ public sealed class UntrustedTextTests
     [Fact]
     public async Task Error_of_a_connection_is_cleaned_in_the_result()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         cluster.Network.Faults = new Faults { Full = 1 };
         a.ConnectionError = new IOException(Nasty);

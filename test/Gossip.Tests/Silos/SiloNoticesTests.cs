@@ -14,7 +14,7 @@ public sealed class SiloNoticesTests
     [InlineData(false)]
     public async Task Member_tells_a_connected_client_whether_or_not_it_is_its_contact(bool isContact)
     {
-        var member = TestCluster.Of(1).Nodes[0];
+        var member = MessagingCluster.Of(1).Nodes[0];
         var client = TestNodes.Instance('c');
         member.Client = client;
         member.ClientDirectory.OnSeen(client, default, polls: isContact, NodeFeatures.All);

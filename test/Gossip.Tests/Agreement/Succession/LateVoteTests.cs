@@ -14,7 +14,7 @@ public sealed class LateVoteTests
     {
         List<Accept> sent = [];
         HashSet<Position?> learned = [];
-        var cluster = new EngineCluster
+        var cluster = new AgreementEngines
         {
             Intercept = member =>
             {

@@ -9,7 +9,7 @@ namespace Gossip.Tests.Agreement.Succession;
 /// <summary>Succession of the table in <c>AgreementEngine</c>, after voters lost their stores.</summary>
 public sealed class SuccessionTests
 {
-    private EngineCluster _cluster = new();
+    private AgreementEngines _cluster = new();
 
     public static TheoryData<ulong> Seeds => new() { 1, 2, 3, 4, 5 };
 
@@ -41,7 +41,7 @@ public sealed class SuccessionTests
     [MemberData(nameof(Seeds))]
     public void Nonvoter_saves_its_own_write_when_the_only_voter_restarts(ulong seed)
     {
-        _cluster = new EngineCluster(seed);
+        _cluster = new AgreementEngines(seed);
         _cluster.Start(0, Plan(BootstrapMode.Developer));
         _cluster.Start(1, Plan(BootstrapMode.Developer));
         _cluster.Run(10);
@@ -236,7 +236,7 @@ public sealed class SuccessionTests
     [Fact]
     public void Succession_survives_the_restart_of_a_voter()
     {
-        _cluster = new EngineCluster(7);
+        _cluster = new AgreementEngines(7);
         for (var node = 0; node < 3; node++)
         {
             _cluster.Start(node, Listed(3), isDurable: node == 2);
@@ -290,7 +290,7 @@ public sealed class SuccessionTests
     /// <summary>Three seeds in memory and a member that is none; the table has two rows.</summary>
     private HistoryId Found(ulong seed)
     {
-        _cluster = new EngineCluster(seed);
+        _cluster = new AgreementEngines(seed);
         for (var node = 0; node < 3; node++)
         {
             _cluster.Start(node, Listed(3));

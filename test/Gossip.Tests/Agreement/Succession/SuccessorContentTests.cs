@@ -44,7 +44,7 @@ public sealed class SuccessorContentTests
     [Fact]
     public void Member_that_only_read_knows_the_ballot_of_its_value()
     {
-        var cluster = new EngineCluster(5);
+        var cluster = new AgreementEngines(5);
         for (var node = 0; node < 3; node++)
         {
             cluster.Start(node, Listed(3));

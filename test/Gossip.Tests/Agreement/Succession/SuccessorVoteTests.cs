@@ -84,7 +84,7 @@ public sealed class SuccessorVoteTests
     [InlineData(true)]
     public void Corrected_list_is_used_unless_the_store_made_a_promise(bool hasPromised)
     {
-        var cluster = new EngineCluster(5);
+        var cluster = new AgreementEngines(5);
         cluster.Start(0, Listed(3), isDurable: true);
         cluster.Start(1, Listed(3), isDurable: true);
         for (var turn = 0; turn < 2000 && cluster[0].Engine.Acceptor.Value is null; turn++)

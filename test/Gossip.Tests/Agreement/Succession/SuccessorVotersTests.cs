@@ -16,7 +16,7 @@ public sealed class SuccessorVotersTests
     [Fact]
     public void Nodes_with_two_bootstrap_lists_create_no_successor_and_say_why()
     {
-        var cluster = new EngineCluster(31);
+        var cluster = new AgreementEngines(31);
         var other = new BootstrapPlan(BootstrapMode.Listed, [Endpoints[0], Endpoints[1], Endpoints[3]]);
         for (var node = 0; node < 3; node++)
         {

@@ -9,11 +9,11 @@ namespace Gossip.Tests.Agreement;
 public sealed class ValueDifferencesTests
 {
     private readonly List<(long At, object? Message)> _sent = [];
-    private readonly EngineCluster _cluster;
+    private readonly AgreementEngines _cluster;
 
     public ValueDifferencesTests()
     {
-        _cluster = new EngineCluster(3) { Intercept = Record };
+        _cluster = new AgreementEngines(3) { Intercept = Record };
         for (var node = 0; node < 3; node++)
         {
             _cluster.Start(node, Listed(3), isDurable: true);
@@ -63,7 +63,7 @@ public sealed class ValueDifferencesTests
     {
         ProposeBehindCut(seconds: 4);
 
-        var toVoter = _sent.FindAll(sent => sent.Message is AcceptorRequest request and (Accept or { KeepsOrder: true }) && request.To == EngineCluster.Acceptor(1));
+        var toVoter = _sent.FindAll(sent => sent.Message is AcceptorRequest request and (Accept or { KeepsOrder: true }) && request.To == AgreementEngines.Acceptor(1));
         Assert.Single(toVoter, static sent => sent.Message is Accept);
         Assert.Equal([0.2, 0.4, 0.8, 1.6], toVoter.Zip(toVoter.Skip(1), static (one, next) => Math.Round(TimeSpan.FromTicks(next.At - one.At).TotalSeconds, 1)));
     }
@@ -80,7 +80,7 @@ public sealed class ValueDifferencesTests
 
     private void AssertNoWholeValue() => Assert.DoesNotContain(_sent, static sent => sent.Message is Accept or Promise && WholeValue.In(sent.Message) is not null);
 
-    private void Record(EngineCluster.Member member)
+    private void Record(AgreementEngines.Member member)
     {
         var requests = member.Outbox.Requests.Where(sent => sent.To != member.Setup.Self.Id).Select(static sent => (object?)sent.Request);
         var replies = member.Outbox.Replies.Where(sent => sent.To != member.Setup.Self).Select(static sent => sent.Reply);

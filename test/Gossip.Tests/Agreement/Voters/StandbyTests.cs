@@ -9,7 +9,7 @@ namespace Gossip.Tests.Agreement;
 /// <summary>Two nodes: node 0 is the only voter, and node 1 never reads or writes.</summary>
 public sealed class StandbyTests
 {
-    private readonly EngineCluster _cluster = new(2);
+    private readonly AgreementEngines _cluster = new(2);
 
     [Theory]
     [InlineData(true, true)]

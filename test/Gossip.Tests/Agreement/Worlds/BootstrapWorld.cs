@@ -42,7 +42,7 @@ internal sealed class BootstrapWorld
     private const int Turns = 12;
 
     private readonly SeededRandom _random;
-    private readonly EngineCluster _cluster;
+    private readonly AgreementEngines _cluster;
     private readonly BootstrapPlan[] _plans;
     private readonly bool[] _counts; // bootstrap nodes without data directories may all forget a table that others know, while they are cut off
     private readonly bool _isDurable;
@@ -59,7 +59,7 @@ internal sealed class BootstrapWorld
     {
         _random = new SeededRandom(seed);
         Advice = advice ?? (FoundingAdvice)_random.Next((int)FoundingAdvice.NoOptions);
-        _cluster = new EngineCluster(seed) { Hearing = Advice == FoundingAdvice.NoOptions ? Hearing : 1 }; // below 1, a node has joined the others before it decides
+        _cluster = new AgreementEngines(seed) { Hearing = Advice == FoundingAdvice.NoOptions ? Hearing : 1 }; // below 1, a node has joined the others before it decides
         _isDurable = Advice != FoundingAdvice.NoOptions && (Advice == FoundingAdvice.OneList || _random.Next(2) == 0);
         var founders = 2 + _random.Next(MostFounders - 1);
         _nodes = Advice == FoundingAdvice.SomeOthers || (_isDurable && Advice != FoundingAdvice.Number) ? founders + _random.Next(MostNodes - founders + 1) : founders;

@@ -7,7 +7,7 @@ using Gossip.Tables;
 namespace Gossip.Tests.Agreement.Worlds;
 
 /// <summary>A client at one node, that reads the table and adds a row to it, over and over.</summary>
-internal sealed class SuccessionClient(EngineCluster cluster, SuccessionHistory history, int node)
+internal sealed class SuccessionClient(AgreementEngines cluster, SuccessionHistory history, int node)
 {
     private const double LongestPause = 3;
 

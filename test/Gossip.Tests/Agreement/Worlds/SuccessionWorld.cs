@@ -20,7 +20,7 @@ internal sealed class SuccessionWorld
     private const int Turns = 24;
 
     private readonly SeededRandom _random;
-    private readonly EngineCluster _cluster;
+    private readonly AgreementEngines _cluster;
     private readonly BootstrapPlan _plan;
     private readonly bool[] _isDurable = new bool[Nodes];
     private readonly SuccessionClient[] _clients = new SuccessionClient[Nodes];
@@ -30,7 +30,7 @@ internal sealed class SuccessionWorld
     private SuccessionWorld(ulong seed)
     {
         _random = new SeededRandom(seed);
-        _cluster = new EngineCluster(seed);
+        _cluster = new AgreementEngines(seed);
         _plan = _random.Next(2) == 0 ? Listed(Founders) : Expected(2, Founders);
         var disks = _random.Next(Nodes + 1); // none, some or all have one
         for (var node = 0; node < Nodes; node++)

@@ -42,7 +42,7 @@ public sealed class RingTests
         // By random choice alone, one in seven of them reaches some member only in the next regular round.
         const int Nodes = 60;
         const int Broadcasts = 50;
-        var cluster = new EngineCluster(Nodes, syncInterval: TimeSpan.FromDays(1));
+        var cluster = new LosslessEngines(Nodes, syncInterval: TimeSpan.FromDays(1));
         cluster.Advance(TimeSpan.FromSeconds(5));
         var late = 0;
         for (var i = 1; i <= Broadcasts; i++)

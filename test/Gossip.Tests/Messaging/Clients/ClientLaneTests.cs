@@ -11,7 +11,7 @@ public sealed class ClientLaneTests
 {
     private static readonly SendOptions Patient = new() { Timeout = TimeSpan.FromMinutes(5) };
 
-    private readonly TestCluster _cluster = TestCluster.Of(2);
+    private readonly MessagingCluster _cluster = MessagingCluster.Of(2);
     private readonly ConcurrentQueue<string> _handled = [];
     private readonly TestNode _member;
     private readonly TestNode _client;
@@ -22,7 +22,7 @@ public sealed class ClientLaneTests
         (_client.IsClient, _member.Client) = (true, _client.Self);
         _cluster.Publish();
         _client.Messages.Handle(
-            TestCluster.Type,
+            MessagingCluster.Type,
             (context, _) =>
             {
                 _handled.Enqueue(context.ReadText());
@@ -55,7 +55,7 @@ public sealed class ClientLaneTests
         Announce(_client.Self);
         if (clientSends)
         {
-            _ = _client.Messages.SendAsync(Target.Node(_member.Id), TestCluster.Type, MessagePayload.Empty, Patient, Token).AsTask();
+            _ = _client.Messages.SendAsync(Target.Node(_member.Id), MessagingCluster.Type, MessagePayload.Empty, Patient, Token).AsTask();
             Assert.True(_cluster.Network.Step());
         }
 
@@ -90,9 +90,9 @@ public sealed class ClientLaneTests
     public async Task Running_request_of_the_old_format_keeps_no_message_from_the_lane()
     {
         var reply = new TaskCompletionSource<MessagePayload>(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var handler = _client.Messages.HandleRequest(TestCluster.Type, (_, _) => new ValueTask<MessagePayload>(reply.Task));
+        using var handler = _client.Messages.HandleRequest(MessagingCluster.Type, (_, _) => new ValueTask<MessagePayload>(reply.Task));
         var request = _member.Messages.RequestAsync(
-            _client.Id, TestCluster.Type, MessagePayload.Empty, new RequestOptions { Timeout = TimeSpan.FromHours(1) }, Token);
+            _client.Id, MessagingCluster.Type, MessagePayload.Empty, new RequestOptions { Timeout = TimeSpan.FromHours(1) }, Token);
         Announce(_client.Self);
 
         var send = SendAsync("a");
@@ -128,7 +128,7 @@ public sealed class ClientLaneTests
         var peer = Connect(table, 0);
         for (var i = 0; i < 100; i++)
         {
-            var message = new LaneMessage(MessageMode.Reliable, TestCluster.Type, MessagePayload.Empty, Patient.Timeout);
+            var message = new LaneMessage(MessageMode.Reliable, MessagingCluster.Type, MessagePayload.Empty, Patient.Timeout);
             peer.Begin(new PostedCall { Timeout = Patient.Timeout }, message, QueueFullMode.Fail, table.Now);
         }
 
@@ -158,7 +158,7 @@ public sealed class ClientLaneTests
     public async Task Repeated_frame_of_a_forgotten_client_is_not_handled_again()
     {
         var handled = 0;
-        using var handler = _member.Messages.HandleInline(TestCluster.Type, (_, _) => handled++);
+        using var handler = _member.Messages.HandleInline(MessagingCluster.Type, (_, _) => handled++);
         List<byte[]> packets = [];
         _cluster.Network.Cut = (_, _, packet) =>
         {
@@ -174,23 +174,23 @@ public sealed class ClientLaneTests
         Assert.Equal(2, handled);
 
         Task<SendResult> SendToMemberAsync() =>
-            _cluster.Run(_client.Messages.SendAsync(Target.Node(_member.Id), TestCluster.Type, MessagePayload.Empty, Patient, Token).AsTask());
+            _cluster.Run(_client.Messages.SendAsync(Target.Node(_member.Id), MessagingCluster.Type, MessagePayload.Empty, Patient, Token).AsTask());
     }
 
     [Fact]
     public async Task Numbers_of_calls_to_a_forgotten_client_are_not_reused()
     {
         ConcurrentQueue<ulong> numbers = [];
-        using var handler = _client.Messages.HandleRequest(TestCluster.Type, (context, _) =>
+        using var handler = _client.Messages.HandleRequest(MessagingCluster.Type, (context, _) =>
         {
             numbers.Enqueue(context.Id);
             return new(MessagePayload.Empty);
         });
         Announce(_client.Self);
 
-        await _cluster.Run(_member.Messages.RequestAsync(_client.Id, TestCluster.Type, MessagePayload.Empty, cancellationToken: Token));
+        await _cluster.Run(_member.Messages.RequestAsync(_client.Id, MessagingCluster.Type, MessagePayload.Empty, cancellationToken: Token));
         await ForgetClientAsync();
-        await _cluster.Run(_member.Messages.RequestAsync(_client.Id, TestCluster.Type, MessagePayload.Empty, cancellationToken: Token));
+        await _cluster.Run(_member.Messages.RequestAsync(_client.Id, MessagingCluster.Type, MessagePayload.Empty, cancellationToken: Token));
 
         Assert.Equal([1UL, 2UL], numbers);
     }
@@ -217,5 +217,5 @@ public sealed class ClientLaneTests
         _member.ClientDirectory.OnSeen(client, default, polls: false, features);
 
     private Task<SendResult> SendAsync(string text) =>
-        _member.Messages.SendAsync(Target.Node(_client.Id), TestCluster.Type, MessagePayload.FromText(text), Patient, Token).AsTask();
+        _member.Messages.SendAsync(Target.Node(_client.Id), MessagingCluster.Type, MessagePayload.FromText(text), Patient, Token).AsTask();
 }

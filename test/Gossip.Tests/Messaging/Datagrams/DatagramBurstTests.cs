@@ -18,7 +18,7 @@ public sealed class DatagramBurstTests
     [InlineData(true)]
     public async Task Burst_reaches_another_handler_while_one_blocks_its_thread(bool isInline)
     {
-        var cluster = new TestCluster { HoldsTime = true };
+        var cluster = new MessagingCluster { HoldsTime = true };
         var (a, b, handled) = (cluster.Add([]), cluster.Add([]), 0);
         a.Gathers = true; // so that messages share datagrams
         var (blocks, release) = (new TaskCompletionSource(), new TaskCompletionSource());

@@ -19,7 +19,7 @@ public sealed class DatagramInboxTests
     public async Task Duplicated_datagrams_reach_both_kinds_of_handlers_once()
     {
         const int Messages = 400;
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         ConcurrentQueue<int> inline = [];
         ConcurrentQueue<(int Number, ulong Id)> queued = [];
@@ -48,7 +48,7 @@ public sealed class DatagramInboxTests
     public async Task Burst_above_the_handler_queue_waits_for_its_turn()
     {
         const int Messages = 3000;
-        var cluster = new TestCluster { HoldsTime = true };
+        var cluster = new MessagingCluster { HoldsTime = true };
         var (a, b, handled, release) = (cluster.Add([]), cluster.Add([]), 0, new TaskCompletionSource());
         using var handler = b.Messages.Handle(Queued, async (_, _) =>
         {
@@ -77,7 +77,7 @@ public sealed class DatagramInboxTests
     public async Task Burst_that_arrived_before_a_stop_is_handled()
     {
         const int Messages = 900;
-        var cluster = new TestCluster { HoldsTime = true };
+        var cluster = new MessagingCluster { HoldsTime = true };
         var (a, b, handled, release) = (cluster.Add([]), cluster.Add([]), 0, new TaskCompletionSource());
         using var handler = b.Messages.Handle(Queued, async (_, _) =>
         {
@@ -103,7 +103,7 @@ public sealed class DatagramInboxTests
     public async Task Full_queue_drops_messages_and_counts_each()
     {
         const int Messages = 3000;
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var handled = 0;
         using var handler = b.Messages.HandleInline(Inline, (_, _) => handled++);
@@ -124,7 +124,7 @@ public sealed class DatagramInboxTests
     [Fact]
     public async Task Queued_messages_delay_no_other_handler_and_are_handled_before_a_stop()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var inline = 0;
         var arrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

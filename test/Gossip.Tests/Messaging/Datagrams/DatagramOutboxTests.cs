@@ -87,7 +87,7 @@ public sealed class DatagramOutboxTests
     [Fact]
     public async Task Stopping_node_sends_the_collected_messages()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         a.Gathers = true;
         await a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, BestEffort, Token);
@@ -103,7 +103,7 @@ public sealed class DatagramOutboxTests
     public async Task Node_of_the_released_version_gets_a_datagram_for_each_message()
     {
         const int Messages = 5;
-        var cluster = TestCluster.Of(2, hasLanes: false);
+        var cluster = MessagingCluster.Of(2, hasLanes: false);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var handled = 0;
         using var handler = b.Messages.HandleInline(Type, (_, _) => Interlocked.Increment(ref handled));

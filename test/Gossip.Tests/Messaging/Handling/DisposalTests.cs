@@ -8,9 +8,9 @@ namespace Gossip.Tests.Messaging.Handling;
 [Virtual]
 public class DisposalTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
-    private readonly TestCluster _cluster = new() { HoldsTime = true, StopTimeout = TimeSpan.FromMinutes(10) };
+    private readonly MessagingCluster _cluster = new() { HoldsTime = true, StopTimeout = TimeSpan.FromMinutes(10) };
     private readonly TaskCompletionSource _release = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentQueue<string> _story = [];
     private readonly TestNode _a;

@@ -5,7 +5,7 @@ namespace Gossip.Tests.Messaging;
 [Virtual]
 public sealed class HandlerDisposalTests
 {
-    private readonly TestCluster _cluster = new() { StopTimeout = TimeSpan.FromSeconds(10) };
+    private readonly MessagingCluster _cluster = new() { StopTimeout = TimeSpan.FromSeconds(10) };
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -24,8 +24,8 @@ public sealed class HandlerDisposalTests
         }
         else
         {
-            registration = (IAsyncDisposable)receiver.Messages.Handle(TestCluster.Type, HandleAsync);
-            _ = sender.Messages.SendAsync(Target.Node(receiver.Id), TestCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask();
+            registration = (IAsyncDisposable)receiver.Messages.Handle(MessagingCluster.Type, HandleAsync);
+            _ = sender.Messages.SendAsync(Target.Node(receiver.Id), MessagingCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask();
         }
 
         await PassAsync();

@@ -8,7 +8,7 @@ namespace Gossip.Tests.Messaging.Handling;
 [Virtual]
 public class HandlerOptionsTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
     private const int Messages = 120;
     private const int SeedWithoutLanes = 2;
     private const string Key = "customer";
@@ -24,7 +24,7 @@ public class HandlerOptionsTests
     public async Task Handler_concurrency_limit_holds_and_blocks_no_other_handler()
     {
         const int limit = 2;
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([]);
         var b = cluster.Add([], new MessagingOptions { HandlerConcurrency = 8 });
         var release = new TaskCompletionSource();
@@ -57,7 +57,7 @@ public class HandlerOptionsTests
     {
         const int queue = 16;
         const int taken = 1 + queue;
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([]);
         var b = cluster.Add([], new MessagingOptions { HandlerConcurrency = 8, HandlerQueue = queue });
         var release = new TaskCompletionSource();
@@ -95,7 +95,7 @@ public class HandlerOptionsTests
     [Fact]
     public async Task ByHeader_ordering_blocks_only_messages_with_the_same_value()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var release = new TaskCompletionSource();
         var handled = new ConcurrentQueue<string>();
@@ -131,7 +131,7 @@ public class HandlerOptionsTests
     [Fact]
     public async Task Timed_out_message_does_not_block_the_next_ordered_one()
     {
-        var cluster = TestCluster.Of(2, hasLanes: false); // with lanes a later message does not arrive before
+        var cluster = MessagingCluster.Of(2, hasLanes: false); // with lanes a later message does not arrive before
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var handled = new ConcurrentQueue<string>();
         using var handler = b.Messages.Handle(Type, Note(handled), BySender);
@@ -149,7 +149,7 @@ public class HandlerOptionsTests
     [Fact]
     public async Task Message_queued_for_a_removed_handler_ends_as_NoHandler()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var release = new TaskCompletionSource();
         var handled = new ConcurrentQueue<string>();
@@ -183,15 +183,15 @@ public class HandlerOptionsTests
     [Fact]
     public void Invalid_handler_options_throw_and_register_nothing()
     {
-        var node = TestCluster.Of(1).Nodes[0];
+        var node = MessagingCluster.Of(1).Nodes[0];
         Assert.Throws<ArgumentOutOfRangeException>(() => node.Messages.Handle(Type, (_, _) => default, new HandlerOptions { MaxConcurrency = 0 }));
         Assert.Throws<ArgumentException>(() => MessageOrdering.ByHeader(""));
         node.Messages.Handle(Type, (_, _) => default).Dispose(); // nothing was left behind
     }
 
-    private static async Task<(TestCluster Cluster, Dictionary<NodeId, List<int>> Handled, int Overlaps)> SendAllAsync(int seed, HandlerOptions options)
+    private static async Task<(MessagingCluster Cluster, Dictionary<NodeId, List<int>> Handled, int Overlaps)> SendAllAsync(int seed, HandlerOptions options)
     {
-        var cluster = TestCluster.Of(3, seed, hasLanes: seed != SeedWithoutLanes);
+        var cluster = MessagingCluster.Of(3, seed, hasLanes: seed != SeedWithoutLanes);
         cluster.Network.Faults = new Faults { Drop = 0.3, Duplicate = 0.3, Reorder = 0.3, Fail = 0.2, Full = 0.2 };
         var receiver = cluster.Nodes[2];
         var handled = new Dictionary<NodeId, List<int>>();

@@ -7,11 +7,11 @@ namespace Gossip.Tests.Messaging.Handling;
 [Virtual]
 public sealed class HopTests
 {
-    private const int Outer = TestCluster.Type;
+    private const int Outer = MessagingCluster.Type;
     private const int Inner = Outer + 1;
     private const int Slots = MessageLimits.DefaultConcurrency;
 
-    private readonly TestCluster _cluster = new() { HasOrleans = true };
+    private readonly MessagingCluster _cluster = new() { HasOrleans = true };
     private readonly TaskCompletionSource _innerEnds = new();
     private readonly TaskCompletionSource _outerEnds = new();
     private int _begun;

@@ -7,7 +7,7 @@ namespace Gossip.Tests.Messaging.Handling;
 [Virtual]
 public sealed class InlineHandlerTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -87,9 +87,9 @@ public sealed class InlineHandlerTests
         Assert.Equal(SendOutcome.Failed, unreadable.Targets[0].Outcome);
     }
 
-    private static (TestCluster Cluster, TestNode A, TestNode B) Start(bool hasLanes)
+    private static (MessagingCluster Cluster, TestNode A, TestNode B) Start(bool hasLanes)
     {
-        var cluster = TestCluster.Of(2, hasLanes: hasLanes);
+        var cluster = MessagingCluster.Of(2, hasLanes: hasLanes);
         foreach (var node in cluster.Nodes)
         {
             node.Types.Register<string>(Type);

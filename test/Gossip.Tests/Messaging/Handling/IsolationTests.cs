@@ -7,7 +7,7 @@ namespace Gossip.Tests.Messaging.Handling;
 [Virtual]
 public class IsolationTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static readonly SendOptions BestEffort = new() { Delivery = Delivery.BestEffort };
 
@@ -19,7 +19,7 @@ public class IsolationTests
     [Real]
     public async Task AsyncLocal_value_does_not_reach_the_next_handler_call(Delivery delivery)
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([]);
         var b = cluster.Add([], new MessagingOptions { HandlerConcurrency = 1, HandlerQueue = 10 });
         using var release = new ManualResetEventSlim();
@@ -49,7 +49,7 @@ public class IsolationTests
     public async Task Message_context_stays_unchanged_after_its_handler_returns()
     {
         const byte Messages = 200;
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var kept = new List<MessageContext>();
         using var handler = b.Messages.Handle(Type, (context, _) =>
@@ -80,7 +80,7 @@ public class IsolationTests
     [Fact]
     public async Task Message_that_waits_for_queue_space_arrives_unchanged()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         cluster.Network.Faults = new Faults { Full = 1 };
         byte[]? arrived = null;
@@ -105,7 +105,7 @@ public class IsolationTests
     [Fact]
     public async Task Too_large_best_effort_message_throws_when_awaited()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var tooLarge = MessagePayload.FromBytes(new byte[GossipMessaging.MaxMessageSize + 1]);
         var sending = cluster.Nodes[0].Messages.SendAsync(Target.Node(cluster.Nodes[1].Id), Type, tooLarge, BestEffort, Token);
         await Assert.ThrowsAsync<MessageTooLargeException>(async () => await sending);

@@ -7,14 +7,14 @@ namespace Gossip.Tests.Messaging.Handling;
 [Virtual]
 public class OverloadTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Messages_beyond_slots_and_queue_are_refused_while_requests_run()
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([]);
         var b = cluster.Add([], new MessagingOptions { HandlerConcurrency = 2, HandlerQueue = 3 });
         var release = new TaskCompletionSource();
@@ -45,7 +45,7 @@ public class OverloadTests
     [Fact]
     public async Task Message_beyond_the_free_HandlerBytes_is_refused_with_the_cause()
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([]);
         var b = cluster.Add([], new MessagingOptions { HandlerBytes = GossipMessaging.MaxMessageSize });
         var release = new TaskCompletionSource();
@@ -64,7 +64,7 @@ public class OverloadTests
     [Fact]
     public async Task Hanging_handler_leaves_the_other_slots_to_other_types()
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([]);
         var b = cluster.Add([], new MessagingOptions { HandlerConcurrency = 2, HandlerQueue = 1000 });
         var release = new TaskCompletionSource();
@@ -85,7 +85,7 @@ public class OverloadTests
     {
         const int slots = 4;
         const int waiting = 300;
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([]);
         var b = cluster.Add([], new MessagingOptions { HandlerConcurrency = slots });
         var release = new TaskCompletionSource();
@@ -109,7 +109,7 @@ public class OverloadTests
     public async Task Handlers_that_await_run_concurrently_without_holding_threads()
     {
         const int messages = 200;
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var release = new TaskCompletionSource();
         using var handler = b.Messages.Handle(Type, async (_, _) => await release.Task);
@@ -126,7 +126,7 @@ public class OverloadTests
     public async Task Handlers_that_block_hold_no_more_threads_than_HandlerThreads()
     {
         const int messages = 200;
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         using var release = new ManualResetEventSlim();
         using var handler = b.Messages.Handle(Type, (_, _) =>
@@ -147,7 +147,7 @@ public class OverloadTests
     [Fact]
     public async Task Message_of_one_byte_is_refused_when_HandlerBytes_is_used_up()
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([]);
         var b = cluster.Add([], new MessagingOptions { HandlerBytes = GossipMessaging.MaxMessageSize });
         var release = new TaskCompletionSource();
@@ -167,7 +167,7 @@ public class OverloadTests
     [Fact]
     public async Task Queued_message_is_not_handled_after_its_sender_timed_out()
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([]);
         var b = cluster.Add([], new MessagingOptions { HandlerConcurrency = 1 });
         var release = new TaskCompletionSource();

@@ -9,7 +9,7 @@ namespace Gossip.Tests.Messaging;
 [Virtual]
 public sealed class RelatedHandlerTests
 {
-    private readonly TestCluster _cluster = TestCluster.Of(2);
+    private readonly MessagingCluster _cluster = MessagingCluster.Of(2);
     private readonly ConcurrentQueue<string> _heard = [];
 
     public RelatedHandlerTests()

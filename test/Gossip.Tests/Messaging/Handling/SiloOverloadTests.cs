@@ -9,11 +9,11 @@ namespace Gossip.Tests.Messaging.Handling;
 [Virtual]
 public sealed class SiloOverloadTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
     private const int Room = MessageLimits.DefaultQueue + MessageLimits.DefaultConcurrency;
     private const int Many = Room + 100;
 
-    private readonly TestCluster _cluster = new() { HasOrleans = true };
+    private readonly MessagingCluster _cluster = new() { HasOrleans = true };
     private readonly TaskCompletionSource _release = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -10,9 +10,9 @@ namespace Gossip.Tests.Messaging.Lanes;
 [Virtual]
 public sealed class FanOutTests : IDisposable
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
-    private readonly TestCluster _cluster = new() { HoldsTime = true, Meter = new Meter(nameof(FanOutTests)) };
+    private readonly MessagingCluster _cluster = new() { HoldsTime = true, Meter = new Meter(nameof(FanOutTests)) };
     private readonly TestNode _sender;
     private readonly TestNode[] _workers;
 

@@ -6,14 +6,14 @@ namespace Gossip.Tests.Messaging.Lanes;
 [Virtual]
 public class FullLaneTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Message_is_answered_while_its_target_sends_80_MB()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         foreach (var node in cluster.Nodes)
         {
@@ -37,7 +37,7 @@ public class FullLaneTests
     public async Task Ordered_handler_in_the_middle_of_a_batch_refuses_nothing_that_the_window_allows()
     {
         const int messages = 1500, slow = 10;
-        var cluster = new TestCluster { HoldsTime = true };
+        var cluster = new MessagingCluster { HoldsTime = true };
         var (a, b) = (cluster.Add([]), cluster.Add([]));
         var (first, middle, handled) = (new TaskCompletionSource(), new TaskCompletionSource(), 0);
         using var handler = b.Messages.Handle(
@@ -60,7 +60,7 @@ public class FullLaneTests
     [Fact]
     public async Task Full_lane_has_room_again_after_its_answers_were_lost()
     {
-        var cluster = TestCluster.Of(2, options: new MessagingOptions { HandlerConcurrency = 1, HandlerQueue = 1024 });
+        var cluster = MessagingCluster.Of(2, options: new MessagingOptions { HandlerConcurrency = 1, HandlerQueue = 1024 });
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var release = new TaskCompletionSource();
         using var handler = b.Messages.Handle(Type, async (_, _) => await release.Task);

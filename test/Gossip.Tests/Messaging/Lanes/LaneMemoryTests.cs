@@ -12,16 +12,16 @@ public class LaneMemoryTests
     [Fact]
     public async Task Message_of_a_node_outside_the_view_is_handled_once_when_the_view_changes()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var handled = 0;
-        using var handler = b.Messages.Handle(TestCluster.Type, (_, _) =>
+        using var handler = b.Messages.Handle(MessagingCluster.Type, (_, _) =>
         {
             Interlocked.Increment(ref handled);
             return default;
         });
         cluster.Network.Cut = (from, _, _) => from == b; // so that the message is sent again
-        var send = a.Messages.SendAsync(Target.Node(b.Id), TestCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask();
+        var send = a.Messages.SendAsync(Target.Node(b.Id), MessagingCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask();
         await cluster.RunUntil(() => Volatile.Read(ref handled) == 1 && b.Messages.Service.RunningHandlers == 0);
 
         b.See(version: 100, [b]);

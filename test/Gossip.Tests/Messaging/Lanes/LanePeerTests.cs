@@ -8,7 +8,7 @@ namespace Gossip.Tests.Messaging.Lanes;
 [Virtual]
 public class LanePeerTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -17,7 +17,7 @@ public class LanePeerTests
     [Real]
     public void Answers_of_two_threads_are_sent_while_their_next_handlers_run()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var peer = new LanePeer(TableOf(cluster.Nodes[0]), cluster.Nodes[1].Self);
 
         peer.AddHandled(1);
@@ -35,7 +35,7 @@ public class LanePeerTests
     [Real]
     public async Task Call_that_waits_for_a_place_gets_a_returned_one()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         cluster.Network.Cut = (_, _, _) => true;
         var message = new LaneMessage(MessageMode.Reliable, Type, MessagePayload.Empty, TimeSpan.FromSeconds(5));
         for (var round = 0; round < LongAttribute.Size(sample: 200, whole: 2000); round++)
@@ -72,7 +72,7 @@ public class LanePeerTests
     [Fact]
     public async Task Late_refusal_of_an_earlier_process_start_ends_no_call()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, earlier) = (cluster.Nodes[0], cluster.Nodes[1]);
         var later = cluster.Restart(earlier);
         cluster.Publish();
@@ -88,7 +88,7 @@ public class LanePeerTests
     [Fact]
     public async Task Restarted_node_is_heard_after_it_refused_a_lane_with_a_high_number()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, later) = (cluster.Nodes[0], cluster.Restart(cluster.Nodes[1]));
         cluster.Publish();
         using var handler = a.Messages.Handle(Type, static (_, _) => default);
@@ -103,7 +103,7 @@ public class LanePeerTests
     [Fact]
     public void Refusal_of_an_earlier_generation_has_the_lowest_lane_number()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, earlier) = (cluster.Nodes[0], cluster.Nodes[1]);
         var later = cluster.Restart(earlier);
         Send(a, later, new LaneHeader { Target = earlier.Self, Lane = 5, Number = 3, Stamp = 3 });

@@ -11,7 +11,7 @@ namespace Gossip.Tests.Messaging.Lanes;
 [Virtual]
 public class LaneTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
     private const int Messages = 400;
     private const int MaxSteps = 200_000;
 

@@ -8,9 +8,9 @@ namespace Gossip.Tests.Messaging.Lanes;
 [Virtual]
 public sealed class MessageBatchTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
-    private readonly TestCluster _cluster = new() { HoldsTime = true };
+    private readonly MessagingCluster _cluster = new() { HoldsTime = true };
 
     [Fact]
     public async Task Each_message_without_room_is_refused_and_those_behind_it_are_handled()

@@ -8,7 +8,7 @@ namespace Gossip.Tests.Messaging.Lanes;
 [Virtual]
 public class PlantedFaultTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static readonly HandlerOptions InOrder = new() { Ordering = MessageOrdering.BySender };
 
@@ -20,7 +20,7 @@ public class PlantedFaultTests
     public async Task Repeated_frame_is_handled_twice_only_with_a_planted_bug(bool planted)
     {
         const int messages = 100;
-        var cluster = TestCluster.Of(2, seed: 3);
+        var cluster = MessagingCluster.Of(2, seed: 3);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         cluster.Network.Plant = planted ? new ForgottenFrames() : null;
         cluster.Network.Faults = new Faults { Duplicate = 0.5 };
@@ -40,7 +40,7 @@ public class PlantedFaultTests
     [InlineData(true)]
     public async Task Send_succeeds_before_its_handler_ends_only_with_a_planted_bug(bool planted)
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         cluster.Network.Plant = planted ? new HastyReceipts() : null;
         var release = new TaskCompletionSource();
@@ -64,7 +64,7 @@ public class PlantedFaultTests
     public async Task Sends_fail_for_lack_of_lane_space_only_with_a_planted_bug(bool planted)
     {
         const int messages = 1500; // more than a node may send before it learns of finished ones
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         cluster.Network.Plant = planted ? new LostGrants() : null;
         using var handler = Note(b, []);

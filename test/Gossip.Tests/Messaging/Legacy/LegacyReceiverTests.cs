@@ -10,7 +10,7 @@ namespace Gossip.Tests.Messaging.Legacy;
 [Virtual]
 public sealed class LegacyReceiverTests
 {
-    private const int Ordered = TestCluster.Type;
+    private const int Ordered = MessagingCluster.Type;
     private const int Unordered = Ordered + 1;
     private const int Failing = Ordered + 2;
     private const int ByHeader = Ordered + 3;
@@ -18,7 +18,7 @@ public sealed class LegacyReceiverTests
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    private readonly TestCluster _cluster = TestCluster.Of(2, options: new MessagingOptions { HandlerBytes = HandlerBytes, MaxMessageBytes = HandlerBytes }, hasLanes: false);
+    private readonly MessagingCluster _cluster = MessagingCluster.Of(2, options: new MessagingOptions { HandlerBytes = HandlerBytes, MaxMessageBytes = HandlerBytes }, hasLanes: false);
     private readonly ConcurrentQueue<ulong> _handled = [];
     private readonly ConcurrentQueue<(ulong Sequence, SendOutcome Outcome, string? Error)> _receipts = [];
 

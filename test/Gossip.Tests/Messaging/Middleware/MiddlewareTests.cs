@@ -9,7 +9,7 @@ namespace Gossip.Tests.Messaging.Middleware;
 [Virtual]
 public class MiddlewareTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -118,7 +118,7 @@ public class MiddlewareTests
     [Fact]
     public async Task RequireSenderTag_rejects_messages_from_senders_without_the_tag()
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var (admin, guest, b) = (cluster.Add(["admin"]), cluster.Add([]), cluster.Add([]));
         cluster.Publish();
         b.Messages.Handle(Type, (_, _) => default);
@@ -187,15 +187,15 @@ public class MiddlewareTests
         Assert.Throws<ArgumentOutOfRangeException>(() => b.Messages.LimitTime(TimeSpan.Zero));
     }
 
-    private static (TestCluster Cluster, TestNode A, TestNode B) Two()
+    private static (MessagingCluster Cluster, TestNode A, TestNode B) Two()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         return (cluster, cluster.Nodes[0], cluster.Nodes[1]);
     }
 
-    private static Task<SendResult> SendAsync(TestCluster cluster, TestNode from, TestNode to, int type = Type) =>
+    private static Task<SendResult> SendAsync(MessagingCluster cluster, TestNode from, TestNode to, int type = Type) =>
         cluster.Run(from.Messages.SendAsync(Target.Node(to.Id), type, MessagePayload.Empty, cancellationToken: Token).AsTask());
 
-    private static Task<MessagePayload> RequestAsync(TestCluster cluster, TestNode from, TestNode to) =>
+    private static Task<MessagePayload> RequestAsync(MessagingCluster cluster, TestNode from, TestNode to) =>
         cluster.Run(from.Messages.RequestAsync(to.Id, Type, MessagePayload.Empty, cancellationToken: Token));
 }

@@ -7,7 +7,7 @@ namespace Gossip.Tests.Messaging.Middleware;
 [Virtual]
 public class OutboundMiddlewareTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -56,7 +56,7 @@ public class OutboundMiddlewareTests
     [Fact]
     public async Task Outbound_middleware_can_redirect_answer_or_refuse_a_message()
     {
-        var cluster = TestCluster.Of(3);
+        var cluster = MessagingCluster.Of(3);
         var (a, b, c) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         b.Messages.HandleRequest(Type, (_, _) => new(MessagePayload.FromText("b")));
         c.Messages.HandleRequest(Type, (_, _) => new(MessagePayload.FromText("c")));
@@ -96,7 +96,7 @@ public class OutboundMiddlewareTests
     [Fact]
     public async Task Idempotent_request_is_retried_after_a_refusal_and_a_restart()
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([]);
         var b = cluster.Add([], new MessagingOptions { HandlerConcurrency = 1, HandlerQueue = 0 });
         var release = new TaskCompletionSource();
@@ -145,9 +145,9 @@ public class OutboundMiddlewareTests
         Assert.InRange(cluster.Clock.GetElapsedTime(start), TimeSpan.FromSeconds(1), options.Timeout);
     }
 
-    private static (TestCluster Cluster, TestNode A, TestNode B) Two()
+    private static (MessagingCluster Cluster, TestNode A, TestNode B) Two()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         return (cluster, cluster.Nodes[0], cluster.Nodes[1]);
     }
 }

@@ -11,7 +11,7 @@ public sealed class TypeGuardTests
 {
     private const string Topic = "ops";
 
-    private readonly TestCluster _cluster = TestCluster.Of(2);
+    private readonly MessagingCluster _cluster = MessagingCluster.Of(2);
     private int _reached;
     private int _asked;
 

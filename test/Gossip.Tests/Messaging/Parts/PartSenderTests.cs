@@ -9,7 +9,7 @@ namespace Gossip.Tests.Messaging.Parts;
 [Virtual]
 public class PartSenderTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
     private const int Large = 9 << 20;
 
     private static readonly SendOptions Patient = new() { Timeout = TimeSpan.FromMinutes(5) };
@@ -24,7 +24,7 @@ public class PartSenderTests
     [InlineData(Large + 7)]
     public async Task Reliable_message_of_any_size_arrives_unchanged(int size)
     {
-        var cluster = TestCluster.Of(3);
+        var cluster = MessagingCluster.Of(3);
         var content = Content(size, size);
         var handled = new ConcurrentDictionary<NodeId, int>();
         foreach (var node in cluster.Nodes)
@@ -51,7 +51,7 @@ public class PartSenderTests
     [InlineData(6300)]
     public async Task Large_message_without_an_answer_ends_at_its_timeout(int milliseconds)
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var timeout = TimeSpan.FromMilliseconds(milliseconds);
         cluster.Network.Cut = (_, _, _) => true;
@@ -65,7 +65,7 @@ public class PartSenderTests
     [Fact]
     public async Task Large_request_and_reply_arrive_unchanged()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var (question, answer) = (Content(1, Large), Content(2, Large + 1));
         b.Messages.HandleRequest(Type, (context, _) =>
@@ -87,7 +87,7 @@ public class PartSenderTests
     [InlineData(3)]
     public async Task Large_message_arrives_unchanged_on_a_faulty_network(int seed)
     {
-        var cluster = TestCluster.Of(2, seed);
+        var cluster = MessagingCluster.Of(2, seed);
         cluster.Network.Faults = new Faults { Drop = 0.2, Duplicate = 0.2, Reorder = 0.3, Fail = 0.1, Full = 0.1 };
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var content = Content(seed, Large);
@@ -111,7 +111,7 @@ public class PartSenderTests
     [InlineData(MessageLimits.MaxMessageBytesLimit, Large, "MessagingOptions.HandlerBytes")]
     public async Task Message_beyond_a_size_limit_throws_before_any_frame_is_sent(int maxMessage, long handlerBytes, string option)
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([], new MessagingOptions { MaxMessageBytes = maxMessage, HandlerBytes = handlerBytes });
         var b = cluster.Add([]);
         var tooLarge = MessagePayload.FromBytes(new byte[Large + 1]);
@@ -131,7 +131,7 @@ public class PartSenderTests
     [InlineData(MessageLimits.MaxMessageBytesLimit, GossipMessaging.MaxMessageSize, "MessagingOptions.HandlerBytes")]
     public async Task Target_with_a_lower_limit_refuses_and_names_the_option(int maxMessage, long handlerBytes, string option)
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([]);
         var b = cluster.Add([], new MessagingOptions { MaxMessageBytes = maxMessage, HandlerBytes = handlerBytes });
         using var handler = b.Messages.Handle(Type, (_, _) => throw new InvalidOperationException("too large, and handled"));
@@ -149,7 +149,7 @@ public class PartSenderTests
     [Fact]
     public async Task Parts_of_a_message_without_a_handler_are_not_kept()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var result = await cluster.Run(cluster.Nodes[0].Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[Large]), Patient, Token).AsTask());
 
         Assert.Equal(SendOutcome.NoHandler, Assert.Single(result.Targets).Outcome);

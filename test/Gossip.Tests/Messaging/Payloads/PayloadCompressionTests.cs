@@ -9,7 +9,7 @@ namespace Gossip.Tests.Messaging.Payloads;
 [Virtual]
 public sealed class PayloadCompressionTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
     private const int Large = 20_000;
     private static readonly string Text = string.Concat(Enumerable.Range(0, Large / 8).Select(i => $"line {i % 97:000}\n"));
 
@@ -127,7 +127,7 @@ public sealed class PayloadCompressionTests
     [Fact]
     public async Task Receiver_gets_only_compressions_that_it_supports()
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([], With(SnappyCompressor.Default, BrotliCompressor.Default));
         var b = cluster.Add([], With(SnappyCompressor.Default));
         var c = cluster.Add([]);
@@ -161,7 +161,7 @@ public sealed class PayloadCompressionTests
     [Fact]
     public async Task Compressed_payload_with_an_invalid_size_is_refused()
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var a = cluster.Add([]);
         var b = cluster.Add([], new MessagingOptions { MaxInflatedSize = 4096 });
         using var handler = b.Messages.Handle(Type, (_, _) => default);
@@ -250,9 +250,9 @@ public sealed class PayloadCompressionTests
     }
 
     /// <summary>Records the size of each packet once. The cluster's clock runs on while a payload is compressed, so some packets are sent again.</summary>
-    private static (TestCluster Cluster, List<int> Sizes) Cluster(int count, params IPayloadCompressor?[] compressors)
+    private static (MessagingCluster Cluster, List<int> Sizes) Cluster(int count, params IPayloadCompressor?[] compressors)
     {
-        var cluster = TestCluster.Of(count, options: With([.. compressors.OfType<IPayloadCompressor>()]));
+        var cluster = MessagingCluster.Of(count, options: With([.. compressors.OfType<IPayloadCompressor>()]));
         cluster.Publish(); // now all see what each has
         List<int> sizes = [];
         HashSet<string> seen = new(StringComparer.Ordinal);

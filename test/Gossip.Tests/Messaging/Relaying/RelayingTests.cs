@@ -10,14 +10,14 @@ namespace Gossip.Tests.Messaging.Relaying;
 [Virtual]
 public class RelayingTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public void Relay_forwards_members_own_packets_unchanged_and_drops_others()
     {
-        var cluster = TestCluster.Of(3);
+        var cluster = MessagingCluster.Of(3);
         var (a, b, c) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         var stranger = new NodeInstance(new NodeId((UInt128)99), 7);
         List<byte[]> sent = [];
@@ -44,7 +44,7 @@ public class RelayingTests
     [Fact]
     public void Relayed_packet_is_not_relayed_again()
     {
-        var cluster = TestCluster.Of(3);
+        var cluster = MessagingCluster.Of(3);
         var (a, b, c) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         var nested = Wrap(a.Self, MessageKind.Relay, c.Self, Question(a.Self, c.Self));
 
@@ -57,7 +57,7 @@ public class RelayingTests
     [Fact]
     public void Relay_returns_packets_over_budget_or_for_another_generation()
     {
-        var cluster = TestCluster.Of(3, options: new MessagingOptions { RelayBytes = 100 });
+        var cluster = MessagingCluster.Of(3, options: new MessagingOptions { RelayBytes = 100 });
         var (a, b, c) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         var question = Question(a.Self, c.Self);
         Assert.InRange(question.Length, 51, 100);
@@ -85,7 +85,7 @@ public class RelayingTests
     [Fact]
     public async Task Message_that_the_relay_always_returns_ends_as_Unreachable()
     {
-        var cluster = TestCluster.Of(3, options: new MessagingOptions { RelayBytes = 1 });
+        var cluster = MessagingCluster.Of(3, options: new MessagingOptions { RelayBytes = 1 });
         var (a, b, c) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         Refuse(cluster, a, c);
 
@@ -98,7 +98,7 @@ public class RelayingTests
     [Fact]
     public async Task Direct_copy_of_a_relayed_message_is_a_duplicate()
     {
-        var cluster = TestCluster.Of(3);
+        var cluster = MessagingCluster.Of(3);
         var (a, b, c) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         var handled = 0;
         c.Messages.Handle(Type, (_, _) =>
@@ -119,7 +119,7 @@ public class RelayingTests
     }
 
     /// <summary>A firewall turns away what one sends to the other.</summary>
-    private static List<byte[]> Refuse(TestCluster cluster, TestNode sender, TestNode target)
+    private static List<byte[]> Refuse(MessagingCluster cluster, TestNode sender, TestNode target)
     {
         List<byte[]> refused = [];
         cluster.Network.Cut = (from, to, packet) =>

@@ -8,12 +8,12 @@ namespace Gossip.Tests.Messaging.Relaying;
 [Virtual]
 public sealed class SilentLinkTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(250);
 
-    private readonly TestCluster _cluster = TestCluster.Of(3);
+    private readonly MessagingCluster _cluster = MessagingCluster.Of(3);
 
     public SilentLinkTests() => _cluster.Nodes.ForEach(static node => node.Messages.HandleRequest(Type, static (context, _) => new(context.Payload)));
 

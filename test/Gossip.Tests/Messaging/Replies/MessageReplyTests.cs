@@ -10,7 +10,7 @@ namespace Gossip.Tests.Messaging.Replies;
 [Virtual]
 public sealed class MessageReplyTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static readonly Dictionary<string, string> Headers = new() { ["etag"] = "ä7", ["empty"] = "" };
 
@@ -21,7 +21,7 @@ public sealed class MessageReplyTests
     [InlineData(false)]
     public async Task Reply_of_another_type_throws_and_names_both(bool hasLanes)
     {
-        var cluster = TestCluster.Of(2, hasLanes: hasLanes);
+        var cluster = MessagingCluster.Of(2, hasLanes: hasLanes);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         foreach (var node in cluster.Nodes)
         {
@@ -43,7 +43,7 @@ public sealed class MessageReplyTests
     [Fact]
     public async Task Payload_of_a_raw_handler_is_checked_only_if_it_has_a_type()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var untyped = MessagePayload.From(new Receipt(1, 2), MessagePackCodec.Default, TestJson.Default.Receipt); // what released nodes send
         var reply = untyped;
@@ -69,7 +69,7 @@ public sealed class MessageReplyTests
     [InlineData(false)]
     public async Task Handler_answers_with_one_of_several_types_and_with_headers(bool hasLanes)
     {
-        var cluster = TestCluster.Of(2, hasLanes: hasLanes);
+        var cluster = MessagingCluster.Of(2, hasLanes: hasLanes);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         using var handler = b.Messages.HandleRequest<Order, MessageReply>((order, _, _) => new(order.Number switch
         {
@@ -110,7 +110,7 @@ public sealed class MessageReplyTests
             options.Compressors.Add(BrotliCompressor.Default);
         }
 
-        var cluster = TestCluster.Of(2, options: options);
+        var cluster = MessagingCluster.Of(2, options: options);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var headers = Enumerable.Range(10, 32).ToDictionary(static i => $"{i}", static _ => new string('x', 126));
         using var handler = b.Messages.HandleRequest(Type, (_, _) => new(MessagePayload.FromBytes(new byte[size]).WithReplyType(MessageTypeNumber.Max)));

@@ -62,7 +62,7 @@ public sealed class BestEffortSenderTests
     public async Task Messages_that_follow_each_other_share_a_datagram()
     {
         const int messages = 10;
-        var cluster = TestCluster.Of(3);
+        var cluster = MessagingCluster.Of(3);
         var (a, b, c) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         var handled = 0;
         using var first = b.Messages.Handle(TextType, CountAsync);

@@ -18,7 +18,7 @@ public class FanOutTests
     [InlineData(Delivery.BestEffort)]
     public async Task Message_to_a_tag_is_encoded_once_and_needs_no_extra_packets(Delivery delivery)
     {
-        var cluster = new TestCluster { HoldsTime = true };
+        var cluster = new MessagingCluster { HoldsTime = true };
         for (var i = 0; i < Nodes; i++)
         {
             var node = cluster.Add(i is > 0 and <= Tagged ? ["worker"] : []);
@@ -37,7 +37,7 @@ public class FanOutTests
         Assert.True(one.Encodings > 0);
     }
 
-    private static async Task<(int Targets, int Packets, long Bytes, int Encodings)> SendAsync(TestCluster cluster, Target target, Delivery delivery)
+    private static async Task<(int Targets, int Packets, long Bytes, int Encodings)> SendAsync(MessagingCluster cluster, Target target, Delivery delivery)
     {
         var (packets, bytes) = (0, 0L);
         cluster.Network.Cut = (_, _, packet) =>

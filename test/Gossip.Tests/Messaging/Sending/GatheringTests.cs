@@ -6,14 +6,14 @@ namespace Gossip.Tests.Messaging.Sending;
 [Virtual]
 public class GatheringTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task RequestEach_returns_one_reply_or_error_per_member()
     {
-        var cluster = TestCluster.Of(5);
+        var cluster = MessagingCluster.Of(5);
         var (a, replies, throws, silent, unhandled) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2], cluster.Nodes[3], cluster.Nodes[4]);
         replies.Messages.HandleRequest(Type, (context, _) => new(MessagePayload.FromText(context.ReadText() + "!")));
         throws.Messages.HandleRequest(Type, (_, _) => throw new InvalidOperationException("no"));
@@ -41,7 +41,7 @@ public class GatheringTests
     [Fact]
     public async Task Typed_reply_of_the_wrong_type_is_an_error_of_that_member_only()
     {
-        var cluster = TestCluster.Of(3);
+        var cluster = MessagingCluster.Of(3);
         var a = cluster.Nodes[0];
         cluster.Nodes[1].Messages.HandleRequest<Order, Receipt>((order, _, _) => new(new Receipt(order.Number, 1)));
         cluster.Nodes[2].Messages.HandleRequest(200, (_, _) => new(MessagePayload.FromText("no receipt")));
@@ -53,7 +53,7 @@ public class GatheringTests
     [Fact]
     public async Task RequestEach_cancels_open_requests_when_enumeration_stops()
     {
-        var cluster = TestCluster.Of(3);
+        var cluster = MessagingCluster.Of(3);
         var (a, fast, slow) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         var givenUp = new TaskCompletionSource();
         fast.Messages.HandleRequest(Type, (_, _) => new(MessagePayload.FromText("first")));
@@ -82,7 +82,7 @@ public class GatheringTests
     [Fact]
     public async Task RequestEach_is_empty_without_targets_and_fails_unknown_nodes()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var a = cluster.Nodes[0];
         Assert.Empty(await cluster.Run(a.Messages.RequestEachAsync(Target.Tag("none"), Type, MessagePayload.Empty, cancellationToken: Token).ToListAsync(Token).AsTask()));
         var unknown = Assert.Single(await cluster.Run(

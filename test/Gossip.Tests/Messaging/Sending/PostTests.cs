@@ -8,7 +8,7 @@ namespace Gossip.Tests.Messaging.Sending;
 [Virtual]
 public class PostTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -18,7 +18,7 @@ public class PostTests
     public async Task Posted_and_sent_messages_are_handled_once_in_the_order_of_the_calls(bool hasLanes)
     {
         const int messages = 500;
-        var cluster = TestCluster.Of(2, hasLanes: hasLanes);
+        var cluster = MessagingCluster.Of(2, hasLanes: hasLanes);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         cluster.Network.Faults = new Faults { Drop = 0.1, Duplicate = 0.1 };
         ConcurrentQueue<string> handled = [];
@@ -52,7 +52,7 @@ public class PostTests
     public async Task Messages_of_one_frame_free_their_places_one_by_one_in_any_order()
     {
         const int messages = 150;
-        var cluster = TestCluster.Of(2, options: new MessagingOptions { MaxPending = messages });
+        var cluster = MessagingCluster.Of(2, options: new MessagingOptions { MaxPending = messages });
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var ends = Enumerable.Range(0, messages).Select(static _ => new TaskCompletionSource()).ToArray();
         using var handler = b.Messages.Handle(Type, (context, _) => new ValueTask(ends[context.Payload.Encoded.Span[0]].Task));
@@ -77,7 +77,7 @@ public class PostTests
     public async Task Messages_of_one_frame_that_timed_out_are_never_handled_and_free_their_places()
     {
         const int messages = 100;
-        var cluster = TestCluster.Of(2, options: new MessagingOptions { MaxPending = messages + 1 });
+        var cluster = MessagingCluster.Of(2, options: new MessagingOptions { MaxPending = messages + 1 });
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var handled = 0;
         using var handler = b.Messages.HandleInline(Type, (_, _) => Interlocked.Increment(ref handled));
@@ -99,7 +99,7 @@ public class PostTests
     [Real]
     public void Posting_thread_sends_a_backlog_itself_when_no_other_thread_does()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var payload = MessagePayload.FromBytes(new byte[100_000]);
         a.Gathers = true;
@@ -113,7 +113,7 @@ public class PostTests
     [Fact]
     public async Task Message_is_refused_while_too_many_are_unfinished()
     {
-        var cluster = TestCluster.Of(2, options: new MessagingOptions { MaxPending = 2 });
+        var cluster = MessagingCluster.Of(2, options: new MessagingOptions { MaxPending = 2 });
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var handled = 0;
         using var handler = b.Messages.Handle(Type, (_, _) =>
@@ -139,7 +139,7 @@ public class PostTests
     [InlineData(true, 4_000_000, 17)]
     public void Message_is_refused_while_too_many_or_64_MiB_are_not_there(bool hasMiddleware, int size, int accepted)
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         using var middleware = hasMiddleware ? a.Messages.UseOutbound(static (message, next, token) => next(message, token)) : null;
         var payload = MessagePayload.FromBytes(new byte[size]);
@@ -150,7 +150,7 @@ public class PostTests
     [Fact]
     public void Message_to_itself_or_an_unknown_node_is_refused()
     {
-        var node = TestCluster.Of(1).Nodes[0];
+        var node = MessagingCluster.Of(1).Nodes[0];
 
         Assert.False(node.Messages.TryPost(node.Id, Type, MessagePayload.Empty));
         Assert.False(node.Messages.TryPost(new NodeId((UInt128)99), Type, MessagePayload.Empty));
@@ -159,7 +159,7 @@ public class PostTests
     [Fact]
     public async Task Accepted_message_is_handled_when_the_node_stops_and_later_ones_throw()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var handled = 0;
         using var handler = b.Messages.Handle(Type, (_, _) =>

@@ -8,7 +8,7 @@ namespace Gossip.Tests.Messaging.Sending;
 [Virtual]
 public class QueueFullTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     private static readonly MessagePayload Large = MessagePayload.FromBytes(new byte[3000]); // travels in a frame
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -123,9 +123,9 @@ public class QueueFullTests
     }
 
     /// <summary>Two nodes, between which no frame is taken, and one of which may have two unfinished messages.</summary>
-    private (TestCluster Cluster, TestNode A, TestNode B) Full()
+    private (MessagingCluster Cluster, TestNode A, TestNode B) Full()
     {
-        var cluster = TestCluster.Of(2, options: new MessagingOptions { MaxPending = 2, SendQueue = 2 }, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2, options: new MessagingOptions { MaxPending = 2, SendQueue = 2 }, hasLanes: HasLanes);
         cluster.Network.Faults = new Faults { Full = 1 };
         return (cluster, cluster.Nodes[0], cluster.Nodes[1]);
     }

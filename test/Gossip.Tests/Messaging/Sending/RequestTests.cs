@@ -10,7 +10,7 @@ namespace Gossip.Tests.Messaging.Sending;
 [Virtual]
 public class RequestTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
     protected virtual bool HasLanes => true;
 
@@ -19,7 +19,7 @@ public class RequestTests
     [Fact]
     public async Task Typed_and_raw_requests_are_answered()
     {
-        var cluster = TestCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         using var typed = b.Messages.HandleRequest<Order, Receipt>((order, context, _) =>
         {
@@ -35,7 +35,7 @@ public class RequestTests
     [Fact]
     public async Task Request_failures_throw_typed_exceptions()
     {
-        var cluster = TestCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         Assert.Equal(Type, (await Fails<NoHandlerException>()).Type);
         using (b.Messages.HandleRequest(Type, (_, _) => throw new InvalidOperationException(new string('x', 5000))))
@@ -82,7 +82,7 @@ public class RequestTests
     [InlineData(false, 1)]
     public async Task Only_a_handler_cancelled_by_its_deadline_sends_no_answer(bool byDeadline, int answers)
     {
-        var cluster = TestCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var running = new TaskCompletionSource();
         using var handler = b.Messages.HandleRequest(Type, async (_, token) =>
@@ -107,7 +107,7 @@ public class RequestTests
     [InlineData(false)]
     public async Task Cancellation_and_timeout_reach_the_remote_handler(bool cancel)
     {
-        var cluster = TestCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var started = new TaskCompletionSource();
         var cancelled = new TaskCompletionSource();
@@ -143,7 +143,7 @@ public class RequestTests
     [Fact]
     public async Task Only_the_requester_can_cancel_a_request()
     {
-        var cluster = TestCluster.Of(3, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(3, hasLanes: HasLanes);
         var (a, b, c) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         var release = new TaskCompletionSource();
         var started = new TaskCompletionSource();
@@ -168,7 +168,7 @@ public class RequestTests
     [Fact]
     public async Task Receipt_from_another_node_or_generation_is_ignored()
     {
-        var cluster = TestCluster.Of(3, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(3, hasLanes: HasLanes);
         var (a, b, c) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         cluster.Network.Cut = (_, _, _) => true;
         var send = a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, cancellationToken: Token).AsTask();

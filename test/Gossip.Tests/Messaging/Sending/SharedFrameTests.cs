@@ -10,7 +10,7 @@ namespace Gossip.Tests.Messaging.Sending;
 [Virtual]
 public class SharedFrameTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
     private const int Messages = 200;
 
     private static readonly HandlerOptions InOrder = new() { Ordering = MessageOrdering.BySender };
@@ -194,9 +194,9 @@ public class SharedFrameTests
     }
 
     /// <summary>Two nodes that defer sending, so that messages share frames.</summary>
-    private static (TestCluster Cluster, TestNode A, TestNode B) Pair(int seed = 1, bool hasLanes = true)
+    private static (MessagingCluster Cluster, TestNode A, TestNode B) Pair(int seed = 1, bool hasLanes = true)
     {
-        var cluster = TestCluster.Of(2, seed, hasLanes: hasLanes);
+        var cluster = MessagingCluster.Of(2, seed, hasLanes: hasLanes);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         a.Gathers = b.Gathers = true;
         return (cluster, a, b);
@@ -224,7 +224,7 @@ public class SharedFrameTests
     }
 
     /// <summary>The number of messages that each receipt of a node covers.</summary>
-    private static ConcurrentQueue<int> CountReceipts(TestCluster cluster, TestNode from)
+    private static ConcurrentQueue<int> CountReceipts(MessagingCluster cluster, TestNode from)
     {
         var counts = new ConcurrentQueue<int>();
         cluster.Network.Cut = (sender, _, packet) =>

@@ -9,9 +9,9 @@ namespace Gossip.Tests.Messaging;
 [Virtual]
 public sealed class SiloSendingTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
 
-    private readonly TestCluster _cluster = TestCluster.Of(4, options: new() { MaxPending = 8 });
+    private readonly MessagingCluster _cluster = MessagingCluster.Of(4, options: new() { MaxPending = 8 });
 
     public SiloSendingTests()
     {

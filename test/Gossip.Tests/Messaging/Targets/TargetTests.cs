@@ -5,7 +5,7 @@ namespace Gossip.Tests.Messaging.Targets;
 [Virtual]
 public class TargetTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
     private static readonly SendOptions BestEffort = new() { Delivery = Delivery.BestEffort };
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -13,7 +13,7 @@ public class TargetTests
     [Fact]
     public async Task Each_target_reaches_exactly_its_members()
     {
-        var cluster = new TestCluster();
+        var cluster = new MessagingCluster();
         var sender = cluster.Add(["web"]);
         cluster.Add(["web"]);
         cluster.Add(["worker"]);
@@ -62,7 +62,7 @@ public class TargetTests
     [Fact]
     public async Task Message_to_an_unknown_node_ends_as_Unreachable()
     {
-        var sender = TestCluster.Of(2).Nodes[0];
+        var sender = MessagingCluster.Of(2).Nodes[0];
         foreach (var options in new[] { new SendOptions(), BestEffort })
         {
             var result = await sender.Messages.SendAsync(Target.Node(new NodeId(999)), Type, MessagePayload.Empty, options, Token);
@@ -73,7 +73,7 @@ public class TargetTests
     [Fact]
     public async Task Message_to_all_is_gossiped_if_small_and_handled_once_by_each()
     {
-        var cluster = TestCluster.Of(4);
+        var cluster = MessagingCluster.Of(4);
         var sender = cluster.Nodes[0];
         sender.MaxBroadcast = 500;
         var handled = 0;
@@ -103,7 +103,7 @@ public class TargetTests
     [Fact]
     public void Repeated_foreign_or_malformed_broadcast_is_not_handled()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var broadcast = Gossip.Messaging.Envelope.EncodeBroadcast(1, Type, default, default, null).Span;
         using var handler = b.Messages.Handle(Type, (_, _) => default);

@@ -8,10 +8,10 @@ namespace Gossip.Tests.Messaging.Topics;
 [Virtual]
 public sealed class ClientSubscriptionTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
     private const int Many = 1000;
 
-    private readonly TestCluster _cluster = TestCluster.Of(1);
+    private readonly MessagingCluster _cluster = MessagingCluster.Of(1);
     private readonly TestNode _member;
     private readonly TestNode _client;
     private long _bytes;

@@ -11,7 +11,7 @@ public sealed class ManySubscriptionsTests
     /// <summary>The 15 bytes of a pattern, its fields, and its share of the packets.</summary>
     private const int BytesEach = 25;
 
-    private readonly TestCluster _cluster = new() { HoldsTime = true };
+    private readonly MessagingCluster _cluster = new() { HoldsTime = true };
     private readonly TestNode _first;
     private long _bytes;
 
@@ -59,7 +59,7 @@ public sealed class ManySubscriptionsTests
         await SubscribeAsync(_first, 0, Many);
         var late = _cluster.Add([]);
         var options = new SendOptions { Timeout = TimeSpan.FromMinutes(1) };
-        var publishing = late.Topics.PublishAsync(TopicOf(Many - 1), TestCluster.Type, MessagePayload.Empty, options, Token).AsTask();
+        var publishing = late.Topics.PublishAsync(TopicOf(Many - 1), MessagingCluster.Type, MessagePayload.Empty, options, Token).AsTask();
         for (var page = 1; page <= 8; page++)
         {
             await _cluster.RunUntil(() => Interlocked.Read(ref _bytes) > page * 1024 * 15);
@@ -115,7 +115,7 @@ public sealed class ManySubscriptionsTests
         List<int> targets = [];
         foreach (var topic in topics)
         {
-            var result = await _cluster.Run(publisher.Topics.PublishAsync(TopicOf(topic), TestCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
+            var result = await _cluster.Run(publisher.Topics.PublishAsync(TopicOf(topic), MessagingCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
             Assert.True(result.Succeeded, result.ToString());
             targets.Add(result.Targets.Length);
         }

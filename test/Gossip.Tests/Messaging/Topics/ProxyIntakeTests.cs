@@ -8,7 +8,7 @@ namespace Gossip.Tests.Messaging.Topics;
 [Virtual]
 public sealed class ProxyIntakeTests
 {
-    private readonly TestCluster _cluster = TestCluster.Of(3);
+    private readonly MessagingCluster _cluster = MessagingCluster.Of(3);
     private readonly List<string> _delivered = [];
     private readonly ProxyIntake _intake;
     private NodeInstance _proxy;
@@ -96,7 +96,7 @@ public sealed class ProxyIntakeTests
         {
             _intake.OnPublication(
                 new RoutedMessage(proxy, 0, default, MessageLimits.EmptyHeaders, default),
-                new Publication("t", TestCluster.Type, MessagePayload.FromText($"{letter}"), GroupsOnly: false, []) { Number = (ulong)(number++ ?? 0) });
+                new Publication("t", MessagingCluster.Type, MessagePayload.FromText($"{letter}"), GroupsOnly: false, []) { Number = (ulong)(number++ ?? 0) });
         }
     }
 }

@@ -9,7 +9,7 @@ public class TopicOrderTests
 {
     private const int Count = 500;
 
-    private readonly TestCluster _cluster = new() { HoldsTime = true };
+    private readonly MessagingCluster _cluster = new() { HoldsTime = true };
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -62,14 +62,14 @@ public class TopicOrderTests
     {
         var (a, b) = (_cluster.Add([]), _cluster.Add([], new MessagingOptions { HandlerConcurrency = ofNode }));
         var (running, release) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-        using var handler = b.Messages.Handle(TestCluster.Type, HangAsync);
+        using var handler = b.Messages.Handle(MessagingCluster.Type, HangAsync);
         await _cluster.Run(b.Topics.SubscribeAsync("t.*", HangAsync, new SubscribeOptions { MaxConcurrency = ofSubscription }, Token));
         await _cluster.Run(b.Topics.SubscribeAsync("t.>", HangAsync, new SubscribeOptions { MaxConcurrency = ofSubscription }, Token));
         await _cluster.Run(b.Topics.PublishAsync("other", 0, cancellationToken: Token).AsTask());
 
         Task[] calls =
         [
-            a.Messages.SendAsync(Target.Node(b.Id), TestCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask(),
+            a.Messages.SendAsync(Target.Node(b.Id), MessagingCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask(),
             .. new[] { a, b, a, b }.Select(static node => node.Topics.PublishAsync("t.0", 0, cancellationToken: Token).AsTask()),
         ];
         await _cluster.RunUntil(() => b.Messages.Service.Counters.Received.Value == 3 && Volatile.Read(ref running) >= expected);
@@ -137,7 +137,7 @@ public class TopicOrderTests
     {
         var (node, bytes) = (_cluster.Add([]), new byte[] { 1 });
         var inbox = await _cluster.Run(node.Topics.OpenInboxAsync("t", cancellationToken: Token));
-        await _cluster.Run(node.Topics.PublishAsync("t", TestCluster.Type, MessagePayload.FromBytes(bytes), cancellationToken: Token).AsTask());
+        await _cluster.Run(node.Topics.PublishAsync("t", MessagingCluster.Type, MessagePayload.FromBytes(bytes), cancellationToken: Token).AsTask());
         bytes[0] = 2;
 
         Assert.Equal([1], (await inbox.FirstAsync(Token)).ReadBytes().ToArray());

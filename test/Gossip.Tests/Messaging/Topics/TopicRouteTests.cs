@@ -42,7 +42,7 @@ public class TopicRouteTests
     {
         const int Publications = 10;
         SendOutcome[] possible = [SendOutcome.Handled, SendOutcome.Failed, SendOutcome.Refused, SendOutcome.NoHandler];
-        var (random, cluster) = (new Random(seed), new TestCluster(seed) { HoldsTime = true });
+        var (random, cluster) = (new Random(seed), new MessagingCluster(seed) { HoldsTime = true });
         var nodes = Enumerable.Range(0, 5).Select(_ => cluster.Add([])).ToArray();
         var found = Enumerable.Range(0, random.Next(1, 12)).Select(_ => (Node: nodes[random.Next(5)], Group: random.Next(3) == 0 ? null : $"g{random.Next(3)}")).Distinct().ToArray();
         var tried = new ConcurrentQueue<(int Number, NodeId Node, string? Group, SendOutcome Outcome)>();
@@ -83,7 +83,7 @@ public class TopicRouteTests
     [Fact]
     public async Task Kept_routes_follow_the_view_and_the_subscriptions()
     {
-        var cluster = new TestCluster { HoldsTime = true };
+        var cluster = new MessagingCluster { HoldsTime = true };
         var (a, b) = (cluster.Add([]), cluster.Add(["web"]));
         Assert.Equal("0 1", await CountAsync());
         var first = await SubscribeAsync(b);
@@ -102,7 +102,7 @@ public class TopicRouteTests
         async Task<string> CountAsync()
         {
             var published = await cluster.Run(a.Topics.PublishAsync("t", "x", cancellationToken: Token).AsTask());
-            var sent = await cluster.Run(a.Messages.SendAsync(Target.Tag("web"), TestCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
+            var sent = await cluster.Run(a.Messages.SendAsync(Target.Tag("web"), MessagingCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
             Assert.True(published.Succeeded);
             return $"{published.Targets.Length} {sent.Targets.Length}";
         }
@@ -114,11 +114,11 @@ public class TopicRouteTests
     [InlineData("other", SendOutcome.NoHandler, "")]
     public async Task Message_for_a_group_and_other_subscriptions_reaches_all_or_none(string group, SendOutcome expected, string expectedHeard)
     {
-        var cluster = new TestCluster { HoldsTime = true };
+        var cluster = new MessagingCluster { HoldsTime = true };
         var (a, b, heard) = (cluster.Add([]), cluster.Add([]), new ConcurrentQueue<string>());
         await cluster.Run(b.Topics.SubscribeAsync("t", TopicActs.Hearing(heard, "own"), cancellationToken: Token));
         await cluster.Run(b.Topics.SubscribeAsync("t", TopicActs.Hearing(heard, "g"), new SubscribeOptions { QueueGroup = "g" }, Token));
-        var payload = MessagePayload.FromBytes(new Publication("t", TestCluster.Type, MessagePayload.Empty, GroupsOnly: false, [new(group, b.Id)]).Encode());
+        var payload = MessagePayload.FromBytes(new Publication("t", MessagingCluster.Type, MessagePayload.Empty, GroupsOnly: false, [new(group, b.Id)]).Encode());
 
         var result = await cluster.Run(a.Messages.Service.Sender.SendAsync(Target.Node(b.Id), TopicMessage.Publication, payload, SendOptions.Default, Token).AsTask());
 

@@ -9,7 +9,7 @@ namespace Gossip.Tests.Messaging.Topics;
 [Virtual]
 public class TopicSpreadTests
 {
-    private const int Type = TestCluster.Type;
+    private const int Type = MessagingCluster.Type;
     private const int Steps = 25;
     private static readonly string[] Patterns = ["a", "a.b", "a.*", "a.>", "*.b", ">", "c.d"];
     private static readonly string[] Topics = ["a", "a.b", "a.c", "c.d", "x.y.z"];
@@ -23,7 +23,7 @@ public class TopicSpreadTests
     public async Task Subscriptions_converge_after_losses_false_deaths_and_restarts(int seed)
     {
         var random = new Random(seed);
-        var cluster = TestCluster.Of(4, seed);
+        var cluster = MessagingCluster.Of(4, seed);
         cluster.Nodes[0].Features = Gossip.Engine.NodeFeatures.None; // as of version 0.1: it reads no changes
         cluster.Network.Faults = new Faults { Drop = 0.2, Duplicate = 0.1, Reorder = 0.2, Fail = 0.2, Full = 0.1 };
         List<(TestNode Node, string Pattern, IAsyncDisposable Subscription)> there = [];
@@ -87,7 +87,7 @@ public class TopicSpreadTests
     public async Task Acknowledged_subscription_gets_publications_despite_faults(int seed)
     {
         var random = new Random(seed);
-        var cluster = TestCluster.Of(3, seed);
+        var cluster = MessagingCluster.Of(3, seed);
         cluster.Network.Faults = new Faults { Drop = 0.3, Duplicate = 0.2, Reorder = 0.3, Fail = 0.2, Full = 0.2 };
         var minutes = new SubscribeOptions { Timeout = TimeSpan.FromMinutes(5) };
         for (var round = 0; round < 5; round++)
@@ -115,7 +115,7 @@ public class TopicSpreadTests
     public async Task Cost_of_a_subscription_does_not_grow_with_their_number()
     {
         const int Subscriptions = 200;
-        var cluster = TestCluster.Of(3);
+        var cluster = MessagingCluster.Of(3);
         var bytes = 0L;
         cluster.Network.Cut = (_, _, packet) =>
         {
@@ -137,7 +137,7 @@ public class TopicSpreadTests
     public async Task Member_that_lost_the_subscriptions_of_another_gets_them_again()
     {
         const int Subscriptions = 200;
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         for (var i = 0; i < Subscriptions; i++)
         {
@@ -160,7 +160,7 @@ public class TopicSpreadTests
     public async Task Node_with_a_full_page_replaces_many_subscriptions_at_once()
     {
         const int Replaced = 60;
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var topics = cluster.Nodes[0].Topics;
         var first = await cluster.Run(Task.WhenAll(Enumerable.Range(0, TopicLimits.MaxPageEntries - 24).Select(i => SubscribeAsync($"old.{i}"))));
         var ends = first.Take(Replaced).Select(static one => one.DisposeAsync().AsTask()).ToArray();
@@ -174,7 +174,7 @@ public class TopicSpreadTests
     [Fact]
     public async Task Queue_group_skips_a_node_that_no_frame_reaches()
     {
-        var cluster = TestCluster.Of(3);
+        var cluster = MessagingCluster.Of(3);
         var (a, b, c) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         var heard = new ConcurrentBag<NodeId>();
         foreach (var node in new[] { b, c })
@@ -208,7 +208,7 @@ public class TopicSpreadTests
     [Fact]
     public void Malformed_interests_or_those_of_an_unknown_node_are_refused()
     {
-        var cluster = TestCluster.Of(2);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var follower = new InterestTracker(a, new(a), sender: null!, Token); // which it needs to ask, and is not to
         var set = InterestPage.List(1, [new Interest("t", null)]);
@@ -239,7 +239,7 @@ public class TopicSpreadTests
         };
     }
 
-    private static async Task UntilAsync(TestCluster cluster, TestNode publisher, string topic, NodeId[] expected, string run)
+    private static async Task UntilAsync(MessagingCluster cluster, TestNode publisher, string topic, NodeId[] expected, string run)
     {
         NodeId[] found = [];
         for (var attempt = 0; attempt < 100; attempt++)

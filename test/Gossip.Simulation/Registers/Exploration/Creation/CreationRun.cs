@@ -14,10 +14,10 @@ internal sealed class CreationRun
     private const int Patience = 80;
 
     private readonly CreationScene _scene;
-    private readonly EngineCluster _cluster;
+    private readonly AgreementEngines _cluster;
     private readonly int[] _nodes = [.. Enumerable.Range(0, Places)];
-    private readonly Dictionary<EngineCluster.Member, Phase> _phases = [];
-    private EngineCluster.Member? _holder;
+    private readonly Dictionary<AgreementEngines.Member, Phase> _phases = [];
+    private AgreementEngines.Member? _holder;
     private long _begunAt;
     private int? _cutOff;
     private bool _wasCut;
@@ -26,13 +26,13 @@ internal sealed class CreationRun
     public CreationRun(CreationScene scene)
     {
         _scene = scene;
-        _cluster = new EngineCluster { Intercept = Observe, Configure = Configure };
+        _cluster = new AgreementEngines { Intercept = Observe, Configure = Configure };
     }
 
     /// <summary>The states that the run has passed after its last fault, each with a time at which it held.</summary>
     public List<(string State, TimeSpan At)> States { get; } = [];
 
-    private IEnumerable<EngineCluster.Member> Running => _cluster.Members.Values.Where(static member => member.IsRunning);
+    private IEnumerable<AgreementEngines.Member> Running => _cluster.Members.Values.Where(static member => member.IsRunning);
 
     private bool IsSettled => Running.All(member => member.Engine is { IsVoter: true, IsQuorate: true, Acceptor.IsVoter: true } engine
         && engine.HistoryId == Running.First().Engine.HistoryId);
@@ -137,7 +137,7 @@ internal sealed class CreationRun
             : setup.Acceptor with { ReplicaId = UnlistedVoters.Mark(new Guid([.. Enumerable.Reverse(setup.Acceptor.ReplicaId.ToByteArray())])) },
     };
 
-    private void Observe(EngineCluster.Member member)
+    private void Observe(AgreementEngines.Member member)
     {
         var phase = Phase.Of(member.Engine);
         if (_phases.GetValueOrDefault(member) == phase)
@@ -155,7 +155,7 @@ internal sealed class CreationRun
     private void NoteState()
     {
         var phases = _nodes.Select(node => _cluster.Members.TryGetValue(node, out var member) ? $"{member == _holder}{_phases.GetValueOrDefault(member)}" : "");
-        var at = TimeSpan.FromTicks(_cluster.Now + EngineCluster.Step - _begunAt);
+        var at = TimeSpan.FromTicks(_cluster.Now + AgreementEngines.Step - _begunAt);
         States.RemoveAll(state => state.At == at);
         States.Add(($"{_cutOff} {_isOrdered} {string.Join(' ', phases)}", at));
     }

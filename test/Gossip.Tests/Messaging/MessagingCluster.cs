@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging;
 
 /// <summary>Some nodes on one network that all see each other, and one clock for all.</summary>
-internal sealed class TestCluster
+internal sealed class MessagingCluster
 {
     public const int Type = 300;
 
@@ -20,7 +20,7 @@ internal sealed class TestCluster
 
     private long _version;
 
-    public TestCluster(int seed = 1) => Network = new TestNetwork(seed);
+    public MessagingCluster(int seed = 1) => Network = new TestNetwork(seed);
 
     public TestClock Clock { get; } = new();
 
@@ -35,9 +35,9 @@ internal sealed class TestCluster
     public bool HasOrleans { get; set; }
 
     /// <summary>Creates some nodes. Without lanes they send as version 0.1 does.</summary>
-    public static TestCluster Of(int count, int seed = 1, MessagingOptions? options = null, bool hasLanes = true)
+    public static MessagingCluster Of(int count, int seed = 1, MessagingOptions? options = null, bool hasLanes = true)
     {
-        var cluster = hasLanes ? new TestCluster(seed) : new TestCluster(seed) { Features = NodeFeatures.ReceiptRows };
+        var cluster = hasLanes ? new MessagingCluster(seed) : new MessagingCluster(seed) { Features = NodeFeatures.ReceiptRows };
         for (var i = 0; i < count; i++)
         {
             cluster.Add([], options);

@@ -6,7 +6,7 @@ using Gossip.Wire;
 namespace Gossip.Tests.Performance;
 
 /// <summary>Engines that know each other from the start, and a network between them that loses nothing and allocates nothing.</summary>
-internal sealed class EngineCluster
+internal sealed class LosslessEngines
 {
     private static readonly long Step = TimeSpan.FromMilliseconds(5).Ticks;
     private readonly Outbox[] _outboxes;
@@ -14,7 +14,7 @@ internal sealed class EngineCluster
     private readonly byte[] _arrived = new byte[1 << 20];
     private long _ticks;
 
-    public EngineCluster(int nodes, TimeSpan syncInterval)
+    public LosslessEngines(int nodes, TimeSpan syncInterval)
     {
         _outboxes = [.. Enumerable.Range(0, nodes).Select(_ => new Outbox())];
         _endpoints = [.. Enumerable.Range(0, nodes).Select(node => TestNodes.Endpoint(Name(node)))];

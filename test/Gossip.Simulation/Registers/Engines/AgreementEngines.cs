@@ -10,7 +10,7 @@ namespace Gossip.Simulation.Registers;
 /// little later. Tests restart, cut off and stop nodes.
 /// The same seed gives the same run.
 /// </summary>
-internal sealed class EngineCluster(ulong seed = 1, IRegisterFormat? format = null)
+internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format = null)
 {
     public static readonly long Step = TimeSpan.FromMilliseconds(5).Ticks;
     private static readonly long GossipDelay = TimeSpan.FromMilliseconds(200).Ticks;
