@@ -25,6 +25,7 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
     private readonly HashSet<NodeId> _failedProxies = [];
     private HashSet<NodeId> _successors = []; // the members that a stopping proxy has named, and that have not failed since
     private TaskCompletionSource _changed = CreateSignal();
+    private TaskCompletionSource _proxyGone = CreateSignal(); // replaced before each request
     private InterestRecipient? _proxy;
     private ulong _confirmedVersion;
     private bool _isRunning;
@@ -109,6 +110,8 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
         {
             if (_isRunning && !IsPresent(Proxy))
             {
+                _successors.Remove(Proxy.Id);
+                _proxyGone.TrySetResult();
                 SignalChange();
             }
         }
@@ -154,7 +157,7 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
         {
             while (TryBeginIteration(out var proxy, out var changed))
             {
-                var pause = proxy is null ? RetryPause : await SendAsync(proxy).ConfigureAwait(false);
+                var pause = proxy is null ? RetryPause : await SendWhilePresentAsync(proxy).ConfigureAwait(false);
                 await changed.WaitAsync(pause, host.TimeProvider, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 stopped.ThrowIfCancellationRequested();
             }
@@ -192,6 +195,7 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
                 Volatile.Write(ref _proxy, ChooseProxy());
             }
 
+            _proxyGone = CreateSignal();
             proxy = _proxy;
             return true;
         }
@@ -217,6 +221,14 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
         return InterestRecipient.Of(host.View, chosen.Instance);
     }
 
+    /// <summary>A leaving member answers nothing once it has drained. The request's timeout would outlast the handover of the former proxy.</summary>
+    private async Task<TimeSpan> SendWhilePresentAsync(InterestRecipient proxy)
+    {
+        var sending = SendAsync(proxy);
+        await Task.WhenAny(sending, _proxyGone.Task).ConfigureAwait(false);
+        return sending.IsCompleted ? await sending.ConfigureAwait(false) : TimeSpan.Zero;
+    }
+
     /// <summary>Sends the next page to the proxy, which also renews the subscriptions. Returns the time until the next request.</summary>
     private async Task<TimeSpan> SendAsync(InterestRecipient proxy)
     {
@@ -233,7 +245,7 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
         {
             if (proxy != _proxy)
             {
-                return TimeSpan.Zero; // a move has begun meanwhile
+                return TimeSpan.Zero; // the proxy has changed meanwhile
             }
 
             if (page.IsChanges && answer.Outcome == SendOutcome.Refused)
