@@ -102,8 +102,8 @@ internal sealed class Placement
             return false;
         }
 
-        // A disputed coordinator and its rival would move the same partitions back and forth.
-        return !quorum.IsDisputed(own.Suspects);
+        // Two coordinators can disagree about which members are healthy, and would move the same partitions back and forth.
+        return !quorum.IsDisputed(own.Suspects) && !quorum.HasOlderRival(own.Suspects);
     }
 
     private static PartitionTable Admit(PartitionTable table, IEnumerable<Peer> peers, bool isUrgent)

@@ -95,15 +95,24 @@ internal sealed class QuorumView(PartitionTable table, CacheMember own, Func<Nod
     }
 
     /// <summary>Whether exactly half of the members suspect this one, and not just mutually. They may then find it unhealthy, while it does not.</summary>
-    public bool IsDisputed(ulong suspects)
+    public bool IsDisputed(ulong suspects) => IsDisputed(AccusersOf(own), suspects);
+
+    /// <summary>Whether the latest statuses show an older member as an undisputed coordinator too.</summary>
+    /// <param name="suspects">The members that this one suspects.</param>
+    public bool HasOlderRival(ulong suspects)
     {
-        var remaining = Remaining;
-        var count = PartitionTable.CountOf(remaining);
-        var accusers = AccusersOf(own);
-        var isAccusedByHalf = 2 * PartitionTable.CountOf(accusers) == count;
-        var suspectsMost = 2 * PartitionTable.CountOf(suspects & remaining) > count;
-        var trustsAnAccuser = !Includes(suspects, accusers);
-        return isAccusedByHalf && (suspectsMost || trustsAnAccuser);
+        foreach (var older in table.Members.TakeWhile(member => member != own))
+        {
+            var itsSuspects = peerOf(older.Node).Status.Suspects & ~older.Bit;
+            var accusers = AccusersOf(older) | (Includes(suspects, older.Bit) ? own.Bit : 0);
+            var isCoordinator = OldestOf(~itsSuspects) == older && !IsMajority(accusers);
+            if (isCoordinator && !IsDisputed(accusers, itsSuspects))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Finds the starved members that no partition depends on. They get no new lease, so a vote to expel them has less to wait for.</summary>
@@ -140,6 +149,16 @@ internal sealed class QuorumView(PartitionTable table, CacheMember own, Func<Nod
 
     /// <summary>A silent node that gossip finds running is probably overloaded. After 30 s, a firewall that passes only datagrams is likelier.</summary>
     private static bool IsOnlyLate(Peer peer) => peer.Presence == Presence.Running && peer.MissedHeartbeats < CacheTiming.GiveUpHeartbeats / 2;
+
+    private bool IsDisputed(ulong accusers, ulong suspects)
+    {
+        var remaining = Remaining;
+        var count = PartitionTable.CountOf(remaining);
+        var isAccusedByHalf = 2 * PartitionTable.CountOf(accusers) == count;
+        var suspectsMost = 2 * PartitionTable.CountOf(suspects & remaining) > count;
+        var trustsAnAccuser = !Includes(suspects, accusers);
+        return isAccusedByHalf && (suspectsMost || trustsAnAccuser);
+    }
 
     private bool ReachesMajority()
     {
