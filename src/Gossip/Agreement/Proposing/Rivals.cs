@@ -8,6 +8,8 @@ internal sealed class Rivals(NodeInstance self, ProposerTiming timing, SeededRan
     private ulong _highestRound;
     private TimeSpan _backoff = timing.BackoffMin;
 
+    public NodeInstance Self => self;
+
     /// <summary>The presumed coordinator: the proposer that this node most recently saw active.</summary>
     public NodeInstance Leader { get; private set; }
 

@@ -345,7 +345,7 @@ internal sealed class EngineSteps
                 var text = Encoding.ASCII.GetBytes($"{index}.{++part.Asked}");
                 engine.Submit(0, part.Asked, new Change(new ChangeId(new NodeInstance(new NodeId((ulong)index + 1), 1), (ulong)part.Asked), 1, text), long.MaxValue, takeOver: true);
             }
-            else if (ProposerFields.Phase(engine) == "Idle" && engine.NextDeadline < long.MaxValue)
+            else if (ProposerFields.Phase(engine) == ProposerPhase.Idle && engine.NextDeadline < long.MaxValue)
             {
                 engine.OnTick(engine.NextDeadline); // the pause ends at once
             }
@@ -355,7 +355,7 @@ internal sealed class EngineSteps
             }
         }
 
-        if (ProposerFields.Phase(engine) == "Accepting")
+        if (ProposerFields.Phase(engine) == ProposerPhase.Accepting)
         {
             Values.Add(ProposerFields.Proposed(engine)!, ProposerFields.Value(engine)!.Position);
         }

@@ -3,7 +3,7 @@ using Gossip.Agreement;
 
 namespace Gossip.Simulation.Registers;
 
-/// <summary>Reads the private fields of a proposer.</summary>
+/// <summary>Reads the private fields of a proposer. A field that has been renamed throws <see cref="MissingFieldException"/>.</summary>
 internal static class ProposerFields
 {
     /// <summary>The types that a proposer consists of.</summary>
@@ -17,19 +17,18 @@ internal static class ProposerFields
     private static readonly FieldInfo ChangeField = StateKey.FieldOf(typeof(Proposer), "_voterChange");
     private static readonly FieldInfo RivalsField = StateKey.FieldOf(typeof(Proposer), "_rivals");
     private static readonly FieldInfo AcceptField = StateKey.FieldOf(typeof(Proposer), "_accept");
-    private static readonly FieldInfo SelfField = StateKey.FieldOf(typeof(Rivals), "<self>P");
     private static readonly FieldInfo HighestRoundField = StateKey.FieldOf(typeof(Rivals), "_highestRound");
     private static readonly FieldInfo ProposedField = StateKey.FieldOf(typeof(AcceptPhase), "_proposed");
     private static readonly FieldInfo NextBallotField = StateKey.FieldOf(typeof(AcceptPhase), "_nextBallot");
 
-    public static NodeInstance Self(Proposer proposer) => (NodeInstance)SelfField.GetValue(RivalsField.GetValue(proposer))!;
+    public static NodeInstance Self(Proposer proposer) => ((Rivals)RivalsField.GetValue(proposer)!).Self;
 
     public static Ballot NextBallot(Proposer proposer) => (Ballot)NextBallotField.GetValue(AcceptField.GetValue(proposer))!;
 
     /// <summary>Gets the lowest ballot that the proposer can still choose.</summary>
     public static Ballot FirstFutureBallot(Proposer proposer) => new((ulong)HighestRoundField.GetValue(RivalsField.GetValue(proposer))! + 1, Self(proposer));
 
-    public static string Phase(Proposer proposer) => State(proposer).Phase.ToString();
+    public static ProposerPhase Phase(Proposer proposer) => State(proposer).Phase;
 
     public static bool IsSealDue(Proposer proposer) => Change(proposer).IsSealDue;
 

@@ -48,16 +48,19 @@ internal sealed class ProposerFacts
     {
         var proposer = part.Proposer;
         var phase = ProposerFields.Phase(proposer);
-        (IsPreparing, IsAccepting, IsInstalling, IsIdle) = (phase == "Preparing", phase == "Accepting", phase == "Installing", phase == "Idle");
-        IsResting = phase is "Idle" or "Leading";
+        IsPreparing = phase == ProposerPhase.Preparing;
+        IsAccepting = phase == ProposerPhase.Accepting;
+        IsInstalling = phase == ProposerPhase.Installing;
+        IsIdle = phase == ProposerPhase.Idle;
+        IsResting = phase is ProposerPhase.Idle or ProposerPhase.Leading;
         IsReconfiguring = proposer.IsReconfiguring;
-        IsSealing = IsInstalling || (IsAccepting && ProposerFields.Proposed(proposer)!.NextConfiguration is not null) || (phase == "Leading" && ProposerFields.Value(proposer)!.NextConfiguration is not null);
+        IsSealing = IsInstalling || (IsAccepting && ProposerFields.Proposed(proposer)!.NextConfiguration is not null) || (phase == ProposerPhase.Leading && ProposerFields.Value(proposer)!.NextConfiguration is not null);
         IsStaging = IsReconfiguring && !ProposerFields.IsSealDue(proposer);
         IsDone = IsResting && !IsReconfiguring && part.Asked == operations && proposer.WaitingCount == 0;
         Epoch = proposer.Register.Epoch;
         Ballot = ProposerFields.Ballot(proposer);
         var first = ProposerFields.FirstFutureBallot(proposer);
-        Lowest = phase is "Idle" or "Installing" || first < Ballot ? first : Ballot;
+        Lowest = phase is ProposerPhase.Idle or ProposerPhase.Installing || first < Ballot ? first : Ballot;
     }
 
     public bool IsPreparing { get; }

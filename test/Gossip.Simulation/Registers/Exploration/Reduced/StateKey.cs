@@ -26,15 +26,15 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
     /// <c>_nextBallot</c> are set when a round starts. An idle proposer, and one that opens an epoch, takes a new ballot before it sends. The
     /// promises determine <c>Value</c>. Before that, it and <c>_base</c> only influence how acceptors encode their replies.
     /// </summary>
-    private static readonly Dictionary<FieldInfo, string[]> LivePhases = new()
+    private static readonly Dictionary<FieldInfo, ProposerPhase[]> LivePhases = new()
     {
-        [Field<PreparePhase>("_promises")] = ["Preparing"],
+        [Field<PreparePhase>("_promises")] = [ProposerPhase.Preparing],
         [Field<PreparePhase>("_base")] = [],
-        [Field<ProposerState>("Votes")] = ["Preparing", "Accepting", "Installing"],
-        [Field<AcceptPhase>("_proposed")] = ["Accepting"],
-        [Field<AcceptPhase>("_nextBallot")] = ["Accepting"],
-        [Field<ProposerState>("Ballot")] = ["Preparing", "Leading", "Accepting"],
-        [Field<ProposerState>("Value")] = ["Leading", "Accepting", "Installing"],
+        [Field<ProposerState>("Votes")] = [ProposerPhase.Preparing, ProposerPhase.Accepting, ProposerPhase.Installing],
+        [Field<AcceptPhase>("_proposed")] = [ProposerPhase.Accepting],
+        [Field<AcceptPhase>("_nextBallot")] = [ProposerPhase.Accepting],
+        [Field<ProposerState>("Ballot")] = [ProposerPhase.Preparing, ProposerPhase.Leading, ProposerPhase.Accepting],
+        [Field<ProposerState>("Value")] = [ProposerPhase.Leading, ProposerPhase.Accepting, ProposerPhase.Installing],
     };
 
     /// <summary>
@@ -47,6 +47,12 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
     private static readonly HashSet<FieldInfo> Tags = [.. Existing<ProposerState>("Tag", "_lastTag", "Now"), .. Existing<VoterChange>("StageTag")];
 
     private static readonly HashSet<FieldInfo> Clocks = [.. Existing<ProposerState>("ResendAt", "PhaseBeganAt"), .. Existing<VoterChange>("StageDeadline")];
+
+    private static readonly HashSet<FieldInfo> EncodingHints = [Field<Acceptor>("_history"), .. Existing<AcceptorProgress>("_held", "_history")];
+    private static readonly FieldInfo StagedValue = Field<Acceptor>(nameof(Acceptor.Staged));
+    private static readonly FieldInfo PromisedBallot = Field<Acceptor>(nameof(Acceptor.PromisedBallot));
+    private static readonly FieldInfo ProposerValue = Field<ProposerState>(nameof(ProposerState.Value));
+    private static readonly FieldInfo ChosenValue = Field<ProposerState>(nameof(ProposerState.Chosen));
 
     public required bool HasTimeouts { get; init; }
 
@@ -101,9 +107,9 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
         if (owner is Acceptor)
         {
             // An acceptor never reads its staged value. The history only selects the encoding of a value.
-            return !(field.Name == "<Staged>k__BackingField" && reductions.HasFlag(Reductions.DeadFields))
-                && !(field.Name == "_history" && reductions.HasFlag(Reductions.Encodings))
-                && !(field.Name == "<PromisedBallot>k__BackingField" && IgnoresPromises);
+            return !(field == StagedValue && reductions.HasFlag(Reductions.DeadFields))
+                && !(EncodingHints.Contains(field) && reductions.HasFlag(Reductions.Encodings))
+                && !(field == PromisedBallot && IgnoresPromises);
         }
 
         if (ProposerFields.IsLink(field) || Tags.Contains(field) || (reductions.HasFlag(Reductions.DeadFields) && (DeadInProposers.Contains(field) || (!HasTimeouts && Clocks.Contains(field)))))
@@ -121,15 +127,15 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
             return false; // it only influences the choice of voters, and the proposer never reads it
         }
 
-        if (reductions.HasFlag(Reductions.Encodings) && field.Name is ("_held" or "_history"))
+        if (reductions.HasFlag(Reductions.Encodings) && EncodingHints.Contains(field))
         {
             return false;
         }
 
         // A proposer reads the last chosen value to inform acceptors of an epoch, or to start a reconfiguration. In the first epoch all acceptors are informed, and only the first proposer starts a reconfiguration.
         return !reductions.HasFlag(Reductions.DeadFields)
-            || (field.Name == "<Value>k__BackingField" && !reductions.HasFlag(Reductions.Encodings))
-            || (!(field.Name == "<Chosen>k__BackingField" && proposer.Register.Epoch == 1 && !(HasEpochs && ProposerFields.Self(proposer).Id.LowBits == 1))
+            || (field == ProposerValue && !reductions.HasFlag(Reductions.Encodings))
+            || (!(field == ChosenValue && proposer.Register.Epoch == 1 && !(HasEpochs && ProposerFields.Self(proposer).Id.LowBits == 1))
                 && (!LivePhases.TryGetValue(field, out var phases) || phases.Contains(ProposerFields.Phase(proposer))));
     }
 
