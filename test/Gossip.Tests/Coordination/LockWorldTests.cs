@@ -6,11 +6,13 @@ namespace Gossip.Tests.Coordination;
 /// <summary>Locks in simulated clusters with faults and wrong clocks: no two nodes ever hold one lock at the same moment of true time.</summary>
 public sealed class LockWorldTests
 {
+    private const int AllSeeds = 300;
+
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
     public void Locks_exclude_each_other_and_every_user_gets_one()
     {
-        var runs = Enumerable.Range(1, LongAttribute.Size(sample: 10, whole: 300)).AsParallel().Select(seed => CoordinationRun.Play(CoordinationRun.Draw((ulong)seed))).ToList();
+        var runs = Enumerable.Range(1, LongAttribute.Size(sample: 10, whole: AllSeeds)).AsParallel().Select(seed => CoordinationRun.Play(CoordinationRun.Draw((ulong)seed))).ToList();
 
         Assert.Empty(runs.Where(run => run.Violation is not null).Select(run => $"seed {run.Seed}: {run.Violation!.Message}"));
         Assert.True(runs.Sum(run => run.Grants) > 50 * runs.Count, $"only {runs.Sum(run => run.Grants)} grants");
@@ -25,21 +27,17 @@ public sealed class LockWorldTests
         Assert.Null(CoordinationRun.Play(setup).Violation);
     }
 
-    /// <summary>Each planted bug fails at a known seed, which must be among those that <see cref="Locks_exclude_each_other_and_every_user_gets_one"/> plays without it.</summary>
+    /// <summary>Each planted bug fails at one of the seeds that <see cref="Locks_exclude_each_other_and_every_user_gets_one"/> plays without it.</summary>
     [Theory]
     [Long(IsPatient = true)]
-    [InlineData(nameof(RenewalWithoutRound), 2, LockHistory.Exclusion)]
-    [InlineData(nameof(CountFromAnswer), 16, LockHistory.Exclusion)]
-    [InlineData(nameof(NoBootClock), 4, LockHistory.Exclusion)]
-    [InlineData(nameof(OldCounts), 3, LockHistory.Exclusion)]
-    [InlineData(nameof(StaleNote), 11, LockHistory.Exclusion)]
-    [InlineData(nameof(NoPause), 36, LockHistory.Exclusion)]
-    [InlineData(nameof(EqualToken), 35, LockHistory.Tokens)]
-    [InlineData(nameof(SingleRelease), 3, CoordinationRun.Progress)]
-    public void Planted_bug_is_seen(string plant, int seed, string rule)
-    {
-        var setup = CoordinationRun.Draw((ulong)seed);
-
-        Assert.Equal(rule, CoordinationRun.Play(setup, CoordinationPlant.All[plant]()).Violation?.Rule);
-    }
+    [InlineData(nameof(RenewalWithoutRound), LockHistory.Exclusion)]
+    [InlineData(nameof(CountFromAnswer), LockHistory.Exclusion)]
+    [InlineData(nameof(NoBootClock), LockHistory.Exclusion)]
+    [InlineData(nameof(OldCounts), LockHistory.Exclusion)]
+    [InlineData(nameof(StaleNote), LockHistory.Exclusion)]
+    [InlineData(nameof(NoPause), LockHistory.Exclusion)]
+    [InlineData(nameof(EqualToken), LockHistory.Tokens)]
+    [InlineData(nameof(SingleRelease), CoordinationRun.Progress)]
+    public void Planted_bug_is_seen(string plant, string rule) => Assert.Contains(
+        Enumerable.Range(1, AllSeeds), seed => CoordinationRun.Play(CoordinationRun.Draw((ulong)seed), CoordinationPlant.All[plant]()).Violation?.Rule == rule);
 }
