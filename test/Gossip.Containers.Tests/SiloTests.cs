@@ -1,115 +1,147 @@
-using System.Diagnostics;
+using DotNet.Testcontainers.Builders;
 using Gossip.Containers.Tests.Clusters;
 using Gossip.Containers.Tests.Images;
 using Gossip.Tests;
+using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Gossip.Containers.Tests;
 
-/// <summary>Tests Orleans silos in containers while grains are called, and send messages by tag.</summary>
+/// <summary>Each test starts three Orleans silos in containers. The first and the third have the tag "even", and the second has "odd".</summary>
+/// <remarks>The cluster has settled when each running silo lists exactly the running silos as active. No call is retried.</remarks>
 [Real]
 public sealed class SiloTests(NodeImage image) : ContainerTest(image)
 {
-    private const int Silos = 3;
-    private const string Even = ContainerCluster.EvenTag;
+    [Fact]
+    [Full]
+    public async Task Silos_discover_each_other_with_their_tags_and_metadata()
+    {
+        var cluster = await StartSilosAsync();
+
+        // Bound: once the cluster has settled, the first look at each silo shows all three. A name is an entry of the metadata.
+        foreach (var silo in cluster.Nodes)
+        {
+            var report = await silo.TryReportAsync(Token);
+            Assert.NotNull(report);
+            var members = report.Members.Select(static member => $"{member.Name}: {string.Join(' ', member.Tags)}");
+            Assert.Equal(["node-0: even", "node-1: odd", "node-2: even"], members.Order(StringComparer.Ordinal));
+        }
+    }
 
     [Fact]
-    public async Task Grains_and_messages_by_tag_survive_restarts_a_kill_and_a_partition()
+    [Full]
+    public async Task Message_by_tag_reaches_each_tagged_silo_once()
     {
-        var cluster = await StartAsync(Silos, static builder => builder
+        var cluster = await StartSilosAsync();
+
+        // Bound: no target fails, and no other silo receives the message.
+        foreach (var sender in cluster.Nodes)
+        {
+            Assert.Equal(0, await cluster.AssertReachesAsync(sender, "even", cluster.Nodes[0], cluster.Nodes[2]));
+            Assert.Equal(0, await cluster.AssertReachesAsync(sender, "odd", cluster.Nodes[1]));
+        }
+    }
+
+    [Fact]
+    public async Task Grains_stay_available_during_a_rolling_restart()
+    {
+        var cluster = await StartSilosAsync();
+        await cluster.AssertAllCallsSucceedAsync();
+
+        List<GrainCalls> restarts = [];
+        foreach (var silo in cluster.Nodes)
+        {
+            restarts.Add(await GrainCalls.DuringAsync([.. cluster.Nodes.Except([silo])], async () =>
+            {
+                await silo.StopAsync(Token);
+                await silo.StartAsync(Token);
+                await cluster.SettleAsync();
+            }));
+            await cluster.AssertAllCallsSucceedAsync();
+        }
+
+        // Bound: no call fails once the cluster has settled. During the restarts, under 2 % do, because Orleans rejects calls to a stopping silo.
+        var failed = restarts.Sum(static calls => calls.Failed);
+        var all = failed + restarts.Sum(static calls => calls.Answered);
+        Assert.True(failed < 0.02 * all, $"{failed} of {all} calls failed.");
+    }
+
+    [Fact]
+    public async Task Killed_silo_is_declared_dead_and_its_grains_answer_again()
+    {
+        var cluster = await StartSilosAsync();
+        await cluster.AssertAllCallsSucceedAsync();
+
+        await cluster.Nodes[0].KillAsync(Token);
+
+        // Bound: a message that is sent at once still reaches the other tagged silo. No call fails once the cluster has settled.
+        await cluster.AssertReachesAsync(cluster.Nodes[1], "even", cluster.Nodes[2]);
+        await cluster.SettleAsync();
+        await cluster.AssertAllCallsSucceedAsync();
+
+        // Gossip has detected the crash before Orleans' own probes.
+        var logs = await Task.WhenAll(cluster.Running.Select(static silo => silo.ReadLogAsync(Token)));
+        Assert.Contains(logs, static log => log.Contains("Its process has ended.", StringComparison.Ordinal));
+
+        await cluster.Nodes[0].StartAsync(Token);
+        await cluster.SettleAsync();
+        await cluster.AssertAllCallsSucceedAsync();
+    }
+
+    [Fact]
+    public async Task Majority_survives_a_partition_and_the_isolated_silo_exits()
+    {
+        var obstacle = await PacketFilter.FindObstacleAsync();
+        Skipping.Unless(obstacle is null, $"Packets cannot be dropped here: {obstacle}");
+        var cluster = await StartSilosAsync();
+        await cluster.AssertAllCallsSucceedAsync();
+        NodeContainer[] majority = [cluster.Nodes[0], cluster.Nodes[1]];
+        var isolated = cluster.Nodes[2];
+
+        await PacketFilter.CutAsync([isolated], majority);
+
+        // Bound: each side reaches its own tagged silo. No call of the majority fails once it has settled.
+        await Task.WhenAll(cluster.AssertReachesAsync(majority[1], "even", majority[0]), cluster.AssertReachesAsync(isolated, "even", isolated));
+        await SiloChecks.SettleAsync(majority);
+        await SiloChecks.AssertGrainsAnswerAsync(majority);
+        await cluster.AssertReachesAsync(majority[1], "even", majority[0]);
+
+        await PacketFilter.HealAsync(cluster.Nodes);
+        await isolated.AwaitExitAsync(Token);
+        await isolated.StartAsync(Token);
+        await cluster.SettleAsync();
+        await cluster.AssertAllCallsSucceedAsync();
+    }
+
+    [Fact]
+    [Full]
+    public async Task Reminders_survive_a_restart_of_all_containers()
+    {
+        var cluster = await StartSilosAsync(static container => container
+            .WithEnvironment("Reminders", "true")
+            .WithEnvironment("Gossip__Table__DataDirectory", "/tmp/gossip")); // a stopped container keeps its files
+        string[] alarms = [.. Enumerable.Range(1, 10).Select(static number => $"alarm-{number}")];
+        await Task.WhenAll(alarms.Select(alarm => cluster.Nodes[0].RemindAsync(alarm, Token)));
+
+        await Task.WhenAll(cluster.Nodes.Select(static silo => silo.StopAsync(Token)));
+        await Task.WhenAll(cluster.Nodes.Select(static silo => silo.StartAsync(Token)));
+        await cluster.SettleAsync();
+
+        // Bound: no reminder is lost. Each fires in a new process, although no call has activated its grain.
+        await Awaiting.UntilAsync(async () => (await cluster.ReadReceivedAsync()).IsSupersetOf(alarms), ContainerCluster.Patience);
+    }
+
+    private async Task<ContainerCluster> StartSilosAsync(Func<ContainerBuilder, ContainerBuilder>? configure = null)
+    {
+        var cluster = await StartAsync(3, container => (configure?.Invoke(container) ?? container)
             .WithEnvironment("Silo", "true")
             .WithEnvironment("Gossip__ClusterName", "containers")
             .WithEnvironment("Orleans__ClusterId", "containers")
             .WithEnvironment("Orleans__ServiceId", "containers"));
-        await AwaitActiveAsync(cluster);
-        await AssertTagsRouteAsync(cluster);
-        var calls = GrainCalls.Begin(cluster);
-        foreach (var silo in cluster.Nodes)
-        {
-            await silo.StopAsync(Token);
-            await AwaitActiveAsync(cluster);
-            await silo.StartAsync(Token);
-            await AwaitActiveAsync(cluster);
-        }
+        await cluster.SettleAsync();
 
-        // This also activates the sending grain on each new silo. For a first call, even to a stateless worker, Orleans asks its grain directory, and
-        // fails the call if the silo with that part of the directory dies.
-        await AssertTagsRouteAsync(cluster);
-        await cluster.Nodes[0].KillAsync(Token);
-        var detection = MeasureDetectionAsync(cluster);
-        await cluster.AssertReachesAsync(cluster.Nodes[1], Even, cluster.Nodes[2]); // without waiting for the detection
-        await detection;
-        await AwaitActiveAsync(cluster);
-        await AssertTagsRouteAsync(cluster);
-        await cluster.Nodes[0].StartAsync(Token);
-        await AwaitActiveAsync(cluster);
-        await calls.EndAsync();
-
-        Assert.True(calls.Answered > calls.Failed, $"{calls.Answered} calls were answered, and {calls.Failed} failed.");
-        for (var key = 0; key < GrainCalls.Grains; key++)
-        {
-            var seen = await Task.WhenAll(cluster.Nodes.Select(silo => silo.TryCallAsync(key, Token)));
-            Assert.Single(seen.Distinct());
-            Assert.NotNull(seen[0]);
-        }
-
-        await AssertTagsRouteAsync(cluster);
-        await PartitionAsync(cluster);
-    }
-
-    /// <summary>The killed container has taken its address with it. The proof of its end must still come before Orleans' own probes.</summary>
-    private static async Task MeasureDetectionAsync(ContainerCluster cluster)
-    {
-        var sinceKill = Stopwatch.StartNew();
-        var survivors = cluster.Running.ToArray();
-        await ContainerCluster.AwaitAsync(survivors, static (node, token) => node.TrySilosAsync(token), static silos => silos.Count(static silo => silo.Status == "Active") == 2);
-        TestContext.Current.TestOutputHelper!.WriteLine($"The other silos saw the killed one as dead after {sinceKill.Elapsed.TotalSeconds:0.0} s.");
-
-        var logs = await Task.WhenAll(survivors.Select(static silo => silo.ReadLogAsync(Token)));
-        Assert.Contains(logs, static log => log.Contains("Its process has ended.", StringComparison.Ordinal));
-    }
-
-    /// <summary>Cuts off one of the two silos with the tag. Each side reaches its own, and the cut-off silo ends when it learns of its death.</summary>
-    private static async Task PartitionAsync(ContainerCluster cluster)
-    {
-        var obstacle = await PacketFilter.FindObstacleAsync();
-        Skipping.Unless(obstacle is null, $"Packets cannot be dropped here: {obstacle}");
-        await ContainerCluster.AwaitAsync(cluster.Nodes, static report => report.Table is { Acceptors: Silos, HasSeat: true, Diagnosis: "" });
-        var (tagged, sender, alone) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
-
-        await PacketFilter.CutAsync([alone], [tagged, sender]);
-        await Task.WhenAll(cluster.AssertReachesAsync(sender, Even, tagged), cluster.AssertReachesAsync(alone, Even, alone));
-        await ContainerCluster.AwaitAsync([tagged, sender], static (node, token) => node.TrySilosAsync(token), static silos => silos.Count(static silo => silo.Status == "Active") == 2);
-        await cluster.AssertReachesAsync(sender, Even, tagged);
-
-        await PacketFilter.HealAsync(cluster.Nodes);
-        await alone.AwaitExitAsync(Token);
-        await alone.StartAsync(Token);
-        await AwaitActiveAsync(cluster);
-        await AssertTagsRouteAsync(cluster);
-    }
-
-    /// <summary>A grain on each running silo reaches exactly the running silos with the tag, whether or not its own has it.</summary>
-    private static async Task AssertTagsRouteAsync(ContainerCluster cluster)
-    {
-        var tagged = cluster.Nodes.Where(static (silo, index) => silo.IsRunning && int.IsEvenInteger(index)).ToArray();
-        await ContainerCluster.AwaitAsync([.. cluster.Running], report => report.Members
-            .Where(static member => member.State is not ("Dead" or "Left") && member.Tags.Contains(Even))
-            .Select(static member => member.Name).Order(StringComparer.Ordinal).SequenceEqual(tagged.Select(static silo => silo.Name)));
-        foreach (var sender in cluster.Running)
-        {
-            Assert.Equal(0, await cluster.AssertReachesAsync(sender, Even, tagged));
-        }
-    }
-
-    /// <summary>Waits until each running silo believes that exactly the running ones are active, and then until every grain answers through each.</summary>
-    private static async Task AwaitActiveAsync(ContainerCluster cluster)
-    {
-        var running = cluster.Running.ToArray();
-        await ContainerCluster.AwaitAsync(running, static (node, token) => node.TrySilosAsync(token), silos => silos.Count(static silo => silo.Status == "Active") == running.Length);
-        foreach (var key in Enumerable.Range(0, GrainCalls.Grains))
-        {
-            await ContainerCluster.AwaitAsync(running, (node, token) => node.TryCallAsync(key, token), static answer => answer is not null);
-        }
+        // The cluster tolerates a failure only when all three silos are voters.
+        await ContainerCluster.AwaitAsync(cluster.Nodes, static report => report.Table is { Acceptors: 3, HasSeat: true, Diagnosis: "" });
+        return cluster;
     }
 }

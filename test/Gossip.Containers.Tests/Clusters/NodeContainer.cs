@@ -115,6 +115,13 @@ internal sealed class NodeContainer : IDisposable
         return (await answer.Content.ReadFromJsonAsync<SendReport[]>(cancellationToken))!;
     }
 
+    /// <summary>Has a grain register a reminder. Each tick adds the name to what its silo has received.</summary>
+    public async Task RemindAsync(string name, CancellationToken cancellationToken)
+    {
+        using var answer = await _http.PostAsync(new Uri($"/remind?name={name}", UriKind.Relative), null, cancellationToken);
+        await DemandSuccessAsync(answer, cancellationToken);
+    }
+
     /// <summary>Starts or stops the use of the table. All calls that it began are then answered.</summary>
     public async Task WorkAsync(bool isOn, CancellationToken cancellationToken)
     {

@@ -4,7 +4,7 @@ using Orleans.Concurrency;
 namespace Node;
 
 /// <summary>A message between silos. It needs no registration.</summary>
-[GenerateSerializer]
+[GenerateSerializer, Alias("note")]
 internal sealed record SiloNote(string Text);
 
 internal interface ISenderGrain : IGrainWithIntegerKey

@@ -4,7 +4,7 @@ namespace Node;
 
 /// <summary>
 /// Also runs the node as an Orleans silo, if the variable Silo is true. Set Orleans__ClusterId and Orleans__ServiceId as well. The silo uses the same
-/// gossip node, with the same options.
+/// gossip node, with the same options. With Reminders=true, the silos keep reminders in their store.
 /// </summary>
 internal static class SiloRole
 {
@@ -19,6 +19,12 @@ internal static class SiloRole
         {
             silo.UseGossipClustering(options => options.ReportDeaths = true);
             silo.AddGossipHandler<SiloNote, SiloNoteHandler>();
+            if (builder.Configuration.GetValue<bool>("Reminders"))
+            {
+                silo.UseGossipReminders();
+                silo.Configure<ReminderOptions>(static options => options.MinimumReminderPeriod = AlarmGrain.Period);
+            }
+
 #pragma warning disable ORLEANSEXP003 // Orleans marks this grain directory as experimental
             silo.AddDistributedGrainDirectory();
 #pragma warning restore ORLEANSEXP003
@@ -34,6 +40,7 @@ internal static class SiloRole
 
         app.MapGet("/silos", static (IClusterMembershipService membership) =>
             membership.CurrentSnapshot.Members.Values.Select(static member => new SiloReport(member.SiloAddress.ToParsableString(), member.Status.ToString())));
+        app.MapPost("/remind", static (string name, IGrainFactory grains) => grains.GetGrain<IAlarmGrain>(name).SetAsync());
         app.MapPost("/call", static async (long key, IGrainFactory grains) => new CallReport(key, await grains.GetGrain<IPlaceGrain>(key).WhereAsync()));
     }
 
