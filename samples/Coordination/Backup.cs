@@ -2,7 +2,6 @@ using Gossip;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Samples;
 
 namespace Coordination;
 
@@ -11,7 +10,7 @@ namespace Coordination;
 /// </summary>
 internal static class Backup
 {
-    public static async Task RunAsync(Checklist checklist)
+    public static async Task RunAsync()
     {
         var folder = Directory.CreateTempSubdirectory("gossip-backups-");
         var schedule = new BackupSchedule(folder.FullName, Period: TimeSpan.FromMilliseconds(50), Keep: 3); // an application would choose an hour or so
@@ -22,47 +21,46 @@ internal static class Backup
         builder.Services.AddSingleton(schedule);
         builder.Services.AddGossipLeaderService<BackupJob>("backup");
 
-        long oldToken;
         using (var host = builder.Build())
         {
             await host.StartAsync();
             var old = host.Services.GetRequiredService<GossipNode>();
             await using (var held = await old.Locks.AcquireAsync("report"))
             {
-                oldToken = held.Token;
+                Console.WriteLine($"The old cluster grants the token {held.Token}");
             }
 
             await old.Store.CommitAsync(changes => changes.Set("color", "blue").Set("session/7", "ann", new() { TimeToLive = TimeSpan.FromMinutes(20) }));
-            string? first = null;
-            var isRotated = await Checklist.WhenAsync(() =>
+            while (schedule.NewestFirst().Length < schedule.Keep)
             {
-                first ??= schedule.NewestFirst().LastOrDefault();
-                return first is not null && !File.Exists(first);
-            });
-            checklist.Check("schedule", isRotated, $"the job keeps the last {schedule.Keep} backups");
+                await Task.Delay(schedule.Period);
+            }
+
+            await Task.Delay(10 * schedule.Period); // further backups replace the oldest ones
             await host.StopAsync(); // without a data directory, this loses the store
         }
 
         await using var node = await GossipNode.StartAsync(Configure(new GossipOptions(), "new-shop"));
         var latest = await File.ReadAllBytesAsync(schedule.NewestFirst()[0]);
+        Console.WriteLine($"The job has kept {schedule.NewestFirst().Length} backups");
         folder.Delete(recursive: true);
 
         // An import checks the whole backup before it changes anything.
         try
         {
             await node.Store.ImportAsync(new MemoryStream(latest[..^1]));
-            checklist.Check("damage", false, "a cut backup was imported");
         }
         catch (StoreBackupException e)
         {
-            checklist.Check("damage", await node.Store.ListAsync() is [], e.Message);
+            var entries = await node.Store.ListAsync();
+            Console.WriteLine($"A truncated backup is refused, and the store has {entries.Count} entries: {e.Message}");
         }
 
         var backup = await node.Store.ImportAsync(new MemoryStream(latest));
-        checklist.Check("restore", await node.Store.GetAsync<string>("color") == "blue", $"the new cluster has the {backup.Count} entries of {backup.Time:u}");
+        Console.WriteLine($"Restored {backup.Count} entries. The color is {await node.Store.GetAsync<string>("color")}");
 
         await using var report = await node.Locks.AcquireAsync("report");
-        checklist.Check("fencing", report.Token > oldToken, $"tokens go on rising: {oldToken}, then {report.Token}");
+        Console.WriteLine($"The new cluster grants the higher token {report.Token}");
     }
 
     private static GossipOptions Configure(GossipOptions options, string name)
@@ -109,8 +107,6 @@ internal sealed class BackupJob(IGossipStore store, BackupSchedule schedule, ILo
         {
             File.Delete(old);
         }
-
-        Console.WriteLine($"  {Path.GetFileName(path)} has {backup.Count} entries");
     }
 }
 

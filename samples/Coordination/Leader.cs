@@ -13,7 +13,7 @@ namespace Coordination;
 /// </summary>
 internal static class Leader
 {
-    public static async Task RunAsync(Checklist checklist)
+    public static async Task RunAsync()
     {
         var options = new GossipOptions
         {
@@ -31,31 +31,25 @@ internal static class Leader
 
         await watcher.WaitForMembersAsync(4);
         var (first, token) = await NextLeaderAsync(0);
-        checklist.Check("election", token > 0, $"{first} runs the job, and all nodes know it");
+        Console.WriteLine($"{first} is elected, with the token {token}");
 
         var time = Stopwatch.StartNew();
         await hosts.StopAsync(first);
         var (second, secondToken) = await NextLeaderAsync(token);
-        checklist.Check(
-            "clean stop",
-            second != first && secondToken > token,
-            $"{second} runs the job {time.Elapsed.TotalSeconds:0.0} s after {first} was told to stop");
+        Console.WriteLine($"{second} takes over {time.Elapsed.TotalSeconds:0.0} s after a shutdown, with the token {secondToken}");
 
         time.Restart();
         hosts.Kill(second);
         var (third, thirdToken) = await NextLeaderAsync(secondToken);
-        checklist.Check(
-            "crash",
-            third != second && thirdToken > secondToken,
-            $"{third} runs the job {time.Elapsed.TotalSeconds:0.0} s after {second} was killed");
+        Console.WriteLine($"{third} takes over {time.Elapsed.TotalSeconds:0.0} s after a crash, with the token {thirdToken}");
 
         // The job writes the name of its process to the store. Any node can look up the leader and its fencing token, which increases with each new leader.
         async Task<(string Name, long Token)> NextLeaderAsync(long after)
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-            await foreach (var change in watcher.Store.WatchAsync("job", cancellationToken: patience.Token))
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+            await foreach (var change in watcher.Store.WatchAsync("job", cancellationToken: timeout.Token))
             {
-                if (change.Entry is { } entry && await watcher.Locks.FindAsync("job", patience.Token) is { } leader && leader.Token > after)
+                if (change.Entry is { } entry && await watcher.Locks.FindAsync("job", timeout.Token) is { } leader && leader.Token > after)
                 {
                     return (entry.ReadText(), leader.Token);
                 }

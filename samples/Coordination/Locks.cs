@@ -10,89 +10,47 @@ internal static class Locks
 {
     private const int Rounds = 20;
 
-    public static async Task RunAsync(Checklist checklist)
+    public static async Task RunAsync()
     {
         var clusterName = $"locks-{Environment.ProcessId}";
         await using var ann = await StartAsync(clusterName);
         var seed = ann.View.Local.Address.ToString();
         await using var bob = await StartAsync(clusterName, seed);
         await using var eve = await StartAsync(clusterName, seed);
-        GossipNode[] nodes = [ann, bob, eve];
 
-        // A read-modify-write of a file is safe only if one node at a time does it.
         var file = Path.GetTempFileName();
         await File.WriteAllTextAsync(file, "0");
-        await Task.WhenAll(nodes.Select(async node =>
-        {
-            for (var i = 0; i < Rounds; i++)
-            {
-                await using var held = await node.Locks.AcquireAsync("file");
-                var count = int.Parse(await File.ReadAllTextAsync(file), CultureInfo.InvariantCulture);
-                await File.WriteAllTextAsync(file, (count + 1).ToString(CultureInfo.InvariantCulture));
-            }
-        }));
-        var total = await File.ReadAllTextAsync(file);
+        await Task.WhenAll(CountAsync(ann, file), CountAsync(bob, file), CountAsync(eve, file));
+        Console.WriteLine($"Three nodes have each added {Rounds} to a file, which says {await File.ReadAllTextAsync(file)}");
         File.Delete(file);
-        checklist.Check(
-            "one at a time",
-            total == $"{nodes.Length * Rounds}",
-            $"{nodes.Length} nodes added 1 to a file {Rounds} times each, and it says {total}");
 
         // A lock with several permits is a semaphore.
         var twoAtOnce = new LockOptions { Permits = 2 };
-        await using (await ann.Locks.AcquireAsync("printer", twoAtOnce))
-        await using (await bob.Locks.AcquireAsync("printer", twoAtOnce))
-        {
-            checklist.Check(
-                "semaphore",
-                await eve.Locks.TryAcquireAsync("printer", options: twoAtOnce) is null,
-                "two nodes use a printer, and the third gets no permit");
-        }
+        await using var first = await ann.Locks.AcquireAsync("printer", twoAtOnce);
+        await using var second = await bob.Locks.AcquireAsync("printer", twoAtOnce);
+        await using var third = await eve.Locks.TryAcquireAsync("printer", options: twoAtOnce);
+        Console.WriteLine(third is null ? "The third node gets no permit" : "The third node gets a permit");
 
         // A process is killed while it holds a lock. The lock becomes free when its lease expires.
-        long killedToken;
-        var time = new Stopwatch();
-        await using (var processes = new Copies())
-        {
-            processes.Start("holder", nameof(Locks), clusterName, seed);
-            killedToken = await HolderAsync();
-            processes.Kill("holder");
-            time.Start();
-        }
-
-        var mine = await ann.Locks.AcquireAsync("file");
-        checklist.Check(
-            "crash",
-            mine.Token > killedToken,
-            $"the lock of a killed process was free after {time.Elapsed.TotalSeconds:0.0} s, and has a higher token");
+        await using var processes = new Copies();
+        processes.Start("holder", nameof(Locks), clusterName, seed);
+        var holder = await ann.Locks.WatchAsync("report").FirstAsync(static holder => holder is not null);
+        Console.WriteLine($"Killing the holder of the token {holder!.Token}");
+        processes.Kill("holder");
+        var time = Stopwatch.StartNew();
+        await using var held = await ann.Locks.AcquireAsync("report");
+        Console.WriteLine($"The lock is granted again after {time.Elapsed.TotalSeconds:0.0} s, with the token {held.Token}");
 
         // A node that was paused may wrongly believe that it still holds a lock. With While, the store refuses a write once the lock is lost or released.
-        var written = await ann.Store.SetAsync("last", "ann", new() { While = mine });
-        await mine.ReleaseAsync();
-        var isRefused = false;
+        await ann.Store.SetAsync("report", "in time", new() { While = held });
+        await held.ReleaseAsync();
         try
         {
-            await ann.Store.SetAsync("last", "ann, too late", new() { While = mine });
+            await ann.Store.SetAsync("report", "too late", new() { While = held });
         }
         catch (LockLostException)
         {
-            isRefused = true;
-        }
-
-        checklist.Check("fencing", written is not null && isRefused, "the store refused a write after the lock was released");
-
-        async Task<long> HolderAsync()
-        {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-            await foreach (var holder in ann.Locks.WatchAsync("file", patience.Token))
-            {
-                if (holder is not null)
-                {
-                    return holder.Token;
-                }
-            }
-
-            throw new InvalidOperationException("The node stopped.");
+            Console.WriteLine($"A write after the release is refused. The entry says '{await ann.Store.GetAsync<string>("report")}'");
         }
     }
 
@@ -100,8 +58,19 @@ internal static class Locks
     public static async Task RunHolderAsync(string clusterName, string seed)
     {
         await using var other = await StartAsync(clusterName, seed);
-        await other.Locks.AcquireAsync("file");
-        await Copies.WaitForStopAsync();
+        await using var held = await other.Locks.AcquireAsync("report");
+        await Copies.WaitForStopAsync().WaitAsync(held.Lost);
+    }
+
+    /// <summary>A read-modify-write of a file is safe only on one node at a time. The token Lost cancels the work if the node loses its lock.</summary>
+    private static async Task CountAsync(GossipNode node, string file)
+    {
+        for (var i = 0; i < Rounds; i++)
+        {
+            await using var held = await node.Locks.AcquireAsync("file");
+            var count = int.Parse(await File.ReadAllTextAsync(file, held.Lost), CultureInfo.InvariantCulture);
+            await File.WriteAllTextAsync(file, $"{count + 1}", held.Lost);
+        }
     }
 
     private static async Task<GossipNode> StartAsync(string clusterName, string? seed = null)

@@ -12,7 +12,7 @@ internal static class Store
 {
     private const int Visits = 50;
 
-    public static async Task RunAsync(Checklist checklist)
+    public static async Task RunAsync()
     {
         var clusterName = $"store-{Environment.ProcessId}";
         await using var ann = await StartAsync(clusterName);
@@ -22,38 +22,40 @@ internal static class Store
 
         // Every node reads what any node wrote.
         var first = await ann.Store.SetAsync("color", "blue");
-        checklist.Check("one store", await bob.Store.GetAsync<string>("color") == "blue", "bob reads what ann wrote");
+        Console.WriteLine($"bob reads {await bob.Store.GetAsync<string>("color")}");
 
         // With IfVersion, a node writes only if the entry still has the version that the node read.
         var bobs = await bob.Store.SetAsync("color", "green", new() { IfVersion = first!.Version });
         var eves = await eve.Store.SetAsync("color", "red", new() { IfVersion = first.Version });
-        checklist.Check("conditions", bobs is not null && eves is null, "of two nodes that change the same version, one succeeds");
+        Console.WriteLine($"bob has written: {bobs is not null}. eve has written: {eves is not null}");
 
         // Increments are atomic, so counters need no conditions.
         GossipNode[] nodes = [ann, bob, eve];
         await Task.WhenAll(nodes.SelectMany(node => Enumerable.Range(0, Visits).Select(_ => node.Store.IncrementAsync("visits"))));
         var visits = await ann.Store.IncrementAsync("visits", 0);
-        checklist.Check("counter", visits == nodes.Length * Visits, $"{nodes.Length} nodes counted {visits} visits at the same time");
+        Console.WriteLine($"Three nodes have counted {visits} visits");
 
         // A transaction applies either all of its changes or none.
         var isMoved = await ann.Store.CommitAsync(changes => changes.IfExists("color").IfAbsent("wall/color").Set("wall/color", bobs!.Value).Delete("color"));
-        checklist.Check("transaction", isMoved && await eve.Store.GetAsync("color") is null, "an entry moved to another key");
+        var entries = await eve.Store.ListAsync();
+        Console.WriteLine($"Committed: {isMoved}. The keys are {string.Join(", ", entries.Select(static entry => entry.Key))}");
 
         // A watch returns the existing entries, and then every change. Here it reports that a process has started, and later that the process was killed.
         await using var processes = new Copies();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         var time = new Stopwatch();
         processes.Start("mail", nameof(Store), clusterName, seed);
-        await foreach (var change in ann.Store.WatchAsync("services/", cancellationToken: patience.Token))
+        await foreach (var change in ann.Store.WatchAsync("services/", cancellationToken: timeout.Token))
         {
             if (change.Entry is not null)
             {
+                Console.WriteLine($"{change.Key} appears");
                 processes.Kill("mail");
                 time.Start();
                 continue;
             }
 
-            checklist.Check("crash", time.IsRunning, $"the entry {change.Key} of a killed process was removed after {time.Elapsed.TotalSeconds:0.0} s");
+            Console.WriteLine($"{change.Key} is removed {time.Elapsed.TotalSeconds:0.0} s after its process was killed");
             break;
         }
     }
@@ -64,7 +66,7 @@ internal static class Store
         await using var service = await StartAsync(clusterName, seed);
         await using var presence = await service.Locks.AcquireAsync($"services/{name}");
         await service.Store.SetAsync($"services/{name}", service.View.Local.Address.ToString(), new() { BoundTo = presence });
-        await Copies.WaitForStopAsync();
+        await Copies.WaitForStopAsync().WaitAsync(presence.Lost);
     }
 
     private static async Task<GossipNode> StartAsync(string clusterName, string? seed = null)

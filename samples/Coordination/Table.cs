@@ -7,7 +7,7 @@ namespace Coordination;
 /// <summary>The table is a small set of rows on which a majority of its voters agree. Orleans keeps its list of silos there.</summary>
 internal static class Table
 {
-    public static async Task RunAsync(Checklist checklist)
+    public static async Task RunAsync()
     {
         // Nodes with the same seeds create one table, as soon as a majority of them have met.
         string[] seeds = [.. FreePorts.Find(3).Select(port => $"127.0.0.1:{port}")];
@@ -19,17 +19,17 @@ internal static class Table
         var empty = await ann.Table.ReadAllAsync();
         await ann.Table.InsertRowAsync("owner", Encoding.UTF8.GetBytes("ann"), empty.Version);
         var seen = await bob.Table.ReadAllAsync();
-        checklist.Check("one table", seen.Find("owner") is not null, "bob reads the row that ann wrote");
+        Console.WriteLine($"bob reads the owner {Encoding.UTF8.GetString(seen.Find("owner")!.Value.Span)}");
 
         // Each write passes the version that its node has read, and fails if another write came first.
         var written = await Task.WhenAll(
             bob.Table.InsertRowAsync("cook", Encoding.UTF8.GetBytes("bob"), seen.Version),
             eve.Table.InsertRowAsync("waiter", Encoding.UTF8.GetBytes("eve"), seen.Version));
-        checklist.Check("race", written is [true, false] or [false, true], "of two writes at the same version, one succeeds");
+        Console.WriteLine($"Of two writes at the same version, {written.Count(static succeeded => succeeded)} succeeded");
 
         await ann.StopAsync();
         var later = await eve.Table.ReadAllAsync();
-        checklist.Check("majority", later.Find("owner") is not null, "ann has stopped, and the other two nodes keep the rows");
+        Console.WriteLine($"ann has stopped, and eve still reads {later.Rows.Length} rows");
     }
 
     private static GossipNode Create(string address, string[] seeds)

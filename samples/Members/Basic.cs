@@ -1,7 +1,6 @@
 using Gossip;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Samples;
 
 namespace Members;
 
@@ -11,7 +10,7 @@ namespace Members;
 /// </summary>
 internal static class Basic
 {
-    public static async Task RunAsync(Checklist checklist)
+    public static async Task RunAsync()
     {
         // Port 0 means any free port, so the sample runs anywhere. The second host gets the address of the first one as its seed.
         using var first = Build([], options => options.BindAddress = "127.0.0.1:0");
@@ -24,16 +23,7 @@ internal static class Basic
         });
         await second.StartAsync();
 
-        try
-        {
-            await Task.WhenAll(Greeted(first), Greeted(second)).WaitAsync(TimeSpan.FromSeconds(5));
-            checklist.Check("greeted", true, "both nodes were greeted");
-        }
-        catch (TimeoutException)
-        {
-            checklist.Check("greeted", false, "a node was not greeted within 5 seconds");
-        }
-
+        await Task.WhenAll(Greeted(first), Greeted(second));
         await second.StopAsync();
         await first.StopAsync();
     }

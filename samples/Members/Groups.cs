@@ -1,5 +1,4 @@
 using Gossip;
-using Samples;
 
 namespace Members;
 
@@ -9,53 +8,46 @@ namespace Members;
 /// </summary>
 internal static class Groups
 {
-    public static async Task RunAsync(Checklist checklist)
+    public static async Task RunAsync()
     {
-        List<string> happened = [];
-
-        await using var leader = await StartAsync(null, null);
+        await using var leader = await StartAsync("leader", null, null);
         var seed = leader.View.Local.Address.ToString();
-        var workers = leader.Group(
-            member => member.HasTag("worker"),
-            member =>
+        await using var workers = leader.Group(
+            static member => member.HasTag("worker"),
+            static member =>
             {
-                Happened($"{member.Id.Prefix} joined");
+                Console.WriteLine($"{member.Name} joins the group");
                 return new Work();
             },
-            (member, work) => Happened($"{member.Id.Prefix} left, {work.Done} task(s) done"));
+            static (member, work) => Console.WriteLine($"{member.Name} leaves the group after {work.Done} task(s)"));
 
-        await using var ada = await StartAsync(seed, "worker");
-        await using var bob = await StartAsync(seed, "worker");
-        await using var eve = await StartAsync(seed, "guest");
-        await leader.WaitForMembersAsync(4);
-        checklist.Check("two joined", await Checklist.WhenAsync(() => workers.Count == 2), "the guest is not a worker");
-
+        await using var ada = await StartAsync("ada", seed, "worker");
+        await using var bob = await StartAsync("bob", seed, "worker");
+        await using var eve = await StartAsync("eve", seed, "guest");
+        await WaitForWorkersAsync(2);
         foreach (var worker in workers.Members)
         {
             worker.Data.Done++;
         }
 
         await eve.AddTagAsync("worker");
-        checklist.Check("one changed", await Checklist.WhenAsync(() => workers.Count == 3), "the guest became a worker");
+        await WaitForWorkersAsync(3);
         await bob.RemoveTagAsync("worker");
-        checklist.Check("one removed", await Checklist.WhenAsync(() => workers.Count == 2), "a worker lost its tag");
         await ada.StopAsync();
-        checklist.Check("one left", await Checklist.WhenAsync(() => workers.Count == 1), "a worker left the cluster");
-        await workers.DisposeAsync();
+        await WaitForWorkersAsync(1);
 
-        string[] expected = [$"{ada.Id.Prefix} left, 1 task(s) done", $"{bob.Id.Prefix} left, 1 task(s) done", $"{eve.Id.Prefix} left, 0 task(s) done"];
-        checklist.Check("exactly once", happened.Count == 6 && expected.All(happened.Contains), $"{happened.Count} calls for three workers");
-
-        void Happened(string what)
+        async Task WaitForWorkersAsync(int count)
         {
-            happened.Add(what); // no lock needed: the group runs its callbacks one at a time
-            Console.WriteLine($"  {what}");
+            while (workers.Count != count)
+            {
+                await Task.Delay(20);
+            }
         }
     }
 
-    private static async Task<GossipNode> StartAsync(string? seed, string? tag)
+    private static async Task<GossipNode> StartAsync(string name, string? seed, string? tag)
     {
-        var options = new GossipOptions { ClusterName = "groups", BindAddress = "127.0.0.1:0", Profile = GossipProfile.Local };
+        var options = new GossipOptions { ClusterName = "groups", NodeId = name, BindAddress = "127.0.0.1:0", Profile = GossipProfile.Local };
         if (seed is not null)
         {
             options.Seeds.Add(seed);

@@ -16,52 +16,51 @@ internal static class Health
     private const string Ready = "ready";
     private const string Live = "live";
 
-    public static async Task RunAsync(Checklist checklist)
+    public static async Task RunAsync()
     {
         string[] seeds = [.. FreePorts.Find(3).Select(port => $"127.0.0.1:{port}")];
-        List<HealthReport> lives = [];
-
         using var first = Build(seeds[0], seeds, new TableOptions());
-        await CheckAsync("not started", first, HealthStatus.Unhealthy);
+        await PrintHealthAsync("Not started", first);
 
         // The cluster's table needs a majority of its three seeds, and only one is running. The node works, but calls to the table would fail.
         await first.StartAsync();
-        await CheckAsync("one of three", first, HealthStatus.Unhealthy);
+        await PrintHealthAsync("One of three", first);
+
         using var second = Build(seeds[1], seeds, new TableOptions());
         using var third = Build(seeds[2], seeds, new TableOptions());
         await Task.WhenAll(second.StartAsync(), third.StartAsync());
-        await CheckAsync("all three", first, HealthStatus.Healthy);
+        await WaitUntilHealthyAsync(first);
+        await PrintHealthAsync("All three", first);
 
         // A node whose only seed does not answer is a cluster of its own.
         using var alone = Build("127.0.0.1:0", [$"127.0.0.1:{FreePorts.Find(1)[0]}"], null);
         await alone.StartAsync();
-        await CheckAsync("alone", alone, HealthStatus.Degraded);
+        await PrintHealthAsync("Alone", alone);
 
         await Task.WhenAll(alone.StopAsync(), second.StopAsync(), third.StopAsync());
         await first.StopAsync();
-        await CheckAsync("stopped", first, HealthStatus.Unhealthy);
-        checklist.Check(
-            "alive",
-            lives.Count == 5 && lives.All(live => live.Status == HealthStatus.Healthy),
-            "in every step, because a restart fixes none of these states");
+        await PrintHealthAsync("Stopped", first);
+    }
 
-        // Polls until the readiness check has the expected status, because nodes need a moment to find each other.
-        async Task CheckAsync(string step, IHost host, HealthStatus wanted)
+    /// <summary>Liveness stays Healthy in each step, because a restart fixes none of these states.</summary>
+    private static async Task PrintHealthAsync(string step, IHost host)
+    {
+        var checks = host.Services.GetRequiredService<HealthCheckService>();
+        var ready = await checks.CheckHealthAsync(static check => check.Tags.Contains(Ready));
+        var live = await checks.CheckHealthAsync(static check => check.Tags.Contains(Live));
+        Console.WriteLine($"{step}: live is {live.Status}, ready is {ready.Status}. {ready.Entries.Values.Single().Description}");
+    }
+
+    /// <summary>Waits as a deployment does before it continues: until three probes in a row have succeeded.</summary>
+    private static async Task WaitUntilHealthyAsync(IHost host)
+    {
+        var checks = host.Services.GetRequiredService<HealthCheckService>();
+        var successes = 0;
+        while (successes < 3)
         {
-            var checks = host.Services.GetRequiredService<HealthCheckService>();
-            HealthReport report;
-            var patience = TimeSpan.FromSeconds(15);
-            var period = TimeSpan.FromMilliseconds(50);
-            do
-            {
-                report = await checks.CheckHealthAsync(check => check.Tags.Contains(Ready));
-                await Task.Delay(period);
-                patience -= period;
-            }
-            while (report.Status != wanted && patience > TimeSpan.Zero);
-
-            lives.Add(await checks.CheckHealthAsync(check => check.Tags.Contains(Live)));
-            checklist.Check(step, report.Status == wanted, $"{report.Status}: {report.Entries.Values.Single().Description}");
+            await Task.Delay(500);
+            var report = await checks.CheckHealthAsync();
+            successes = report.Status == HealthStatus.Healthy ? successes + 1 : 0;
         }
     }
 

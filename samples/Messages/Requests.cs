@@ -1,6 +1,5 @@
 using System.Globalization;
 using Gossip;
-using Samples;
 
 namespace Messages;
 
@@ -10,62 +9,52 @@ namespace Messages;
 /// </summary>
 internal static class Requests
 {
-    public static async Task RunAsync(Checklist checklist)
+    public static async Task RunAsync()
     {
-        await using var asker = await StartAsync(null);
-        var first = asker.View.Local.Address.ToString();
-        await using var fast = await StartAsync(first);
-        await using var other = await StartAsync(first);
-        var givenUp = new TaskCompletionSource();
-        using var slow = other.Messages.HandleRequest<Poll, string>(async (_, _, token) =>
-        {
-            using var registration = token.Register(() => givenUp.TrySetResult()); // the handler's token is cancelled with the request
-            await Task.Delay(Timeout.Infinite, token);
-            return "too late";
-        });
-        using var quick = fast.Messages.HandleRequest<Poll, string>(static (_, _, _) => ValueTask.FromResult("at once"));
-        await asker.WaitForMembersAsync(3);
+        await using var caller = await StartAsync(null);
+        var seed = caller.View.Local.Address.ToString();
+        await using var fast = await StartAsync(seed);
+        await using var slow = await StartAsync(seed);
+        await caller.WaitForMembersAsync(3);
 
-        var reply = await asker.Messages.RequestAsync(Target.Node(fast.Id), new Square("12"));
-        checklist.Check("a reply", reply == 144, $"12 x 12 is {reply}");
+        var square = await caller.Messages.RequestAsync(Target.Node(fast.Id), new Square("12"));
+        Console.WriteLine($"12 x 12 is {square}");
 
         try
         {
-            await asker.Messages.RequestAsync(Target.Node(fast.Id), new Square("twelve"));
-            checklist.Check("remote error", false, "a word was squared");
+            await caller.Messages.RequestAsync(Target.Node(fast.Id), new Square("twelve"));
         }
         catch (RemoteHandlerException error)
         {
-            checklist.Check("remote error", error.RemoteType == typeof(FormatException).FullName, error.Message);
+            Console.WriteLine($"The handler threw {error.RemoteType}");
         }
 
         try
         {
-            await asker.Messages.RequestAsync(Target.Node(fast.Id), new Cube("12"));
-            checklist.Check("no handler", false, "a request without a handler was answered");
+            await caller.Messages.RequestAsync(Target.Node(fast.Id), new Cube("12"));
         }
         catch (NoHandlerException error)
         {
-            checklist.Check("no handler", error.Target == fast.Instance, error.Message);
+            Console.WriteLine($"No handler: {error.Message}");
         }
 
-        // A request to all nodes returns a reply for each node that answers in time, and an error for each node that does not.
-        List<string> came = [];
-        await foreach (var each in asker.Messages.RequestEachAsync(Target.All, new Poll(), new RequestOptions { Timeout = TimeSpan.FromSeconds(1) }))
+        // A request to all nodes yields a reply from each node that answers in time, and an error for each other node.
+        fast.Messages.HandleRequest<Poll, string>(static (_, _, _) => ValueTask.FromResult("at once"));
+        slow.Messages.HandleRequest<Poll, string>(static async (_, _, token) =>
         {
-            came.Add(each.Succeeded ? each.Reply! : each.Error!.GetType().Name);
+            token.Register(static () => Console.WriteLine("The slow handler is cancelled with its request"));
+            await Task.Delay(TimeSpan.FromMinutes(1), token);
+            return "too late";
+        });
+        await foreach (var each in caller.Messages.RequestEachAsync(Target.All, new Poll(), new RequestOptions { Timeout = TimeSpan.FromSeconds(1) }))
+        {
+            Console.WriteLine(each.Succeeded ? $"Reply: {each.Reply}" : $"Error: {each.Error!.GetType().Name}");
         }
 
-        checklist.Check("all nodes", came is ["at once", nameof(RequestTimeoutException)], string.Join(", then ", came));
-        checklist.Check("cancelled", await Checklist.WhenAsync(() => givenUp.Task.IsCompleted), "the token of the slow handler was cancelled");
-
-        var options = new GossipOptions { ClusterName = "requests", Client = true, Profile = GossipProfile.Local, Seeds = { first } };
+        var options = new GossipOptions { ClusterName = "requests", Client = true, Profile = GossipProfile.Local, Seeds = { seed } };
         await using var client = await GossipNode.StartAsync(options);
-        reply = await client.Messages.RequestAsync(Target.Node(fast.Id), new Square("7"));
-        checklist.Check(
-            "a client",
-            reply == 49 && asker.View.Members.Length == 3,
-            $"7 x 7 is {reply}, and there are still {asker.View.Members.Length} members");
+        square = await client.Messages.RequestAsync(Target.Node(fast.Id), new Square("7"));
+        Console.WriteLine($"A client learns that 7 x 7 is {square}. The cluster still has {caller.View.Members.Length} members");
     }
 
     private static async Task<GossipNode> StartAsync(string? seed)

@@ -62,9 +62,9 @@ async Task WorkAsync(int number)
     await first.Messages.SendAsync(Target.Node(third.Id), new Refund(number), cancellationToken: stopping);
     await third.Messages.SendAsync(Target.All, order, new SendOptions { Delivery = Delivery.BestEffort }, stopping);
     await third.Topics.PublishAsync("orders.new", order, cancellationToken: stopping);
-    await using (await second.Locks.AcquireAsync("import", cancellationToken: stopping))
+    await using (var held = await second.Locks.AcquireAsync("import", cancellationToken: stopping))
     {
-        await second.Store.SetAsync("last-order", $"order {number}", cancellationToken: stopping);
+        await second.Store.SetAsync("last-order", $"order {number}", new() { While = held }, stopping);
     }
 
     await using var stream = await first.Streams.OpenAsync(third.Id, CopyStream, cancellationToken: stopping);

@@ -3,7 +3,7 @@ using Orleans.Clustering.Gossip;
 
 namespace Quickstart;
 
-[GenerateSerializer]
+[GenerateSerializer, Alias("price-changed")]
 internal sealed record PriceChanged(string Product, decimal Price);
 
 internal interface IProductGrain : IGrainWithStringKey

@@ -1,7 +1,7 @@
 namespace Samples;
 
 /// <summary>A part of a sample, which can run alone.</summary>
-internal sealed record Part(string Name, Func<Checklist, Task> RunAsync);
+internal sealed record Part(string Name, Func<Task> RunAsync);
 
 /// <summary>The command line of a sample with several parts.</summary>
 internal static class Parts
@@ -25,14 +25,13 @@ internal static class Parts
             return UsageError;
         }
 
-        var checklist = new Checklist();
         foreach (var part in chosen)
         {
             Console.WriteLine($"== {part.Name}");
-            await part.RunAsync(checklist);
+            await part.RunAsync();
             Console.WriteLine();
         }
 
-        return checklist.Conclude();
+        return 0;
     }
 }

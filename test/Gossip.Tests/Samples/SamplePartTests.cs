@@ -2,7 +2,7 @@ using Xunit;
 
 namespace Gossip.Tests.Samples;
 
-/// <summary>Runs the samples that have several parts.</summary>
+/// <summary>Tests the command line of the samples that have several parts. <see cref="SampleOutputTests"/> runs each part.</summary>
 [Long]
 [Collection(SamplesAlone.Name)]
 public sealed class SamplePartTests
@@ -17,13 +17,12 @@ public sealed class SamplePartTests
         { "Coordination", "leader, locks, store, backup, table" },
     };
 
-    [Theory]
-    [MemberData(nameof(Parts))]
-    public async Task Sample_without_an_argument_succeeds_in_all_parts(string sample, string parts)
+    [Fact]
+    public async Task Sample_without_an_argument_runs_all_parts()
     {
-        var (exitCode, output) = await SampleProcess.RunAsync(sample);
+        var (exitCode, output) = await SampleProcess.RunAsync("Members");
         Assert.True(exitCode == 0, output);
-        Assert.Equal(parts.Split(", "), PartsIn(output));
+        Assert.Equal(["basic", "events", "groups", "health"], PartsIn(output));
     }
 
     [Fact]
