@@ -10,7 +10,8 @@ internal sealed record CommandLine
         membership          measures membership: detection, false deaths, joins, healing, idle cost, broadcasts, simulator
           --nodes N,N,...   cluster sizes (default 10,30,60)
           --runs R          the number of runs, alternating with the peer (default 5)
-          --only K,K,...    measure only these numbers of the list of targets: 1 2 3 4 5 6 7 9 17
+          --only K,K,...    measure only these groups: 1 detection, 2 false deaths, 3 joins, 4 healing, 5 idle traffic,
+                            6 memory and CPU, 7 broadcasts, 9 requests to all, 17 simulator
           --no-peer         do not measure the peer, serf
           --plaintext       use no keys; the peer has none by default
           --in-process      run all nodes in one process, without the measurements that kill, pause or cut off nodes
@@ -20,14 +21,14 @@ internal sealed record CommandLine
         report FILE...      prints one table from several such files
         """;
 
-    /// <summary>The numbers of the list of targets that this command can measure.</summary>
-    public static IReadOnlyList<int> AllTargets { get; } = [1, 2, 3, 4, 5, 6, 7, 9, 17];
+    /// <summary>The groups of metrics that this command can measure.</summary>
+    public static IReadOnlyList<int> AllGroups { get; } = [1, 2, 3, 4, 5, 6, 7, 9, 17];
 
     public IReadOnlyList<int> Nodes { get; init; } = [10, 30, 60];
 
     public int Runs { get; init; } = 5;
 
-    public IReadOnlyList<int> Only { get; init; } = AllTargets;
+    public IReadOnlyList<int> Only { get; init; } = AllGroups;
 
     public bool Peer { get; init; } = true;
 
@@ -81,7 +82,7 @@ internal sealed record CommandLine
     {
         "--nodes" when Numbers(value) is { } nodes && nodes.All(n => n >= Cluster.MinNodes) => this with { Nodes = nodes },
         "--runs" when Numbers(value) is [> 0 and var runs] => this with { Runs = runs },
-        "--only" when Numbers(value) is { } only && only.All(AllTargets.Contains) => this with { Only = only },
+        "--only" when Numbers(value) is { } only && only.All(AllGroups.Contains) => this with { Only = only },
         "--agents" when Enum.TryParse<Compilation>(value, ignoreCase: true, out var agents) => this with { Agents = agents },
         "--profile" when Enum.TryParse<GossipProfile>(value, ignoreCase: true, out var profile) => this with { Profile = profile },
         "--json" when value.Length > 0 => this with { JsonPath = value },

@@ -10,7 +10,7 @@ using Gossip.Bench.Tables;
 //   dotnet run -c Release --project bench/Gossip.Bench -- table
 //   dotnet run -c Release --project bench/Gossip.Bench -- codecs
 //
-// The exit code is 0 even when a target is missed, 1 when a measurement failed, and 2 when the arguments are invalid.
+// The exit code is 0 even when a goal is missed, 1 when a measurement failed, and 2 when the arguments are invalid.
 
 
 namespace Gossip.Bench;

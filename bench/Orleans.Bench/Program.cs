@@ -73,9 +73,9 @@ switch (args)
                              a rolling update beside plain Orleans: with a drain before each stop, with DrainOnStop, with ShouldMigrate too, and with the distributed directory too
             placement [ROUNDS]
                              calls to new and to active grains, with and without AddGossipPlacement
-            deaths [KILLS]   the time until all other silos see a killed one as dead (target 16)
-            calls [RUNS]     grain calls between two processes, with 1, 64 and 512 under way (target 11)
-            starts [SILOS]   the time until silos that start at once in this process see each other as active (target 15)
+            deaths [KILLS]   the time until all other silos see a killed one as dead
+            calls [RUNS]     grain calls between two processes, with 1, 64 and 512 under way
+            starts [SILOS]   the time until silos that start at once in this process see each other as active
             """);
         return 2;
 }

@@ -66,7 +66,7 @@ internal sealed class MembershipCampaign(CommandLine command, TextWriter log)
         }
     }
 
-    private bool Wants(params int[] targets) => targets.Any(command.Only.Contains);
+    private bool Wants(params int[] groups) => groups.Any(command.Only.Contains);
 
     private async Task FindPeerAsync()
     {

@@ -10,13 +10,13 @@ internal enum Judged
 }
 
 /// <summary>One metric with its goal. Lower values are better, unless it says otherwise.</summary>
-/// <param name="Target">The number in the list of targets, or 0 for none.</param>
+/// <param name="Group">The number by which <c>--only</c> selects it, or 0 for none. The usage text lists the groups.</param>
 /// <param name="Name">The name. Result files refer to a metric by it.</param>
 /// <param name="Unit">The unit.</param>
 /// <param name="Judged">The sample that counts.</param>
-internal sealed record Metric(int Target, string Name, string Unit, Judged Judged = Judged.Median)
+internal sealed record Metric(int Group, string Name, string Unit, Judged Judged = Judged.Median)
 {
-    /// <summary>No target. It shows how reliable the other results are.</summary>
+    /// <summary>Has no goal. It shows how reliable the other results are.</summary>
     public static Metric Load { get; } = new(0, "machine: processors in use before a run", "%");
 
     public static Metric FirstDeath { get; } = new(1, "killed: first survivor says dead", "s");

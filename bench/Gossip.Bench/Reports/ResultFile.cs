@@ -20,7 +20,7 @@ internal static class ResultFile
             Failures = campaign.Failures,
             Results = [.. campaign.Results.All.Select(result => new ResultDocument.Entry
             {
-                Target = result.Metric.Target,
+                Target = result.Metric.Group,
                 Name = result.Metric.Name.Trim(),
                 Nodes = result.Nodes,
                 Unit = result.Metric.Unit,

@@ -12,7 +12,7 @@ internal sealed class ResultSet
 {
     private readonly Dictionary<(Metric Metric, int Nodes), Result> _results = [];
 
-    public IEnumerable<Result> All => _results.Values.OrderBy(result => result.Metric.Target).ThenBy(result => result.Nodes);
+    public IEnumerable<Result> All => _results.Values.OrderBy(result => result.Metric.Group).ThenBy(result => result.Nodes);
 
     public void AddAll(Metric metric, int nodes, Side side, IEnumerable<double> samples)
     {

@@ -17,9 +17,9 @@ internal static class ResultTable
         {
             var met = result.IsMet switch { true => "yes", false => "no", null => None };
             var nodes = result.Nodes == 0 ? None : result.Nodes.ToString(CultureInfo.InvariantCulture);
-            var target = result.Metric.Target == 0 ? None : $"{result.Metric.Target}";
+            var group = result.Metric.Group == 0 ? None : $"{result.Metric.Group}";
             output.WriteLine(
-                $"| {target} | {result.Metric.Name.Trim()} | {nodes} | {result.Metric.Unit} | {Samples(result, result.Ours)} | {Samples(result, result.Peers)} | {Number(result.Ratio)} | {Goal(result)} | {met} |");
+                $"| {group} | {result.Metric.Name.Trim()} | {nodes} | {result.Metric.Unit} | {Samples(result, result.Ours)} | {Samples(result, result.Peers)} | {Number(result.Ratio)} | {Goal(result)} | {met} |");
         }
 
         output.WriteLine();

@@ -10,18 +10,19 @@ internal sealed record TableCommandLine
     public const string Usage = """
         table               measures the table: compare-and-swap, failover, nodes that start at the same time, many rows
           --runs R          the number of runs, alternating with the peer (default 3)
-          --only K,K,...    measure only these numbers of the list of targets: 13 14 15 18, and 20 21 22 for locks
+          --only K,K,...    measure only these groups: 13 compare-and-swap, 14 failover, 15 simultaneous starts,
+                            18 many rows, 20 locks, 21 a killed holder, 22 watches
           --kills K         the number of kills of the leader, in all runs together (default 20)
           --no-peer         do not measure the peer, etcd
         """;
 
-    public static IReadOnlyList<int> AllTargets { get; } = [13, 14, 15, 18, 20, 21, 22];
+    public static IReadOnlyList<int> AllGroups { get; } = [13, 14, 15, 18, 20, 21, 22];
 
     public int Runs { get; init; } = 3;
 
     public int Kills { get; init; } = 20;
 
-    public IReadOnlyList<int> Only { get; init; } = AllTargets;
+    public IReadOnlyList<int> Only { get; init; } = AllGroups;
 
     public bool Peer { get; init; } = true;
 
@@ -54,7 +55,7 @@ internal sealed record TableCommandLine
     {
         ("--runs", [> 0 and var runs]) => this with { Runs = runs },
         ("--kills", [> 0 and var kills]) => this with { Kills = kills },
-        ("--only", _) when numbers.All(AllTargets.Contains) => this with { Only = numbers },
+        ("--only", _) when numbers.All(AllGroups.Contains) => this with { Only = numbers },
         _ => null,
     };
 }
