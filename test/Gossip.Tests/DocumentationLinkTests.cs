@@ -10,7 +10,7 @@ public sealed partial class DocumentationLinkTests
     private static readonly string Root = RepositoryFile.Folder;
 
     public static TheoryData<string> Pages =>
-        [.. FilesIn("", "*.md", deep: false).Concat(FilesIn("docs", "*.md")).Concat(FilesIn("src", "*.md")).Concat(FilesIn("samples", "*.md")), "bench/README.md"];
+        [.. FilesIn("", "*.md", deep: false).Concat(FilesIn("docs", "*.md")).Concat(FilesIn("src", "*.md")).Concat(FilesIn("samples", "*.md")), "bench/README.md", "test/README.md"];
 
     [Theory]
     [MemberData(nameof(Pages))]
@@ -43,6 +43,12 @@ public sealed partial class DocumentationLinkTests
 
         Assert.Empty(broken);
     }
+
+    [Fact]
+    public void Worked_example_of_a_test_is_the_test_that_runs() => Assert.Contains(
+        RepositoryFile.Read("test", "README.md").Split("```csharp")[1].Split("```")[0],
+        RepositoryFile.Read("test", "Gossip.Tests", "Node", "TagRemovalTests.cs"),
+        StringComparison.Ordinal);
 
     /// <summary>Users search the documentation for log messages, so the quotes must match the code.</summary>
     [Theory]

@@ -9,7 +9,7 @@ public sealed class ClusteringPageTests
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code)]
     [InlineData(ChosenIn.Configuration)]
-    [Follows("clustering.md", "Moving from another provider", 4)]
+    [Follows("clustering.md", "Migrating from another provider", 4)]
     public async Task Moving_from_redis_makes_one_cluster_and_keeps_reminders(ChosenIn chosen)
     {
         await using var site = await ShopSite.CreateAsync(chosen);
@@ -43,8 +43,8 @@ public sealed class ClusteringPageTests
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code)]
     [InlineData(ChosenIn.Configuration)]
-    [Follows("clustering.md", "Going back", 6)]
-    [Follows("clustering.md", "Leaving the store", 4)]
+    [Follows("clustering.md", "Removing the library", 6)]
+    [Follows("clustering.md", "Migrating out of the store", 4)]
     public async Task Going_back_to_redis_keeps_data_tags_and_messages(ChosenIn chosen)
     {
         await using var site = await ShopSite.CreateAsync(chosen);

@@ -9,7 +9,7 @@ public sealed class OutagePageTests
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code, true)]
     [InlineData(ChosenIn.Configuration, false)]
-    [Follows("outage.md", "Voters are lost for good", 3)]
+    [Follows("outage.md", "Voters are permanently lost", 3)]
     public async Task Recovery_from_the_last_voter_keeps_reminders(ChosenIn chosen, bool lastVoterCrashes)
     {
         await using var site = await ShopSite.CreateAsync(chosen);
