@@ -79,11 +79,8 @@ public sealed class GossipGatewayListProviderTests
         await using var cluster = await Providers.StartAsync(1);
         await using var client = cluster.NewClient(static options => options.Table!.OperationTimeout = TimeSpan.FromMilliseconds(200));
         await cluster.Table(0).InsertRow(Entries.New(SiloStatus.Active), (await cluster.Table(0).ReadAll()).Version.Next());
-        IList<Uri> known;
-        while ((known = await client.Gateways.GetGateways()).Count == 0)
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(20), TestContext.Current.CancellationToken); // it joins meanwhile
-        }
+        await Awaiting.UntilAsync(async () => (await client.Gateways.GetGateways()).Count > 0); // it joins meanwhile
+        var known = await client.Gateways.GetGateways();
 
         await cluster.Handle(0).Node.StopAsync(new CancellationToken(canceled: true));
 

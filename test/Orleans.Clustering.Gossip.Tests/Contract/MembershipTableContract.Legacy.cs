@@ -1,3 +1,4 @@
+using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -106,10 +107,7 @@ public partial class MembershipTableContract
         Assert.Equal(before.Version, after.Version);
         Assert.Equal(before.Members[0].Item2, after.Members[0].Item2);
         Assert.Equal(Entries.Canonical(entry), Entries.Canonical(after.Members[0].Item1));
-        while ((await cluster.Table(1).ReadAll()).Members[0].Item1.IAmAliveTime != time)
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(10), Token); // it comes by gossip; the test's own time-out is the bound
-        }
+        await Awaiting.UntilAsync(async () => (await cluster.Table(1).ReadAll()).Members[0].Item1.IAmAliveTime == time); // it comes by gossip
     }
 
     /// <summary>Orleans' <c>MembershipTable_CleanupDefunctSiloEntries</c>.</summary>

@@ -1,5 +1,6 @@
 using System.Net;
 using Gossip;
+using Gossip.Tests.Transport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -27,10 +28,7 @@ public sealed class WebOnlySiloTests
         await using var first = Build(ports[0], WebOnly);
         await using var second = Build(ports[1], WebOnly);
         await Task.WhenAll(first.StartAsync(Token), second.StartAsync(Token));
-        while (ActiveIn(first) != 2 || ActiveIn(second) != 2)
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(50), Token);
-        }
+        await Awaiting.UntilAsync(() => ActiveIn(first) == 2 && ActiveIn(second) == 2);
 
         var report = await first.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Token);
         Assert.Equal(HealthStatus.Healthy, report.Entries["gossip-silo"].Status);

@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Xunit;
@@ -105,10 +106,7 @@ public sealed class LivenessTests
     {
         await using var cluster = await SiloCluster.StartAsync(3);
         await cluster.AwaitActiveAsync(3);
-        while (!(await cluster.Service<GossipNode>(cluster.Test.Silos[0]).GetTableStatusAsync(Token)).IsVoter)
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(50), Token);
-        }
+        await Awaiting.UntilAsync(async () => (await cluster.Service<GossipNode>(cluster.Test.Silos[0]).GetTableStatusAsync(Token)).IsVoter);
 
         await Task.WhenAll(cluster.Test.Silos.Skip(1).ToList().Select(silo => cluster.Test.KillSiloAsync(silo, Token)));
         await cluster.Test.StopSiloAsync(cluster.Test.Silos[0], Token).WaitAsync(TimeSpan.FromSeconds(30), Token);

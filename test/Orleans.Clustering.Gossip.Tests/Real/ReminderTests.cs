@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Gossip;
+using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -83,10 +84,7 @@ public sealed class ReminderTests
     private static async Task AwaitAlarmsAsync(List<Guid> alarms)
     {
         alarms.ForEach(static alarm => AlarmGrain.Fired.TryRemove(alarm, out _));
-        while (!alarms.TrueForAll(AlarmGrain.Fired.ContainsKey))
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(50), Token);
-        }
+        await Awaiting.UntilAsync(() => alarms.TrueForAll(AlarmGrain.Fired.ContainsKey));
     }
 }
 

@@ -70,10 +70,7 @@ public sealed class RollingRestartTests
 
         public async Task AddsAsync(string text, int known)
         {
-            while (Count(text) <= known)
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(20), TestContext.Current.CancellationToken);
-            }
+            await Awaiting.UntilAsync(() => Count(text) > known);
         }
 
         public void Dispose()

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Gossip.Tests;
 using Gossip.Tests.Samples;
+using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -32,10 +33,7 @@ public sealed partial class SampleTests
         await tour.WhenAsync(output => ProcessId().Count(output) == 3);
         var silos = ProcessId().Matches(tour.Output).Select(row => int.Parse(row.Groups["process"].ValueSpan, CultureInfo.InvariantCulture)).ToArray();
         tour.Kill();
-        while (silos.Any(IsRunning))
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(50), TestContext.Current.CancellationToken);
-        }
+        await Awaiting.UntilAsync(() => !silos.Any(IsRunning));
     }
 
     [Fact]

@@ -57,10 +57,7 @@ public sealed class MajorityWatchTests
         var (spared, ended) = (new Errors(), new Errors());
         await using var silo = await StartAsync(whole, spared, Limit);
         await using var other = await StartAsync(single, ended, Limit);
-        while (await silo.Node.GetTableStatusAsync(Token) is not { Acceptors.Length: 3, Diagnosis: "" })
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(50), Token);
-        }
+        await Awaiting.UntilAsync(async () => await silo.Node.GetTableStatusAsync(Token) is { Acceptors.Length: 3, Diagnosis: "" });
 
         await whole.Handle(2).Node.StopAsync(new CancellationToken(canceled: true));
         await single.Handle(0).Node.StopAsync(new CancellationToken(canceled: true));
