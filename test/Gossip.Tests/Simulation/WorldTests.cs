@@ -1,3 +1,4 @@
+using Gossip.World;
 using Xunit;
 
 namespace Gossip.Tests.Simulation;
@@ -7,6 +8,42 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
 {
     [Fact]
     public Task Scripts_violate_no_rule() => PlayAsync("scripts");
+
+    /// <summary>A script that passes shows a fix. Move it to <c>Scripts.All</c> then, and remove its limit from the manual.</summary>
+    [Fact]
+    public async Task Open_scripts_still_break_their_rules_at_a_known_limit()
+    {
+        (string Script, string Rule)[] open =
+        [
+            ("old-machine-of-only-voter-boots", "writes-stay"),
+            ("pods-restart-before-listed", "one-table"),
+            ("succession-without-any-copy", "recovery"),
+            ("succession-without-any-copy-in-memory", "recovery"),
+        ];
+
+        var (_, output) = await world.RunAsync("open");
+
+        Assert.All(open, expected => Assert.Matches($@"VIOLATION open {expected.Script} at \S+ s: {expected.Rule}: .*\n  It is a known limit", output));
+        Assert.Contains($"\n{open.Length} runs,", output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("caches 1 1 crash-beside-cut-link", "skipped-copy", "lost entry")]
+    [InlineData("caches 1 1 two-of-five-fail", "skipped-copy", "lost entry")]
+    [InlineData("scripts cut-link", "no-relay", "delay")]
+    [InlineData("scripts publisher-before-seed", "no-handover", "publications")]
+    [InlineData("scripts never-all-disks-lost", "ignored-never", "never")]
+    [Long(IsPatient = true)]
+    public async Task Excuse_hides_no_injected_bug(string scenario, string bug, string rule) =>
+        Assert.Matches($"VIOLATION .* s: {rule}: ", (await world.RunAsync($"{scenario} --bug={bug}")).Output);
+
+    [Fact]
+    public void Usual_rates_allow_chance_but_not_a_multiple()
+    {
+        Assert.InRange(UsualRates.FindHighestCount("deployments", Excuse.LostMajority, runs: 100), 24, 35);
+        Assert.InRange(UsualRates.FindHighestCount("deployments", Excuse.LostMajority, runs: 1000), 160, 200);
+        Assert.Equal(3, UsualRates.FindHighestCount("laptops", Excuse.LostMajority, runs: 100));
+    }
 
     [Fact]
     public Task Healthy_nodes_of_the_cache_go_on_beside_a_sick_one_and_through_deployments() => PlayAsync("caches");

@@ -44,6 +44,9 @@ internal static class CacheStories
         ["all-are-slow"] = On(3, patience: null, static farm => Task.WhenAll(farm.Running.Select(process => farm.ThrottleAsync(process, 10)))),
         ["sign-out-behind-waiting-write"] = On(3, Slow, SignOutBehindWriteAsync),
         ["write-before-pause"] = On(3, Slow, WriteBeforePauseAsync),
+        ["rival-coordinators"] = On(5, patience: null, CreateRivalCoordinatorsAsync),
+        ["crash-beside-cut-link"] = On(3, patience: null, CrashBesideCutLinkAsync),
+        ["two-of-five-fail"] = On(5, patience: null, FailTwoAsync),
         ["majority-vanishes"] = On(3, patience: null, LoseMajorityAsync),
     };
 
@@ -136,6 +139,36 @@ internal static class CacheStories
         await farm.World.PassAsync(1.5); // the release waits for their leases
         Demand(manager.Link.Table.Members.Length == 4, "the pause comes too late");
         await DemandSameMembersAsync([other], Task.WhenAll(stopping, farm.PauseAsync(oldest, 3), farm.World.PassAsync(6)));
+    }
+
+    /// <summary>The second oldest node returns from a partition. It and half of the nodes suspect each other, and disagree about a node that was paused.</summary>
+    private static async Task CreateRivalCoordinatorsAsync(Farm farm)
+    {
+        var rival = farm[1];
+        var paused = farm[4];
+        var expelling = farm.CutOffAsync(farm[2], 4.5);
+        await farm.World.PassAsync(1.3);
+        var faults = Task.WhenAll(expelling, farm.PauseAsync(paused, 2.1), farm.CutOffAsync(rival, 3.7));
+        await farm.World.PassAsync(1.6);
+        await Task.WhenAll(faults, farm.AddAsync(2));
+    }
+
+    /// <summary>The node that relays between the other two crashes, which makes a tie.</summary>
+    private static async Task CrashBesideCutLinkAsync(Farm farm)
+    {
+        var cut = farm.CutLinkAsync(farm[0], farm[2], 10);
+        await farm.World.PassAsync(0.7);
+        await Task.WhenAll(cut, farm.CrashAsync(farm[1], 5));
+        await farm.SettleAsync();
+        await farm.RollAsync();
+    }
+
+    private static async Task FailTwoAsync(Farm farm)
+    {
+        await Task.WhenAll(farm.PauseAsync(farm[3], 10), farm.CrashAsync(farm[4], 5));
+        await farm.SettleAsync();
+        await farm.World.PassAsync(2);
+        await ReplaceAllAsync(farm);
     }
 
     private static async Task HalveAsync(Farm farm, List<NodeProcess> half)

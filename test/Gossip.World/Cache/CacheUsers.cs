@@ -95,12 +95,21 @@ internal sealed class CacheUsers(NodeWorld world, Casualties casualties)
             return;
         }
 
+        if (value is null && casualties.MayHaveLost(key, latest.Start))
+        {
+            world.Excuses.Add(Excuse.CacheCopiesLost);
+            return;
+        }
+
         // After an even split, the keys that were written meanwhile are removed.
-        if (value is null ? !casualties.MayHaveLost(key, latest.Start) && !(latest.Value != Resting && casualties.WasSplit(latest.Start)) : !casualties.WasSplit(start))
+        var isDueToTie = value is null ? latest.Value != Resting && casualties.WasSplit(latest.Start) : casualties.WasSplit(start);
+        if (!isDueToTie)
         {
             throw new ViolationException(
                 value is null ? "lost entry" : "old value", $"{process} read '{value}' from {key}, after '{latest.Value}' at {latest.End.TotalSeconds:F3} s");
         }
+
+        world.Excuses.Add(Excuse.CacheTie);
     }
 
     private async Task ChangePriceAsync(NodeProcess process, int price)
@@ -114,10 +123,17 @@ internal sealed class CacheUsers(NodeWorld world, Casualties casualties)
     {
         var (start, announced) = (Now, _prices[price].Announced);
         var version = await process.Get<HybridCache>().GetOrCreateAsync($"{price}", QueryAsync, tags: [$"{price}"]);
-        if (version < announced && !process.HasCrashed && !casualties.WasSplit(start))
+        if (version >= announced || process.HasCrashed)
+        {
+            return;
+        }
+
+        if (!casualties.WasSplit(start))
         {
             throw new ViolationException("old copy", $"{process} read version {version} of price {price} after the removal for version {announced}");
         }
+
+        world.Excuses.Add(Excuse.CacheTie);
 
         async ValueTask<int> QueryAsync(CancellationToken _)
         {

@@ -10,6 +10,7 @@ internal sealed class Casualties(NodeWorld world)
 
     private readonly Dictionary<NodeProcess, TimeSpan> _strickenUntil = [], _awayUntil = [];
     private readonly TimeSpan[] _lostAt = new TimeSpan[PartitionTable.Size];
+    private readonly List<(NodeProcess One, NodeProcess Other, TimeSpan End)> _cutLinks = [];
     private TimeSpan _splitUntil;
 
     private IEnumerable<PartitionTable> Tables => world.Processes.Where(static process => process.IsRunning)
@@ -31,11 +32,12 @@ internal sealed class Casualties(NodeWorld world)
         if (end > _splitUntil && Tables.Any(table => CountMembers(table, side) is var near && CountMembers(table, others) <= near && 2 * near <= table.Members.Length))
         {
             _splitUntil = end;
-            world.Excuses.Add("a cut parted the cache in halves");
         }
 
         static int CountMembers(PartitionTable table, List<NodeProcess> processes) => processes.Count(process => table.Members.Any(member => member.Node == process.Node.Instance));
     }
+
+    public void CutLink(NodeProcess one, NodeProcess other, double seconds) => _cutLinks.Add((one, other, world.Time.Now + TimeSpan.FromSeconds(seconds)));
 
     public bool IsStricken(NodeProcess process, TimeSpan since) => process.HasCrashed || _strickenUntil.GetValueOrDefault(process) >= since;
 
@@ -51,10 +53,40 @@ internal sealed class Casualties(NodeWorld world)
         {
             var members = table.Where(member => stricken.TryGetValue(member.Node, out var process) && (process.HasCrashed || _awayUntil.GetValueOrDefault(process) >= now));
             var isOutvoted = 2 * PartitionTable.CountOf(members) > table.Members.Length && table.In(members).Any(member => !stricken[member.Node].HasCrashed);
-            for (var i = 0; members != 0 && i < _lostAt.Length; i++)
+            if (members != 0)
             {
-                _lostAt[i] = isOutvoted || (table.Partitions[i].Readers is not 0 and var readers && (readers & ~members) == 0) ? now : _lostAt[i];
+                MarkLost(table, now, copies => isOutvoted || (copies != 0 && (copies & ~members) == 0));
+            }
+
+            ObserveTieOfTwo(table);
+        }
+    }
+
+    /// <summary>The last two members cannot reach each other. Each then lacks the entries of which it has no copy.</summary>
+    private void ObserveTieOfTwo(PartitionTable table)
+    {
+        foreach (var (one, other, end) in _cutLinks.Where(link => link.End > world.Time.Now))
+        {
+            var running = table.Where(member => world.Processes.Exists(process => process.IsRunning && process.Node.Instance == member.Node));
+            var pair = table.Where(member => member.Node == one.Node.Instance || member.Node == other.Node.Instance);
+            if (running == pair && PartitionTable.CountOf(pair) == 2)
+            {
+                _splitUntil = Later(_splitUntil, end + Aftermath);
+                MarkLost(table, end, copies => (copies & pair) != pair);
             }
         }
     }
+
+    private void MarkLost(PartitionTable table, TimeSpan time, Predicate<ulong> areLost)
+    {
+        for (var i = 0; i < _lostAt.Length; i++)
+        {
+            if (areLost(table.Partitions[i].Sources))
+            {
+                _lostAt[i] = Later(_lostAt[i], time);
+            }
+        }
+    }
+
+    private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
 }

@@ -137,8 +137,13 @@ internal sealed class Farm
     }
 
     /// <summary>Both ends count as healthy.</summary>
-    public Task CutLinkAsync(NodeProcess process, double seconds) =>
-        _faults.CutAsync([process.Machine], [World.Pick(Running.FindAll(other => other != process)).Machine], seconds);
+    public Task CutLinkAsync(NodeProcess process, double seconds) => CutLinkAsync(process, World.Pick(Running.FindAll(other => other != process)), seconds);
+
+    public Task CutLinkAsync(NodeProcess one, NodeProcess other, double seconds)
+    {
+        _casualties.CutLink(one, other, seconds);
+        return _faults.CutAsync([one.Machine], [other.Machine], seconds);
+    }
 
     /// <summary>Demands that all instances become members and each partition gets its copies, and reads all entries.</summary>
     public async Task SettleAsync()

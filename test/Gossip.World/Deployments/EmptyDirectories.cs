@@ -7,6 +7,14 @@ internal static class EmptyDirectories
 {
     private const string Warning = "may lack writes";
 
+    public static async Task LoseAllWithNeverAsync(NodeWorld world)
+    {
+        var cluster = await Mounts.StartAsync(world, TableFounding.Never);
+        cluster.Registers.IsProtected = true;
+        await cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: true);
+        await Recovery.DemandWorkingOrAdviceAsync(cluster);
+    }
+
     public static async Task LiveWithNeverAsync(NodeWorld world)
     {
         var cluster = await Mounts.StartAsync(world, TableFounding.Never);

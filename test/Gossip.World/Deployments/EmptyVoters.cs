@@ -22,6 +22,7 @@ internal static class EmptyVoters
 
         if (await cluster[3].Process.CheckHealthAsync() is { Status: HealthStatus.Unhealthy } health)
         {
+            cluster.Registers.OnStuck();
             throw new ViolationException("recovery", $"{cluster[3]} is not ready: {health.Description}");
         }
     }

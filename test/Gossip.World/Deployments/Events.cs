@@ -22,6 +22,7 @@ internal sealed class Events(NodeWorld world, Deployment cluster)
         () => cluster.CrashAndStartAsync(Some, isReplaced: Maybe),
         () => CrashLoopAsync(Any),
         BlackOutAsync,
+        () => Task.WhenAll(Some.Select(UnmountAsync)),
         () => cluster.RollAsync(surges: Maybe),
         StickRolloutAsync,
         ScaleAsync,
@@ -41,7 +42,7 @@ internal sealed class Events(NodeWorld world, Deployment cluster)
 
     private async Task RestartAsync(Instance instance, bool isClean, bool isReplaced, double? seconds = null)
     {
-        await (isClean ? cluster.StopAsync(instance) : cluster.CrashAsync(instance));
+        await EndAsync(instance, isClean);
         if (isReplaced)
         {
             cluster.Replace(instance);
@@ -67,6 +68,32 @@ internal sealed class Events(NodeWorld world, Deployment cluster)
         var (losesDisks, survivor) = (Maybe, Any);
         return Task.WhenAll(cluster.Wanted.Select(instance => RestartAsync(instance, isClean: false, losesDisks && instance != survivor, world.Between(0, 2))));
     }
+
+    /// <summary>An instance restarts without its volume, and later with it.</summary>
+    private async Task UnmountAsync(Instance instance)
+    {
+        await EndAsync(instance, isClean: Maybe);
+        if (instance is { Process.Ended.IsCompleted: true, Disk: { } volume })
+        {
+            world.Note($"the volume of {instance} is not mounted");
+            var unmountedAt = world.Time.Now;
+            var empty = world.CreateDisk();
+            instance.Disk = empty;
+            await cluster.StartAsync(instance);
+            await world.PassAsync(AnyTime);
+            await EndAsync(instance, isClean: Maybe);
+            if (instance.Process.Ended.IsCompleted && instance.Disk == empty)
+            {
+                world.Note($"the volume of {instance} returns");
+                instance.Disk = volume;
+                cluster.Registers.OnVolumeReturned(unmountedAt);
+            }
+        }
+
+        await cluster.StartAsync(instance);
+    }
+
+    private Task EndAsync(Instance instance, bool isClean) => isClean ? cluster.StopAsync(instance) : cluster.CrashAsync(instance);
 
     /// <summary>The rollout stays stuck, and does no harm until something else happens.</summary>
     private Task StickRolloutAsync()

@@ -35,6 +35,9 @@ internal sealed class Instance(int machine, SimulatedDisk? disk)
 
     public SimulatedDisk? Disk { get; set; } = disk;
 
+    /// <summary>When its disk was copied from that of another instance, or null.</summary>
+    public TimeSpan? CopiedAt { get; init; }
+
     /// <summary>The latest process, which may have ended.</summary>
     public NodeProcess Process { get; set; } = null!;
 

@@ -20,7 +20,7 @@ internal sealed class Mounts(NodeWorld world, Deployment cluster)
         await new Mounts(world, cluster).PlayAsync();
         if (founding == TableFounding.Never && world.Excuses.Count > 0)
         {
-            throw new ViolationException("writes-stay", $"the run needs an excuse: {world.Excuses.Min}");
+            throw new ViolationException("writes-stay", $"the run needs an excuse: {world.Excuses.First()}");
         }
     }
 
@@ -55,10 +55,12 @@ internal sealed class Mounts(NodeWorld world, Deployment cluster)
 
         List<string> before = [.. _written];
         var struck = cluster.Instances.OrderBy(_ => world.Random.NextUInt64()).Take(world.Pick(1, 2, 2, 3, 3, 5)).ToList();
+        var unmountedAt = world.Time.Now;
         await SwapAsync(struck, isRolling: world.Random.Next(4) == 0);
         await world.PassAsync(world.Pick(3, 30, 30, 90));
         await DemandAllIfStrictAsync();
         await WriteAsync();
+        cluster.Registers.OnVolumeReturned(unmountedAt);
         await SwapAsync(struck, isRolling: Maybe);
         var problem = await Recovery.WaitAsync(cluster);
         if (problem is not null && IsStrict)

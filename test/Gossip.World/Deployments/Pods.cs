@@ -229,7 +229,7 @@ internal static class Pods
         await world.PassAsync(6);
         var playing = story(cluster);
         await playing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Demand(playing.Exception?.InnerException is ViolationException && CountTables(cluster) > 1, "the planted fault was not found");
+        Demand(playing.Exception?.InnerException is ViolationException && CountTables(world.Processes) > 1, "the planted fault was not found");
     };
 
     private static List<Instance> Voters(Deployment cluster) => cluster.Wanted.FindAll(static one => one.Node.TableOrNull?.Agreement.Engine.IsVoter == true);
@@ -257,11 +257,32 @@ internal static class Pods
         Demand(await cluster.Wanted[0].Node.Store.IncrementAsync("kept") == 2, "the store is empty, although a copy survived");
     }
 
-    public static async Task WatchAsync(Deployment cluster, double seconds) =>
-        Demand(!await cluster.World.UntilAsync(seconds, () => CountTables(cluster) > 1 && !cluster.Registers.HasBlindFounder), "two tables have a majority");
+    public static async Task WatchAsync(Deployment cluster, double seconds)
+    {
+        if (await cluster.World.UntilAsync(seconds, () => HasUnexcusedTable(cluster)))
+        {
+            throw new ViolationException("one-majority", "two tables have a majority");
+        }
+    }
+
+    private static bool HasUnexcusedTable(Deployment cluster)
+    {
+        if (cluster.Registers.HasBlindFounder || CountTables(cluster.World.Processes) <= 1)
+        {
+            return false;
+        }
+
+        if (CountTables(cluster.World.Processes.Except(cluster.Stranded)) > 1)
+        {
+            return true;
+        }
+
+        cluster.World.Excuses.Add(Excuse.DeletedPodsRunOn);
+        return false;
+    }
 
     /// <summary>Counts the tables of which a majority of the voters runs and would vote, whatever the nodes know of each other.</summary>
-    private static int CountTables(Deployment cluster) => cluster.World.Processes.Where(process => process.IsRunning && !cluster.Stranded.Contains(process))
+    private static int CountTables(IEnumerable<NodeProcess> processes) => processes.Where(static process => process.IsRunning)
         .Select(static process => process.Node.TableOrNull!.Agreement.Engine).Where(static engine => engine is { IsVoter: true, Notice.HasFailed: false })
         .GroupBy(static engine => engine.HistoryId.Incarnation).Count(static voters => voters.Any(voter => voters.Count() >= voter.Configuration!.Majority));
 

@@ -5,12 +5,14 @@ internal static class RandomDeployment
 {
     private const int MostEvents = 4;
 
+    private static readonly LinkQuality[] LossyLinks = [new(RoundTripMs: 2, Mbit: 1000, Loss: 0.05), new(RoundTripMs: 30, Mbit: 1000, Loss: 0.01)];
+
     /// <summary>Nodes with any seeds and directories. The events may overlap.</summary>
     public static async Task PlayAsync(NodeWorld world)
     {
         var nodes = world.Pick(1, 2, 2, 3, 3, 3, 3, 4, 4, 5, 6, 7);
         world.Network.Loss = world.Pick(0, 0, 0.01);
-        var cluster = await Deployment.StartAsync(world, new Layout(nodes, Math.Min(nodes, world.Pick(0, 1, 3)), world.Pick(Enum.GetValues<Directories>())));
+        var cluster = await StartAsync(world, new Layout(nodes, Math.Min(nodes, world.Pick(0, 1, 3)), world.Pick(Enum.GetValues<Directories>())));
         if (world.Random.Next(3) == 0)
         {
             cluster.StartClient();
@@ -30,7 +32,7 @@ internal static class RandomDeployment
     public static async Task PlayPodsAsync(NodeWorld world)
     {
         var directories = world.Random.Next(5) == 0 ? Directories.All : Directories.None;
-        var cluster = await Deployment.StartAsync(world, Pods.Of(world.Pick(1, 2, 3, 3, 3, 4, 5, 7)) with { Directories = directories });
+        var cluster = await StartAsync(world, Pods.Of(world.Pick(1, 2, 3, 3, 3, 4, 5, 7)) with { Directories = directories });
         var (lag, failures) = (world.Pick(0, 5, 30), world.Pick(0, 0, 0.1, 1));
         world.Note($"the list is up to {lag} s late, and fails with a chance of {failures}");
         cluster.List.IsBad = lag > 0 || failures > 0;
@@ -51,5 +53,29 @@ internal static class RandomDeployment
         cluster.List.Distort = static (_, listed) => listed;
         var mustHeal = directories == Directories.None && !cluster.Registers.HasBlindFounder;
         await (mustHeal ? Recovery.DemandWorkingAsync(cluster) : Recovery.DemandWorkingOrAdviceAsync(cluster));
+    }
+
+    /// <summary>Some clusters have lossy links. Half of those with directories roll out <see cref="TableFounding.Never"/>, as the manual advises.</summary>
+    private static async Task<Deployment> StartAsync(NodeWorld world, Layout layout)
+    {
+        if (world.Random.Next(6) == 0)
+        {
+            world.Network.Quality = world.Pick(LossyLinks);
+            world.Note($"the network has {world.Network.Quality}");
+            world.Result = "lossy links;";
+        }
+
+        var cluster = await Deployment.StartAsync(world, layout);
+        if (layout.Directories == Directories.All && world.Pick(true, false))
+        {
+            world.Note("Founding = Never is rolled out");
+            world.Result += " Never;";
+            cluster.Founding = TableFounding.Never;
+            await cluster.RollAsync(surges: false);
+            await Recovery.DemandWorkingAsync(cluster);
+            cluster.Registers.IsProtected = true;
+        }
+
+        return cluster;
     }
 }

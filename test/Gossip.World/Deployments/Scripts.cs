@@ -37,6 +37,7 @@ internal static class Scripts
         ["client-backlog"] = OverloadStory.PlayClientBacklogAsync,
         ["past-clients"] = On(new(1, Seeds: 1), Visits.PlayAsync),
         ["never-ordinary-life"] = EmptyDirectories.LiveWithNeverAsync,
+        ["never-all-disks-lost"] = EmptyDirectories.LoseAllWithNeverAsync,
         ["never-two-disks-lost"] = On(Copies.Three, EmptyDirectories.RecoverWithNeverAsync),
         ["never-node-id-twice-at-once"] = On(Copies.Three, static cluster =>
         {
@@ -54,7 +55,9 @@ internal static class Scripts
         ["slow-broadcast"] = SlowTransfers.BroadcastAsync,
         ["slow-parts"] = SlowTransfers.SendInPartsAsync,
         ["same-voters-after-cut-link"] = On(new(5, Seeds: 1), ReplaceVoterBehindCutsAsync),
-        ["client-through-rolling-update"] = On(new(3, Seeds: 3), RollBesideClientAsync),
+        ["client-through-rolling-update"] = On(new(3, Seeds: 3), Subscribers.RollBesideClientAsync),
+        ["client-while-most-members-stop"] = On(new(7, Seeds: 1), Subscribers.StopMostMembersAsync),
+        ["publisher-before-seed"] = On(new(1, Seeds: 1, Directories.All), Subscribers.PublishBeforeJoiningAsync),
         ["client-outlives-cluster"] = On(new(3, Seeds: 1), ReplaceAllBesideClientAsync),
         ["site-outlives-seed"] = On(new(1, Seeds: 1), ReplaceAllBesideSiteAsync),
         ["site-outlives-cluster"] = On(new(3, Seeds: 0), ReplaceAllBesideSiteAsync),
@@ -140,7 +143,7 @@ internal static class Scripts
         ["laptop-paused-survivor"] = On(Laptop.Two, Laptop.PauseSurvivorAsync),
     };
 
-    /// <summary>Stories that still fail. They show open faults of docs/reference/limits.md, and move to <see cref="All"/> with their mend.</summary>
+    /// <summary>Stories that still fail. Each shows a <see cref="KnownLimit"/>, and moves to <see cref="All"/> with its fix.</summary>
     public static SortedDictionary<string, Func<NodeWorld, Task>> Open { get; } = new(StringComparer.Ordinal)
     {
         ["succession-without-any-copy"] = On(EmptyVoters.Four, static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 3)),
@@ -240,24 +243,6 @@ internal static class Scripts
         cluster[1].IsWanted = false;
         await cluster.CrashAsync(cluster[1]);
         await cut;
-    }
-
-    /// <summary>In each round one member stays, and publishes while the others restart.</summary>
-    private static async Task RollBesideClientAsync(Deployment cluster)
-    {
-        foreach (var publisher in cluster.Instances)
-        {
-            var client = cluster.StartClient();
-            await cluster.World.PassAsync(6);
-            foreach (var instance in cluster.Instances.Where(instance => instance != publisher))
-            {
-                await cluster.StopAsync(instance);
-                await cluster.StartAsync(instance);
-                await cluster.World.PassAsync(4);
-            }
-
-            await client.StopAsync();
-        }
     }
 
     /// <summary>The client finds the new cluster at the seed's address, and no member knows the other old ones.</summary>

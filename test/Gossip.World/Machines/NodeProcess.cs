@@ -43,6 +43,7 @@ internal sealed class NodeProcess : IHostLifetime
         builder.Services.AddHostedService(services => new CrashableStop(services.GetRequiredService<GossipNode>()));
         builder.Services.AddHealthChecks().RequireGossipQuorum();
         addServices?.Invoke(builder.Services);
+        world.Bug?.Invoke(builder.Services);
         _host = builder.Build();
         Node = Get<GossipNode>();
         world.Processes.Add(this);
@@ -131,6 +132,10 @@ internal sealed class NodeProcess : IHostLifetime
             Refusal = e;
             _world.Log($"{this}", $"does not start: {e.Message}");
             _mustEnd.TrySetResult();
+        }
+        catch (TableStoreException e) when (RunningSince is null)
+        {
+            throw new ViolationException("starts", $"{this} does not start: {e.Message}");
         }
 
         await Node.StopAsync(_crashed.Token);

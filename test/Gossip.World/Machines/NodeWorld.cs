@@ -2,6 +2,7 @@ using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
 using Gossip.Primitives;
 using Gossip.Simulation;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.World;
 
@@ -41,7 +42,13 @@ internal sealed class NodeWorld
     public Dictionary<int, TimeSpan> ClockSkews { get; } = [];
 
     /// <summary>Why a check has demanded less of this run than usual.</summary>
-    public SortedSet<string> Excuses { get; } = new(StringComparer.Ordinal);
+    public HashSet<Excuse> Excuses { get; } = [];
+
+    /// <summary>The limits whose causes have occurred in this run.</summary>
+    public HashSet<KnownLimit> Causes { get; } = [];
+
+    /// <summary>Injects a bug into each host.</summary>
+    public Action<IServiceCollection>? Bug { get; init; }
 
     public long Events { get; private set; }
 

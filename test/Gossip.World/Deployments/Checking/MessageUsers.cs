@@ -21,6 +21,7 @@ internal sealed class MessageUsers(NodeWorld world, Faults faults, RegisterLedge
     private readonly HashSet<(long Number, NodeProcess? Subscriber)> _begun = [];
     private readonly HashSet<long> _finished = [];
     private readonly Dictionary<NodeProcess, TimeSpan> _subscribedAt = [];
+    private readonly HashSet<NodeProcess> _joined = [];
     private long _lastNumber;
 
     public void AddHandlers(NodeProcess process) => process.Node.Messages.Handle(Type, (context, token) => HandleAsync(process, context, null, token));
@@ -37,11 +38,21 @@ internal sealed class MessageUsers(NodeWorld world, Faults faults, RegisterLedge
         var settled = Members(member => member.RunningSince < sentAt - Settling && sender.Node.View.Find(member.Node.Id)?.Instance == member.Node.Instance);
         var (cuts, all) = (faults.CountSince(sentAt - Aftermath, FaultKinds.Link), faults.CountSince(sentAt - Aftermath, FaultKinds.All));
         var isPromised = cuts == all && cuts <= 1 && settled.Count >= 2 + cuts && settled.Contains(sender) && settled.Contains(receiver);
-        if (isPromised && (!isHandled || world.Time.Now - sentAt > LongestDelay))
+        var isPrompt = isHandled && world.Time.Now - sentAt <= LongestDelay;
+        if (isPrompt || !isPromised)
         {
-            var outcome = $"{(isHandled ? "is handled" : "fails")} after {(world.Time.Now - sentAt).TotalSeconds:F1} s";
-            throw new ViolationException("delay", $"a message from {sender} to {receiver} {outcome}, with {cuts} cut links");
+            return;
         }
+
+        var hasRelay = settled.Except([sender, receiver]).Any(third => !HaveOtherTables(third, sender) && !HaveOtherTables(third, receiver));
+        if (cuts == 1 && registers.MayBeSplit && !hasRelay)
+        {
+            world.Excuses.Add(Excuse.NoRelay);
+            return;
+        }
+
+        var outcome = $"{(isHandled ? "is handled" : "fails")} after {(world.Time.Now - sentAt).TotalSeconds:F1} s";
+        throw new ViolationException("delay", $"a message from {sender} to {receiver} {outcome}, with {cuts} cut links");
     }
 
     public async Task<bool> TrySendAsync(NodeProcess sender, NodeProcess receiver)
@@ -78,22 +89,48 @@ internal sealed class MessageUsers(NodeWorld world, Faults faults, RegisterLedge
 
     private static MessagePayload ToPayload(long number) => MessagePayload.FromBytes(BitConverter.GetBytes(number));
 
+    private static bool HaveOtherTables(NodeProcess one, NodeProcess other) =>
+        one.Node.TableOrNull?.Agreement.Engine.HistoryId != other.Node.TableOrNull?.Agreement.Engine.HistoryId;
+
+    private static bool KnowCommonMember(NodeProcess publisher, NodeProcess client) =>
+        publisher.Node.View.Present.Any(member => client.Node.View.Find(member.Id)?.Instance == member.Instance);
+
     private async Task PublishAsync(NodeProcess publisher)
     {
         var (number, sentAt) = (++_lastNumber, world.Time.Now);
+        if (_subscribedAt.Keys.Any(client => KnowCommonMember(publisher, client)))
+        {
+            _joined.Add(publisher);
+        }
+
+        var hadJoined = _joined.Contains(publisher);
         await ((Task)publisher.Node.Topics.PublishAsync(Topic, Type, ToPayload(number)).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.Delay(LongestDelay, world.Time);
-        foreach (var (client, since) in _subscribedAt)
+
+        // If the publisher has run since before the subscription, the client has always had a member to turn to.
+        foreach (var (client, since) in _subscribedAt.Where(subscriber => subscriber.Value < sentAt && subscriber.Value > publisher.RunningSince))
         {
-            // The publisher has run since before the subscription, so the client has always had a member to turn to.
-            var isOneCluster = registers is { MayBeSplit: false, HasBegunAnew: false };
-            if (isOneCluster && since < sentAt && publisher.RunningSince < since && publisher.IsRunning && client.IsRunning && faults.CountSince(since, FaultKinds.All) == 0)
+            if (_begun.Contains((number, client)))
             {
-                world.Counts.Count(_begun.Contains((number, client))
-                    ? Happening.Published
-                    : throw new ViolationException("publications", $"{client} misses what {publisher} has published at {sentAt.TotalSeconds:F3} s"));
+                world.Counts.Count(Happening.Published);
+            }
+            else if (publisher.IsRunning && client.IsRunning)
+            {
+                world.Excuses.Add(FindExcuseForMiss(hadJoined, since)
+                    ?? throw new ViolationException("publications", $"{client} misses what {publisher} has published at {sentAt.TotalSeconds:F3} s"));
             }
         }
+    }
+
+    private Excuse? FindExcuseForMiss(bool hadJoined, TimeSpan subscribedAt)
+    {
+        if (!hadJoined)
+        {
+            return Excuse.UnjoinedPublisher;
+        }
+
+        var hasFailed = registers.MayBeSplit || registers.HasBegunAnew || faults.CountSince(subscribedAt, FaultKinds.All) > 0;
+        return hasFailed ? Excuse.MissedAfterFailure : null;
     }
 
     private List<NodeProcess> Members(Predicate<NodeProcess> filter) =>

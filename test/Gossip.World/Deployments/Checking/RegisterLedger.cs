@@ -47,6 +47,9 @@ internal sealed class RegisterLedger
 
     public bool HasDamagedTable { get; private set; }
 
+    /// <summary>Whether all members have <see cref="TableFounding.Never"/>, and no operator recovers the cluster. No register may then replace another.</summary>
+    public bool IsProtected { get; set; }
+
     public RegisterRecord this[Guid incarnation] => _registers[incarnation];
 
     public void Add(NodeProcess process) => _replicas.AddRange(new Replica(process, isTable: true), new Replica(process, isTable: false));
@@ -57,6 +60,26 @@ internal sealed class RegisterLedger
         foreach (var register in _registers.Values.Where(register => register.IsTable == isTable))
         {
             _copies.Remove((disk, register.HistoryId.Incarnation));
+        }
+    }
+
+    public void OnVolumeReturned(TimeSpan unmountedAt)
+    {
+        if (_registers.Values.Any(register => register.CreatedAt >= unmountedAt))
+        {
+            AllowSplit(true, Excuse.ReturnedVolume);
+            _world.Causes.Add(KnownLimit.VolumeAfterRecovery);
+        }
+    }
+
+    /// <summary>Records whether a known limit explains why the cluster does not recover.</summary>
+    public void OnStuck()
+    {
+        var table = _registers.Values.Last(static register => register.IsTable);
+        var store = _registers.Values.Last(static register => !register.IsTable);
+        if (table.CreatedAt > store.CreatedAt && HasMajority(table) && !HasMajority(store))
+        {
+            _world.Causes.Add(KnownLimit.StoreLeftBehind);
         }
     }
 
@@ -98,11 +121,18 @@ internal sealed class RegisterLedger
 
     private RegisterRecord OnCreated(Replica creator, HistoryId historyId, Configuration voters)
     {
+        if (IsProtected)
+        {
+            throw new ViolationException("never", $"{creator.Process} has a new {creator.Kind} in spite of Founding = Never");
+        }
+
         var (now, parent) = (_world.Time.Now, _registers.GetValueOrDefault(historyId.Parent));
         var since = (parent is null ? creator.Process.StartedAt : now) - Margin;
         var isSeparated = _faults.CountSince(since, FaultKinds.Separating) > 0;
         var near = _replicas.FindAll(other => !isSeparated && other.IsTable == creator.IsTable && other.Process is { IsRunning: true, Node.Options.Client: false });
         var register = new RegisterRecord(creator.IsTable, voters) { HistoryId = historyId, CreatedAt = now };
+        var predecessors = _registers.Values.Where(other => parent is null || other == parent);
+        register.EarlierCounter = predecessors.Select(static other => Math.Max(other.Counter, other.EarlierCounter)).DefaultIfEmpty().Max();
         if (parent is not null)
         {
             var members = near.Where(other => other.Process.RunningSince < since && creator.Process.Node.View.Find(other.Process.Node.Id)?.IsPresent == true);
@@ -114,12 +144,20 @@ internal sealed class RegisterLedger
                 throw new ViolationException("one-successor", $"{creator.Process} has a second successor, although nothing has separated the nodes");
             }
 
-            (register.Counter, register.History, parent.HasSuccessor) = (Math.Min(parent.Counter, best), isRival ? register : parent.History, true);
-            Excuse(isRival, "a successor arose out of reach of its rival");
+            register.Counter = Math.Min(parent.Counter, best);
+            register.History = isRival ? register : parent.History;
+            parent.HasSuccessor = true;
+            AllowSplit(isRival, Excuse.RivalSuccessor);
         }
         else if (!MayBeSplit && near.Find(other => other.KnownSince < since && other != creator && !Deleted.Contains(other.Process)) is { } witness)
         {
-            throw new ViolationException("one-table", $"{creator.Process} has a new {(creator.IsTable ? "table" : "lock store")}, while {witness.Process} has one and can reach it");
+            var knowing = near.FindAll(other => other.KnownSince < since && other != creator);
+            if (knowing.TrueForAll(other => _list.HasHidden(creator.Process, other.Process)))
+            {
+                _world.Causes.Add(KnownLimit.RestartWithLateList);
+            }
+
+            throw new ViolationException("one-table", $"{creator.Process} has a new {creator.Kind}, while {witness.Process} has one and can reach it");
         }
         else if (creator.IsTable)
         {
@@ -127,16 +165,16 @@ internal sealed class RegisterLedger
             var isBlind = isSeparated && knowing.Exists(other => !Deleted.Contains(other.Process))
                 && knowing.TrueForAll(other => _list.HasOmitted(other.Process.Machine, creator.Process.Machine));
             HasBlindFounder |= isBlind;
-            Excuse(isBlind, "a late list hid the other side of a cut");
+            AllowSplit(isBlind, Excuse.LateListInPartition);
             var mayReturn = knowing.Count > 0 || _world.Processes.Exists(static process => process is { Disk: not null, IsEnding: true });
-            Excuse(mayReturn && _registers.Count > 0, "a new table arose where no member with the old one was in reach");
+            AllowSplit(mayReturn && _registers.Count > 0, Excuse.SecondTable);
             _registers.Values.ToList().ForEach(old => old.IsExtinct |= !mayReturn);
         }
 
         return _registers[historyId.Incarnation] = register;
     }
 
-    private void Excuse(bool maySplit, string reason)
+    private void AllowSplit(bool maySplit, Excuse reason)
     {
         if (maySplit)
         {
@@ -168,6 +206,8 @@ internal sealed class RegisterLedger
 
         public bool IsTable => isTable;
 
+        public string Kind => isTable ? "table" : "lock store";
+
         /// <summary>What keeps the copies: the disk, or else the process.</summary>
         public object Medium => (object?)process.Disk ?? process;
 
@@ -181,30 +221,4 @@ internal sealed class RegisterLedger
 
         private AgreementHost? Host => isTable ? process.Node.TableOrNull?.Agreement : process.Node.CoordinationOrNull?.Host?.Agreement;
     }
-}
-
-/// <summary>A table or lock store that has existed.</summary>
-internal sealed class RegisterRecord(bool isTable, Configuration voters)
-{
-    public bool IsTable => isTable;
-
-    public HistoryId HistoryId { get; init; }
-
-    public TimeSpan CreatedAt { get; init; }
-
-    public Configuration Voters { get; set; } = voters;
-
-    public bool HasSuccessor { get; set; }
-
-    /// <summary>Whether it has ended with the last process that knew it, and so excuses nothing.</summary>
-    public bool IsExtinct { get; set; }
-
-    /// <summary>The first register of the line of successors in which a lock has one holder.</summary>
-    public RegisterRecord History { get => field ?? this; set; }
-
-    /// <summary>The highest value of the counter that the register must have.</summary>
-    public long Counter { get; set; }
-
-    /// <summary>The values of the counter that calls have returned.</summary>
-    public HashSet<long> Results { get; } = [];
 }

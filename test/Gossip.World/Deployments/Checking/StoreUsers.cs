@@ -22,6 +22,11 @@ internal sealed class StoreUsers(NodeWorld world, RegisterLedger registers)
             throw new ViolationException("writes-stay", $"{process} counts to {count}, although {register.Counter} was acknowledged, and a member had it");
         }
 
+        if (count <= register.EarlierCounter)
+        {
+            world.Excuses.Add(ExplainLoss(register));
+        }
+
         register.Counter = Math.Max(register.Counter, count);
     }
 
@@ -34,14 +39,30 @@ internal sealed class StoreUsers(NodeWorld world, RegisterLedger registers)
         }
 
         var holder = (process, held, (await FindRegisterAsync(process))?.History);
-        if (held.IsHeld && _holders.Find(other => other.History == holder.History && !other.Process.HasCrashed && other.Lock.IsHeld).Process is { } rival)
+        var rivals = _holders.FindAll(other => held.IsHeld && !other.Process.HasCrashed && other.Lock.IsHeld);
+        if (rivals.Find(other => other.History == holder.History).Process is { } rival)
         {
             throw new ViolationException("one-holder", $"{process} and {rival} hold the lock");
+        }
+
+        if (rivals.Count > 0 && holder.History is not null)
+        {
+            world.Excuses.Add(Excuse.HolderInEachStore);
         }
 
         _holders.Add(holder);
         await process.PassAsync(world.Between(0.1, 2));
         _holders.Remove(holder);
+    }
+
+    private Excuse ExplainLoss(RegisterRecord register)
+    {
+        if (register.HistoryId.Ordinal > 0)
+        {
+            return Excuse.SuccessorLacksWrites;
+        }
+
+        return world.Processes.Exists(static process => process.Disk is not null) ? Excuse.EmptyDirectories : Excuse.MemoryLost;
     }
 
     private async Task<RegisterRecord?> FindRegisterAsync(NodeProcess process)

@@ -1,0 +1,32 @@
+using Gossip.Agreement;
+
+namespace Gossip.World;
+
+/// <summary>A table or lock store that has existed.</summary>
+internal sealed class RegisterRecord(bool isTable, Configuration voters)
+{
+    public bool IsTable => isTable;
+
+    public HistoryId HistoryId { get; init; }
+
+    public TimeSpan CreatedAt { get; init; }
+
+    public Configuration Voters { get; set; } = voters;
+
+    public bool HasSuccessor { get; set; }
+
+    /// <summary>Whether it has ended with the last process that knew it, and so excuses nothing.</summary>
+    public bool IsExtinct { get; set; }
+
+    /// <summary>The first register of the line of successors in which a lock has one holder.</summary>
+    public RegisterRecord History { get => field ?? this; set; }
+
+    /// <summary>The highest value of the counter that the register must have.</summary>
+    public long Counter { get; set; }
+
+    /// <summary>The highest value that its predecessors had acknowledged. A count up to this value shows a lost write.</summary>
+    public long EarlierCounter { get; set; }
+
+    /// <summary>The values of the counter that calls have returned.</summary>
+    public HashSet<long> Results { get; } = [];
+}

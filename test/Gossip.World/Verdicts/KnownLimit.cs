@@ -1,0 +1,22 @@
+namespace Gossip.World;
+
+/// <summary>A documented way to break a rule. It explains a violation only if the rule matches, and the run has recorded the cause.</summary>
+/// <param name="Text">The cause.</param>
+/// <param name="Page">The page that states it.</param>
+/// <param name="Rules">The rules that the cause can break.</param>
+internal sealed record KnownLimit(string Text, string Page, params string[] Rules) : Excuse(Text, Page)
+{
+    private const string OfTheDesign = "docs/orleans/data-directories.md#limits-of-the-design";
+
+    public static KnownLimit CopyOfOnlyVoter { get; } = new("a copy of the only voter found no running node", OfTheDesign, "writes-stay", "one-holder");
+
+    public static KnownLimit OldCopyAfterFullStop { get; } = new("an old copy started after all nodes had stopped", OfTheDesign, "writes-stay", "starts");
+
+    public static KnownLimit RestartWithLateList { get; } = new("a node restarted with a list that lacked all running nodes", OfTheDesign, "one-table");
+
+    public static KnownLimit VolumeAfterRecovery { get; } =
+        new("volumes brought a replaced table back", "docs/orleans/data-directories.md#missing-old-or-copied-directories", "one-holder", "one-majority");
+
+    public static KnownLimit StoreLeftBehind { get; } =
+        new("the table was replaced, but the lock store has no majority", "docs/reference/limits.md#known-issues", "advice", "recovery");
+}

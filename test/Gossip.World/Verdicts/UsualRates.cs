@@ -1,0 +1,60 @@
+namespace Gossip.World;
+
+/// <summary>How often the random scenarios need each excuse and limit. A bug that hides behind one of them raises its count.</summary>
+internal static class UsualRates
+{
+    /// <summary>The rate of each limit and excuse that is not listed. It allows 3 runs in 100.</summary>
+    private const int Rare = 1;
+
+    /// <summary>The runs in 1000. <c>Gossip.World SCENARIO FIRST COUNT</c> prints the counts.</summary>
+    private static readonly Dictionary<string, Dictionary<Excuse, int>> PerThousand = new(StringComparer.Ordinal)
+    {
+        ["deployments"] = new()
+        {
+            [Excuse.LostMajority] = 120,
+            [Excuse.MemoryLost] = 115,
+            [Excuse.MissedAfterFailure] = 85,
+            [Excuse.SecondTable] = 80,
+            [Excuse.EmptyDirectories] = 45,
+            [Excuse.SuccessorLacksWrites] = 20,
+            [Excuse.TwoClusters] = 12,
+            [Excuse.ReturnedVolume] = 5,
+            [Excuse.HolderInEachStore] = 3,
+        },
+        ["pods"] = new()
+        {
+            [Excuse.MemoryLost] = 220,
+            [Excuse.LostMajority] = 40,
+            [Excuse.SuccessorLacksWrites] = 15,
+            [Excuse.EmptyDirectories] = 5,
+            [Excuse.SecondTable] = 4,
+        },
+        ["mounts"] = new()
+        {
+            [Excuse.ReturnedVolume] = 600,
+            [Excuse.SecondTable] = 360,
+            [Excuse.EmptyDirectories] = 240,
+            [Excuse.HolderInEachStore] = 60,
+            [Excuse.SuccessorLacksWrites] = 20,
+            [KnownLimit.VolumeAfterRecovery] = 40,
+        },
+        ["laptops"] = new()
+        {
+            [Excuse.MissedAfterFailure] = 450,
+            [Excuse.SuccessorLacksWrites] = 50,
+        },
+        ["caches"] = new()
+        {
+            [Excuse.CacheCopiesLost] = 280,
+            [Excuse.CacheTie] = 5,
+        },
+    };
+
+    /// <summary>Allows five standard deviations above the mean of a Poisson distribution, and two runs more for the skew of rare events.</summary>
+    public static int FindHighestCount(string scenario, Excuse excuse, int runs)
+    {
+        var rate = PerThousand.GetValueOrDefault(scenario)?.GetValueOrDefault(excuse, Rare) ?? Rare;
+        var mean = runs * rate / 1000.0;
+        return (int)(mean + (5 * Math.Sqrt(mean)) + 2);
+    }
+}
