@@ -97,14 +97,20 @@ internal sealed class QuorumView(PartitionTable table, CacheMember own, Func<Nod
     /// <summary>Whether exactly half of the members suspect this one, and not just mutually. They may then find it unhealthy, while it does not.</summary>
     public bool IsDisputed(ulong suspects) => IsDisputed(AccusersOf(own), suspects);
 
-    /// <summary>Whether the latest statuses show an older member as an undisputed coordinator too.</summary>
+    /// <summary>Whether the latest statuses show an older member as an undisputed coordinator too, which may find other members unhealthy.</summary>
     /// <param name="suspects">The members that this one suspects.</param>
     public bool HasOlderRival(ulong suspects)
     {
+        // Members can judge another one differently only if exactly half suspect it. Otherwise both coordinators plan the same moves.
+        if (!table.Members.Any(member => IsHalf(AccusersOf(member, suspects))))
+        {
+            return false;
+        }
+
         foreach (var older in table.Members.TakeWhile(member => member != own))
         {
             var itsSuspects = peerOf(older.Node).Status.Suspects & ~older.Bit;
-            var accusers = AccusersOf(older) | (Includes(suspects, older.Bit) ? own.Bit : 0);
+            var accusers = AccusersOf(older, suspects);
             var isCoordinator = OldestOf(~itsSuspects) == older && !IsMajority(accusers);
             if (isCoordinator && !IsDisputed(accusers, itsSuspects))
             {
@@ -150,14 +156,15 @@ internal sealed class QuorumView(PartitionTable table, CacheMember own, Func<Nod
     /// <summary>A silent node that gossip finds running is probably overloaded. After 30 s, a firewall that passes only datagrams is likelier.</summary>
     private static bool IsOnlyLate(Peer peer) => peer.Presence == Presence.Running && peer.MissedHeartbeats < CacheTiming.GiveUpHeartbeats / 2;
 
+    private bool IsHalf(ulong members) => 2 * PartitionTable.CountOf(members) == PartitionTable.CountOf(Remaining);
+
     private bool IsDisputed(ulong accusers, ulong suspects)
     {
         var remaining = Remaining;
         var count = PartitionTable.CountOf(remaining);
-        var isAccusedByHalf = 2 * PartitionTable.CountOf(accusers) == count;
         var suspectsMost = 2 * PartitionTable.CountOf(suspects & remaining) > count;
         var trustsAnAccuser = !Includes(suspects, accusers);
-        return isAccusedByHalf && (suspectsMost || trustsAnAccuser);
+        return IsHalf(accusers) && (suspectsMost || trustsAnAccuser);
     }
 
     private bool ReachesMajority()
@@ -201,15 +208,12 @@ internal sealed class QuorumView(PartitionTable table, CacheMember own, Func<Nod
     /// <summary>Finds the reachable members that suspect a member.</summary>
     private ulong AccusersOf(CacheMember member) => Others(static peer => peer.IsReachable) & Reporting(status => Includes(status.Suspects, member.Bit));
 
+    /// <summary>Adds this member to the accusers, if it suspects the member too.</summary>
+    private ulong AccusersOf(CacheMember member, ulong suspects) => AccusersOf(member) | (Includes(suspects, member.Bit) ? own.Bit : 0);
+
     private bool HasEnoughAccusers(CacheMember member, ulong suspects)
     {
-        var accusers = PartitionTable.CountOf(AccusersOf(member));
-        var isSuspectedHere = Includes(suspects, member.Bit);
-        if (isSuspectedHere)
-        {
-            accusers++;
-        }
-
+        var accusers = PartitionTable.CountOf(AccusersOf(member, suspects));
         var remaining = PartitionTable.CountOf(Remaining);
         if (2 * accusers != remaining)
         {
@@ -217,7 +221,7 @@ internal sealed class QuorumView(PartitionTable table, CacheMember own, Func<Nod
         }
 
         // If two halves suspect each other, either could be the slow one.
-        var isMutual = isSuspectedHere && Includes(AccusersOf(own), member.Bit);
+        var isMutual = Includes(suspects, member.Bit) && Includes(AccusersOf(own), member.Bit);
         return member != own && !isMutual;
     }
 }

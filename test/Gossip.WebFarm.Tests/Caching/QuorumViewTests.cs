@@ -59,6 +59,27 @@ public sealed class QuorumViewTests
         Assert.Equal(isDisputed, new QuorumView(table, own, node => peers[node]).IsDisputed(suspects));
     }
 
+    /// <summary>The second oldest member judges. Each word lists the slots that one member suspects.</summary>
+    [Theory]
+    [InlineData("13 023 13 1 - -", true)] // half suspect the fourth member, and only for the judge is that mutual
+    [InlineData("2 0 - - -", false)] // the oldest cannot move partitions, because it misses the third member's statuses
+    [InlineData("2 0 - -", false)]
+    [InlineData("- 0", false)] // the oldest is disputed
+    [InlineData("1 02 01 0", false)] // a majority suspects the oldest
+    public void Coordinator_yields_only_to_an_older_one_that_may_disagree(string opinions, bool yields)
+    {
+        var suspects = Array.ConvertAll(opinions.Split(' '), static word => word.Trim('-').Aggregate(0UL, static (set, slot) => set | (1UL << (slot - '0'))));
+        var members = suspects.Select(static (_, slot) => new CacheMember((ulong)slot + 1, default, Generation: (ulong)slot + 1, slot)).ToList();
+        var table = PartitionTable.Bootstrap(members[0]) with { Members = [.. members] };
+        var peers = members.ToDictionary(static member => member.Node, static member => new Peer(member.Node));
+        foreach (var member in members)
+        {
+            peers[member.Node].OnStatus(TimeSpan.FromSeconds(1), new NodeStatus { TableId = table.Id, MemberId = member.Id, Suspects = suspects[member.Slot] }, table);
+        }
+
+        Assert.Equal(yields, new QuorumView(table, members[1], node => peers[node]).HasOlderRival(suspects[1]));
+    }
+
     private static string Judge(string nodes, int silence, bool wasPaused = false)
     {
         var members = Enumerable.Range(0, nodes.Length).Select(static slot => new CacheMember((ulong)slot + 1, default, Generation: (ulong)slot + 1, slot)).ToList();
