@@ -19,6 +19,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
             ("pods-restart-before-listed", "one-table"),
             ("succession-without-any-copy", "recovery"),
             ("succession-without-any-copy-in-memory", "recovery"),
+            ("unlisted-silo-in-partition", "succeeded"),
         ];
 
         var (_, output) = await world.RunAsync("open");

@@ -39,6 +39,24 @@ internal sealed class SiloStory(NodeWorld world, string? bug)
         world.Result = await world.UntilAsync(30, () => Users.Open == 0) ? $"{Users.Count} calls" : throw new ViolationException("progress", "a call does not end");
     }
 
+    /// <summary>A client knows a new silo only by gossip, which then declares that silo dead in a partition.</summary>
+    public async Task IsolateUnlistedSiloAsync()
+    {
+        await StartSiloAsync();
+        await StartSiloAsync();
+        var client = await StartAsync(isClient: true, seeds: [1, 2]);
+        _cutOff = [client.Process.Machine];
+        await StartSiloAsync();
+        await world.PassAsync(3);
+
+        var newest = _all[^1];
+        Users.Harm(newest, 14 + Recovery);
+        var partition = _faults.CutAsync([newest.Process.Machine], [1, 2, 3], 14);
+        await world.PassAsync(10);
+        world.Watch(Users.RunAsync(client));
+        await partition;
+    }
+
     private async Task<PlayedSilo> StartAsync(bool isClient, IEnumerable<int> seeds)
     {
         var silo = new PlayedSilo(world, _all.Count + 1, isClient, seeds);
@@ -66,12 +84,16 @@ internal sealed class SiloStory(NodeWorld world, string? bug)
 
     private async Task FollowAsync(PlayedSilo node)
     {
+        List<PlayedSilo> listed = [];
         for (; !node.Process.IsEnding && bug != "no-membership"; await node.Process.PassAsync(node.IsClient ? 2 : 0.5))
         {
             if (!_cutOff.Contains(node.Process.Machine))
             {
                 node.Node.Messages.HostLink.Follow(_all.Where(static silo => !silo.IsClient).ToDictionary(static silo => $"{silo}", static silo => silo.State));
+                listed = [.. _all];
             }
+
+            node.MissingFromCopy = [.. _all.Except(listed)];
         }
     }
 

@@ -43,6 +43,10 @@ internal static class UsualRates
             [Excuse.MissedAfterFailure] = 450,
             [Excuse.SuccessorLacksWrites] = 50,
         },
+        ["deaths"] = new()
+        {
+            [Excuse.SuccessorLacksWrites] = 7,
+        },
         ["caches"] = new()
         {
             [Excuse.CacheCopiesLost] = 280,
