@@ -87,6 +87,11 @@ internal sealed class VoterMonitor(AgreementContext context)
         {
             _takeover.EnsureForVoterChange(now, configuration);
         }
+        else if (!context.IsMajorityPresent)
+        {
+            // A proposed seal cannot be taken back. It would be chosen whenever the majority returns, even if its voters have ended by then.
+            context.Proposer.CancelReconfiguration();
+        }
         else if (context.Proposer.Register == context.Client.Register && context.Proposer.TryReconfigure(now, voters))
         {
             context.Report(AgreementEventKind.Reconfiguring, AcceptorId.Describe(voters));
