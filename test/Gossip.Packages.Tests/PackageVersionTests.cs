@@ -41,8 +41,8 @@ public sealed class PackageVersionTests(Workshop workshop) : IClassFixture<Works
         string[] different = [first, later, otherBranch, sameSecond, shallow, edited, editedOtherwise, added, archive, archiveOfTwin];
         var versions = await NumberAsync([.. different, shallowTwin, built, builtArchive]);
 
-        Assert.Equal(new Version(0, 9, Time), versions[first]);
-        Assert.Equal(new Version(0, 9, Time + 1), versions[later]);
+        Assert.Equal(new Version(0, 10, Time), versions[first]);
+        Assert.Equal(new Version(0, 10, Time + 1), versions[later]);
         Assert.Equal(versions[first], versions[built]);
         Assert.Equal(versions[archive], versions[builtArchive]);
         Assert.Equal(Time + 1, versions[shallow].Build);
