@@ -51,6 +51,7 @@ internal static class Scripts
         ["coordinator-narrow"] = static world => SickCoordinators.SlowDownAsync(world, new(RoundTripMs: 2, Mbit: 10), size: 400_000),
         ["coordinator-vanishes"] = static world => SickCoordinators.VanishAsync(world, voters: 1),
         ["coordinator-and-next-vanish"] = static world => SickCoordinators.VanishAsync(world, voters: 2),
+        ["voter-works-while-it-stops"] = StoppingVoters.FinishWorkAsync,
         ["quorum-returns-without-spares"] = On(ReturningQuorum.Five, ReturningQuorum.LoseSparesAsync),
         ["past-members"] = FormerMembers.PlayAsync,
         ["slow-broadcast"] = SlowTransfers.BroadcastAsync,

@@ -11,6 +11,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Stops the only voter in a host whose other service uses up the time to stop.</summary>
+/// <remarks>The world's script <c>voter-works-while-it-stops</c> bounds the time of a write during the hand-over.</remarks>
 [Real]
 public sealed class ShutdownTimeoutTests
 {
@@ -33,7 +34,7 @@ public sealed class ShutdownTimeoutTests
         var heir = await cluster.JoinAsync(voter, static options =>
         {
             options.ServiceId = ClusterOptions.DefaultServiceId;
-            options.Table = new TableOptions { Founding = TableFounding.Never };
+            options.Table = new TableOptions { Founding = TableFounding.Never, OperationTimeout = Awaiting.Silence };
         });
         await heir.Store.IncrementAsync("count", cancellationToken: Token);
         var work = FinishWorkAsync(voter, await voter.Locks.AcquireAsync("work", cancellationToken: Token));
@@ -103,7 +104,7 @@ public sealed class ShutdownTimeoutTests
             LocalCluster.SetDefaults(options);
             options.ClusterName = cluster.Name;
             options.ServiceId = ClusterOptions.DefaultServiceId;
-            options.Table = new TableOptions { Founding = TableFounding.Single };
+            options.Table = new TableOptions { Founding = TableFounding.Single, OperationTimeout = Awaiting.Silence };
             options.StopTimeout = TimeSpan.FromMinutes(5);
         }
     }
