@@ -6,9 +6,15 @@ internal static class StoppingVoters
     /// <summary>A write may wait for the new epoch to open, be redirected, and wait for both phases of Paxos.</summary>
     private const int MaxRoundTrips = 6;
 
-    public static async Task FinishWorkAsync(NodeWorld world)
+    public static Task FinishWorkAsync(NodeWorld world) => FinishWorkAsync(world, world.Pick(20, 100, 200, 300), pauses: [0.001, 0.01, 0.1]);
+
+    /// <summary>Finds a write that waits for its retry timer. On a slow link, that timer is shorter than the allowed round trips.</summary>
+    /// <remarks>With shorter pauses, few runs have a write that must be sent again.</remarks>
+    public static Task FinishWorkOnFastLinkAsync(NodeWorld world) => FinishWorkAsync(world, roundTripMs: 20, pauses: [0.1]);
+
+    private static async Task FinishWorkAsync(NodeWorld world, int roundTripMs, double[] pauses)
     {
-        var link = new LinkQuality(RoundTripMs: world.Pick(20, 100, 200, 300), Mbit: 1000);
+        var link = new LinkQuality(roundTripMs, Mbit: 1000);
         world.Network.Quality = link;
         var voter = new NodeProcess(world, 1, null, static options =>
         {
@@ -30,7 +36,7 @@ internal static class StoppingVoters
         await world.PassAsync(world.Between(0, 4));
 
         var stop = voter.Node.StopAsync();
-        var slowest = await KeepWritingAsync(world, voter, world.Pick(0.001, 0.01, 0.1));
+        var slowest = await KeepWritingAsync(world, voter, world.Pick(pauses));
         await held.DisposeAsync();
         await stop;
         if (slowest > MaxRoundTrips * link.RoundTrip)
