@@ -60,17 +60,29 @@ internal static class MovedDirectories
         var cluster = await Deployment.StartAsync(world, Pods.Of(1) with { Directories = Directories.All });
         var only = cluster[0];
         await world.PassAsync(10);
-        await cluster.CrashAsync(only);
-        _ = only.Disk!.DamageLog(SearchOption.TopDirectoryOnly) ?? throw new InvalidOperationException("The table has no log.");
-        cluster.Registers.OnDamaged(only.Disk, isTable: true);
-        await cluster.StartAsync(only);
+        await DamageTablesAsync(cluster);
+        await KeepMovingAsync(cluster, only);
+    }
+
+    /// <summary>Three voters have lost their table. The moved directory votes for the lock store, but is no majority by itself.</summary>
+    public static async Task PlayWithOnlyLockStoreAsync(NodeWorld world)
+    {
+        var cluster = await Deployment.StartAsync(world, Pods.Of(3) with { Directories = Directories.All });
+        await world.PassAsync(10);
+        await DamageTablesAsync(cluster);
+        await KeepMovingAsync(cluster, cluster[2]);
+    }
+
+    /// <summary>All nodes have empty directories, and wait for a table. The old machine gets no mark, because a node without data waits.</summary>
+    public static async Task PlayWithoutDataAsync(NodeWorld world)
+    {
+        var cluster = await Deployment.StartAsync(world, Pods.Of(2) with { Directories = Directories.All });
+        cluster.Founding = TableFounding.Never;
+        await cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: true);
         for (var left = 6; left > 0; left--)
         {
             await world.PassAsync(5);
-            if (!await TryBootTogetherAsync(cluster, only))
-            {
-                throw new ViolationException("one-identity", "the old machine has not been marked");
-            }
+            await TryBootTogetherAsync(cluster, cluster[0], loneBoots: left % 4);
         }
     }
 
@@ -109,6 +121,30 @@ internal static class MovedDirectories
         return old.Disk!.Identity is { IsOutdated: true };
 
         bool IsAlone() => newer is { IsEnding: false, Time.IsPaused: false } && cluster.Instances.TrueForAll(other => other == instance || other.Process.IsEnding);
+    }
+
+    private static async Task DamageTablesAsync(Deployment cluster)
+    {
+        await Task.WhenAll(cluster.Wanted.Select(cluster.CrashAsync));
+        foreach (var instance in cluster.Wanted)
+        {
+            _ = instance.Disk!.DamageLog(SearchOption.TopDirectoryOnly) ?? throw new InvalidOperationException("The table has no log.");
+            cluster.Registers.OnDamaged(instance.Disk, isTable: true);
+        }
+
+        await Task.WhenAll(cluster.Wanted.Select(cluster.StartAsync));
+    }
+
+    private static async Task KeepMovingAsync(Deployment cluster, Instance instance)
+    {
+        for (var left = 6; left > 0; left--)
+        {
+            await cluster.World.PassAsync(5);
+            if (!await TryBootTogetherAsync(cluster, instance))
+            {
+                throw new ViolationException("one-identity", "the old machine has not been marked");
+            }
+        }
     }
 
     /// <summary>Returns the old machine once the new one has run, or null if another event got in the way.</summary>

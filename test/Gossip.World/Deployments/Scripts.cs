@@ -81,6 +81,8 @@ internal static class Scripts
         ["old-machine-boots"] = On(Copies.Three with { Seeds = 2 }, MovedDirectories.PlayAsync),
         ["old-and-new-boot"] = On(Copies.Three with { Seeds = 2 }, MovedDirectories.PlayBootsTogetherAsync),
         ["old-and-new-boot-without-table"] = MovedDirectories.PlayWithoutTableAsync,
+        ["old-and-new-boot-with-only-lock-store"] = MovedDirectories.PlayWithOnlyLockStoreAsync,
+        ["old-and-new-boot-without-data"] = MovedDirectories.PlayWithoutDataAsync,
         ["reattached"] = On(Copies.Three with { Seeds = 0 }, SharedVolumes.ReattachEachAsync),
         ["reattached-of-two"] = On(new(2, Seeds: 0, Directories.All), SharedVolumes.ReattachEachAsync),
         ["reattached-while-store-opens"] = On(new(2, Seeds: 0, Directories.All), SharedVolumes.ReattachWhileStoreOpensAsync),

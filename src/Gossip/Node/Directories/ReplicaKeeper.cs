@@ -27,9 +27,12 @@ internal sealed class ReplicaKeeper(INodeContext node, NodeDirectory directory, 
             Epoch = voters.Epoch,
             IsVoter = voters.Contains(table.Setup.Acceptor),
             VoterNames = _names.All,
-            ActiveOpening = takesPart() ? table.Setup.OpenCount : _first.ActiveOpening,
+            ActiveOpening = ActiveOpening,
         }
-        : _first;
+        : _first with { ActiveOpening = ActiveOpening };
+
+    /// <summary>A start counts even without a table, because the node may still vote for the lock store.</summary>
+    private long ActiveOpening => takesPart() ? table.Setup.OpenCount : _first.ActiveOpening;
 
     public void Start()
     {

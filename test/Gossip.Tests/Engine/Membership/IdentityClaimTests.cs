@@ -108,6 +108,24 @@ public sealed class IdentityClaimTests
         Assert.Equal((wins, !wins), (unlucky.IsOpen, lucky.IsOpen));
     }
 
+    [Theory]
+    [InlineData(5, true, true)]
+    [InlineData(3, true, false)]
+    [InlineData(5, false, false)]
+    [InlineData(ulong.MaxValue, false, false)]
+    public void Openings_of_an_empty_copy_count_only_against_another_empty_copy(ulong openings, bool isOtherEmpty, bool wins)
+    {
+        var empty = new IdentityClaim();
+        empty.Open(new ClaimGrounds(ReplicaId, Rank: 2) { Openings = openings, IsEmpty = true }, random: wins ? 0 : ulong.MaxValue);
+        var other = new IdentityClaim();
+        other.Open(new ClaimGrounds(ReplicaId, Rank: 2) { Openings = 4, IsEmpty = isOtherEmpty }, random: wins ? ulong.MaxValue : 0);
+
+        empty.OnDuplicate(Describe(other.Statement));
+        other.OnDuplicate(Describe(empty.Statement));
+
+        Assert.Equal((wins, !wins), (empty.IsOpen, other.IsOpen));
+    }
+
     [Fact]
     public void Copy_that_sends_no_openings_is_judged_by_its_precedence()
     {

@@ -19,6 +19,11 @@ internal sealed class IdentityClaim
     /// <summary>The bits of a precedence that only break a tie.</summary>
     private const int RandomBits = 56;
 
+    /// <summary>How many of these bits stay random for an empty directory. Its count of openings takes the higher ones.</summary>
+    private const int RandomBitsIfEmpty = 32;
+
+    private const ulong MaxOpeningsIfEmpty = (1UL << (RandomBits - RandomBitsIfEmpty)) - 1;
+
     private ClaimGrounds _grounds;
     private ulong _openPrecedence;
 
@@ -48,7 +53,15 @@ internal sealed class IdentityClaim
     public void Open(ClaimGrounds grounds, ulong random)
     {
         _grounds = grounds;
-        _openPrecedence = ((ulong)grounds.Rank << RandomBits) | (random >> (64 - RandomBits)) | 1;
+        var tieBreaker = random >> (64 - RandomBits);
+        if (grounds is { IsEmpty: true, Openings: > 0 })
+        {
+            // Frequent starts must not let an empty copy beat one with data, so they only break a tie.
+            _grounds = grounds with { Openings = 1 };
+            tieBreaker = (Math.Min(grounds.Openings, MaxOpeningsIfEmpty) << RandomBitsIfEmpty) | (random >> (64 - RandomBitsIfEmpty));
+        }
+
+        _openPrecedence = ((ulong)grounds.Rank << RandomBits) | tieBreaker | 1;
         State = ClaimState.Joining;
     }
 
@@ -171,6 +184,9 @@ internal readonly record struct ClaimGrounds(Guid ReplicaId, byte Rank, bool May
 {
     /// <inheritdoc cref="ClaimStatement.Openings"/>
     public ulong Openings { get; init; }
+
+    /// <summary>Whether the directory has neither a table nor a lock store.</summary>
+    public bool IsEmpty { get; init; }
 
     /// <summary>The token that this start has written into the directory.</summary>
     public Guid Token { get; init; }
