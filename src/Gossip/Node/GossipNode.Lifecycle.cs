@@ -303,7 +303,12 @@ public sealed partial class GossipNode
             var place = new NodePlace(_options.Machine?.Name ?? Environment.MachineName, plan.Advertised.ToString());
             if (directory is not null)
             {
-                runtime.Add(directory.FinishOpening(_context, TableOrNull, place, takesPart: () => runtime.Claim is { IsHeld: true }));
+                runtime.Add(directory.FinishOpening(
+                    _context,
+                    TableOrNull,
+                    place,
+                    takesPart: () => runtime.Claim is { IsHeld: true },
+                    knowsLockStore: () => CoordinationOrNull?.Host?.Agreement.Voters is not null));
             }
 
             if (settings.OffersVote || directory is not null)

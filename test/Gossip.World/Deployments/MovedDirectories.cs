@@ -1,3 +1,5 @@
+using Gossip.Agreement;
+
 namespace Gossip.World;
 
 /// <summary>A directory moves to a new machine, and its old machine boots, again and again.</summary>
@@ -83,6 +85,12 @@ internal static class MovedDirectories
         {
             await world.PassAsync(5);
             await TryBootTogetherAsync(cluster, cluster[0], loneBoots: left % 4);
+        }
+
+        // After a rollback, 0.9 would let this count beat a copy with data.
+        if (ReplicaNote.Load(cluster[0].Disk!.Folder) is not { ActiveOpening: 1 })
+        {
+            throw new ViolationException("one-identity", "the starts of an empty directory count as those of a voter");
         }
     }
 

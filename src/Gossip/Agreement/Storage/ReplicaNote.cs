@@ -16,6 +16,9 @@ namespace Gossip.Agreement;
 /// <param name="Machine">The name of the machine that used the directory last, or empty.</param>
 /// <param name="Advertised">The address that its node advertised, or empty.</param>
 /// <param name="ActiveOpening">The count of openings at the last start that has met a member or a majority, or 0 if that is not known.</param>
+/// <param name="EmptyOpening">
+/// That count for a node that knew neither a table nor a lock store, and otherwise 0. It is kept apart, because such starts must not outweigh data.
+/// </param>
 [WireMessage]
 internal sealed partial record ReplicaNote(
     [Field(1, MaxBytes = ReplicaLabel.MaxTextBytes, IsOptional = true)] string Address,
@@ -27,7 +30,8 @@ internal sealed partial record ReplicaNote(
     [Field(7, MaxBytes = Configuration.MaxAcceptors * ReplicaLabel.MaxTextBytes, IsOptional = true)] string VoterNames = "",
     [Field(8, MaxBytes = ReplicaLabel.MaxTextBytes, IsOptional = true)] string Machine = "",
     [Field(9, MaxBytes = ReplicaLabel.MaxTextBytes, IsOptional = true)] string Advertised = "",
-    [Field(10)] long ActiveOpening = 0)
+    [Field(10)] long ActiveOpening = 0,
+    [Field(11)] long EmptyOpening = 0)
 {
     private const string FileName = "replica";
 

@@ -24,7 +24,7 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
         var grounds = new ClaimGrounds(storage.Id, Rank: 0, IsNew: !directory.HasTable)
         {
             Openings = (ulong)directory.ActiveOpening,
-            IsEmpty = !directory.HasTable && !directory.HasLockStore,
+            EmptyOpenings = (ulong)(directory.Note?.EmptyOpening ?? 0),
             Token = storage.OpenToken,
             ReadToken = storage.ReadOpenToken,
         };

@@ -74,7 +74,7 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
 
     /// <summary>Writes the note for this run, and lets other nodes choose. Call it when the table's storage is open.</summary>
     /// <exception cref="TableStoreException">The directory cannot be written.</exception>
-    public ReplicaKeeper FinishOpening(INodeContext node, NodeTable table, NodePlace place, Func<bool> takesPart)
+    public ReplicaKeeper FinishOpening(INodeContext node, NodeTable table, NodePlace place, Func<bool> takesPart, Func<bool> knowsLockStore)
     {
         var note = own.Note ?? ReplicaNote.Assumed with { HasTable = table.IsRestored, IsVoter = table.IsRestored };
         note = note with
@@ -104,7 +104,7 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
             VolatileMounts.Warn(node.Logger, own.Path);
         }
 
-        return new ReplicaKeeper(node, this, table.Agreement, note, takesPart);
+        return new ReplicaKeeper(node, this, table.Agreement, note, takesPart, knowsLockStore);
     }
 
     public void Dispose() => turn.Dispose();

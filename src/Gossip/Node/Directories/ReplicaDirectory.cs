@@ -29,8 +29,6 @@ internal sealed record ReplicaDirectory(
 
     public bool HasTable => HasStorage && (Note ?? ReplicaNote.Assumed).HasTable;
 
-    public bool HasLockStore => Directory.Exists(System.IO.Path.Combine(Path, OutdatedMark.LockStoreFolder));
-
     /// <summary>
     /// Orders directories by how much the cluster needs them. The voters of the latest epoch have the highest rank. A replica without a note, as 0.1 and 0.2
     /// leave it, may be one of them.

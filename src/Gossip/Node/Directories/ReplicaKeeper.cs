@@ -5,7 +5,8 @@ using Gossip.Runtime;
 namespace Gossip.Node;
 
 /// <summary>Keeps the <see cref="ReplicaNote"/> of a running node's directory current, and warns of other replicas' directories that no node uses.</summary>
-internal sealed class ReplicaKeeper(INodeContext node, NodeDirectory directory, AgreementHost table, ReplicaNote first, Func<bool> takesPart)
+internal sealed class ReplicaKeeper(
+    INodeContext node, NodeDirectory directory, AgreementHost table, ReplicaNote first, Func<bool> takesPart, Func<bool> knowsLockStore)
     : INodeService, IAsyncDisposable
 {
     /// <summary>The time that replicas which start together have to take their directories.</summary>
@@ -20,19 +21,15 @@ internal sealed class ReplicaKeeper(INodeContext node, NodeDirectory directory, 
     private bool _isDisposed;
 
     private ReplicaNote Current => table.Voters is { } voters
-        ? _first with
+        ? CountOpening(hasData: true) with
         {
             HasTable = true,
             Successions = table.Successions,
             Epoch = voters.Epoch,
             IsVoter = voters.Contains(table.Setup.Acceptor),
             VoterNames = _names.All,
-            ActiveOpening = ActiveOpening,
         }
-        : _first with { ActiveOpening = ActiveOpening };
-
-    /// <summary>A start counts even without a table, because the node may still vote for the lock store.</summary>
-    private long ActiveOpening => takesPart() ? table.Setup.OpenCount : _first.ActiveOpening;
+        : CountOpening(hasData: knowsLockStore());
 
     public void Start()
     {
@@ -62,6 +59,17 @@ internal sealed class ReplicaKeeper(INodeContext node, NodeDirectory directory, 
 
         await Task.WhenAll(_saving, _warning).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Save();
+    }
+
+    private ReplicaNote CountOpening(bool hasData)
+    {
+        if (!takesPart())
+        {
+            return _first;
+        }
+
+        var opening = table.Setup.OpenCount;
+        return hasData ? _first with { ActiveOpening = opening, EmptyOpening = 0 } : _first with { EmptyOpening = opening };
     }
 
     private void Save()

@@ -116,9 +116,9 @@ public sealed class IdentityClaimTests
     public void Openings_of_an_empty_copy_count_only_against_another_empty_copy(ulong openings, bool isOtherEmpty, bool wins)
     {
         var empty = new IdentityClaim();
-        empty.Open(new ClaimGrounds(ReplicaId, Rank: 2) { Openings = openings, IsEmpty = true }, random: wins ? 0 : ulong.MaxValue);
+        empty.Open(new ClaimGrounds(ReplicaId, Rank: 2) { Openings = 1, EmptyOpenings = openings }, random: wins ? 0 : ulong.MaxValue);
         var other = new IdentityClaim();
-        other.Open(new ClaimGrounds(ReplicaId, Rank: 2) { Openings = 4, IsEmpty = isOtherEmpty }, random: wins ? ulong.MaxValue : 0);
+        other.Open(new ClaimGrounds(ReplicaId, Rank: 2) { Openings = isOtherEmpty ? 1UL : 4, EmptyOpenings = isOtherEmpty ? 4UL : 0 }, random: wins ? ulong.MaxValue : 0);
 
         empty.OnDuplicate(Describe(other.Statement));
         other.OnDuplicate(Describe(empty.Statement));

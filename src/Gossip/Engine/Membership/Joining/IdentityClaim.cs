@@ -22,8 +22,6 @@ internal sealed class IdentityClaim
     /// <summary>How many of these bits stay random for an empty directory. Its count of openings takes the higher ones.</summary>
     private const int RandomBitsIfEmpty = 32;
 
-    private const ulong MaxOpeningsIfEmpty = (1UL << (RandomBits - RandomBitsIfEmpty)) - 1;
-
     private ClaimGrounds _grounds;
     private ulong _openPrecedence;
 
@@ -53,15 +51,7 @@ internal sealed class IdentityClaim
     public void Open(ClaimGrounds grounds, ulong random)
     {
         _grounds = grounds;
-        var tieBreaker = random >> (64 - RandomBits);
-        if (grounds is { IsEmpty: true, Openings: > 0 })
-        {
-            // Frequent starts must not let an empty copy beat one with data, so they only break a tie.
-            _grounds = grounds with { Openings = 1 };
-            tieBreaker = (Math.Min(grounds.Openings, MaxOpeningsIfEmpty) << RandomBitsIfEmpty) | (random >> (64 - RandomBitsIfEmpty));
-        }
-
-        _openPrecedence = ((ulong)grounds.Rank << RandomBits) | tieBreaker | 1;
+        _openPrecedence = ((ulong)grounds.Rank << RandomBits) | GetTieBreaker(grounds.EmptyOpenings, random) | 1;
         State = ClaimState.Joining;
     }
 
@@ -126,6 +116,19 @@ internal sealed class IdentityClaim
         }
     }
 
+    /// <summary>The counts of empty directories begin in the middle of the range, so that they have an even chance against a random number.</summary>
+    private static ulong GetTieBreaker(ulong emptyOpenings, ulong random)
+    {
+        if (emptyOpenings == 0)
+        {
+            return random >> (64 - RandomBits);
+        }
+
+        const ulong Middle = 1UL << (RandomBits - RandomBitsIfEmpty - 1);
+        var order = Middle + Math.Min(emptyOpenings, Middle - 1);
+        return (order << RandomBitsIfEmpty) | (random >> (64 - RandomBitsIfEmpty));
+    }
+
     private bool IsCopy(Guid replicaId) => replicaId != Guid.Empty && replicaId == _grounds.ReplicaId;
 
     private bool IsOutrankedBy(DuplicateNode duplicate)
@@ -185,8 +188,8 @@ internal readonly record struct ClaimGrounds(Guid ReplicaId, byte Rank, bool May
     /// <inheritdoc cref="ClaimStatement.Openings"/>
     public ulong Openings { get; init; }
 
-    /// <summary>Whether the directory has neither a table nor a lock store.</summary>
-    public bool IsEmpty { get; init; }
+    /// <summary>The count of openings when a directory without data last met a member, or zero. It only breaks a tie.</summary>
+    public ulong EmptyOpenings { get; init; }
 
     /// <summary>The token that this start has written into the directory.</summary>
     public Guid Token { get; init; }
