@@ -161,7 +161,7 @@ public class WireDocumentTests
             ("ProposalAnswer", ProposalFormat.Encode(new ProposalAnswer(change.Id, Verdict.Decided) { Findings = findings, Height = 1 })),
             ("CoordinationInquiry", new CoordinationInquiry(question, [new("a", IsLock: true)]).Encode()),
             ("ReadAnswer", answer.Encode()),
-            ("ReplicaNote", WireEncoding.Encode(new ReplicaNote("a", HasTable: true, 1, 1, IsVoter: true, "b", "c", "d", "e", 1), ReplicaNote.Write)),
+            ("ReplicaNote", WireEncoding.Encode(new ReplicaNote("a", HasTable: true, 1, 1, IsVoter: true, "b", "c", "d", "e", 1, 1), ReplicaNote.Write)),
         ];
     }
 
