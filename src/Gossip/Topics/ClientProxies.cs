@@ -58,6 +58,8 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
                 throw new AnswerException(Answer.Refused("this member lacks earlier subscriptions of the client"));
             }
 
+            // A stopping client sends an empty list. Disposals arrive as changes, unless hundreds coincide.
+            proxy.Path.IsClientStopping = page is { IsChanges: false, Entries: [] };
             if (proxy.ConfirmedVersion < proxy.Position.Version && proxy.AnnounceTask.IsCompleted)
             {
                 proxy.AnnounceTask = AnnounceAsync(proxy, proxy.Position.Version, local.Version);
@@ -108,7 +110,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
                 throw new AnswerException(Answer.Refused($"this member already subscribes for {MaxClients} clients"));
             }
 
-            proxy = new Proxy(this, sender, client);
+            proxy = new Proxy(this, sender, new ForwardingPath(sender, client));
             _proxies.Add(client, proxy);
         }
 
@@ -149,6 +151,10 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
         {
             isConfirmed = (await announcer.AnnounceAsync(localVersion, AnnounceTimeout, stopped).ConfigureAwait(false)).IsEmpty;
             await announcer.GossipVersionAsync(stopped).ConfigureAwait(false);
+            if (isConfirmed)
+            {
+                await ClosePathIfUnusedAsync(proxy).ConfigureAwait(false);
+            }
         }
         catch (Exception e) when (e is GossipException or OperationCanceledException)
         {
@@ -161,6 +167,14 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
             {
                 proxy.ConfirmedVersion = version;
             }
+        }
+    }
+
+    private Task ClosePathIfUnusedAsync(Proxy proxy)
+    {
+        lock (_gate)
+        {
+            return proxy.Count == 0 ? proxy.Path.CloseAsync(host.TimeProvider, stopped) : Task.CompletedTask;
         }
     }
 
@@ -201,11 +215,13 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
         }
     }
 
-    private sealed class Proxy(ClientProxies owner, MessageSender sender, NodeInstance client) : InterestCopy
+    private sealed class Proxy(ClientProxies owner, MessageSender sender, ForwardingPath path) : InterestCopy
     {
         /// <summary>All subscriptions without a queue group share one consumer, so the client gets each publication once.</summary>
-        private readonly ForwardingConsumer _ungroupedConsumer = new(sender, client, group: null);
+        private readonly ForwardingConsumer _ungroupedConsumer = new(sender, path, group: null);
         private readonly Dictionary<Interest, TopicSubscription> _subscriptions = [];
+
+        public ForwardingPath Path => path;
 
         public ulong ConfirmedVersion { get; set; }
 
@@ -217,8 +233,9 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
         protected override void OnAdding(in Interest interest)
         {
-            var consumer = interest.Group is { } group ? new ForwardingConsumer(sender, client, group) : _ungroupedConsumer;
+            var consumer = interest.Group is { } group ? new ForwardingConsumer(sender, path, group) : _ungroupedConsumer;
             var subscription = new TopicSubscription(interest, consumer, static _ => default);
+            path.Open();
             owner.Subscribe(subscription);
             _subscriptions.Add(interest, subscription);
         }

@@ -11,16 +11,18 @@ internal sealed class ForwardingConsumer : TopicConsumer
     /// </summary>
     private const double ShareOfTimeout = 0.98;
 
-    public ForwardingConsumer(MessageSender sender, NodeInstance client, string? group)
-        : base($"client {client.ToKey()}", static (_, _) => default, InOrder)
+    public ForwardingConsumer(MessageSender sender, ForwardingPath path, string? group)
+        : base($"client {path.Client.ToKey()}", static (_, _) => default, InOrder)
     {
-        Client = client;
+        Path = path;
         OrdersOnlyStart = true;
         OnlyForwards = true;
-        Run = (context, token) => ForwardAsync(sender, client, group, context, token);
+        Run = (context, token) => ForwardAsync(sender, path.Client, group, context, token);
     }
 
-    public NodeInstance Client { get; }
+    public ForwardingPath Path { get; }
+
+    public NodeInstance Client => Path.Client;
 
     private async ValueTask<MessagePayload> ForwardAsync(
         MessageSender sender, NodeInstance client, string? group, MessageContext context, CancellationToken cancellationToken)
@@ -49,8 +51,7 @@ internal sealed class ForwardingConsumer : TopicConsumer
             }
         }
 
-        var result = await sender.SendAsync(
-            Target.Node(client.Id), TopicMessage.Publication, MessagePayload.FromBytes(publication.Encode()), options, cancellationToken).ConfigureAwait(false);
+        var result = await Path.SendAsync(MessagePayload.FromBytes(publication.Encode()), options, cancellationToken).ConfigureAwait(false);
         return result.Targets[0] switch
         {
             { Succeeded: true } => default,

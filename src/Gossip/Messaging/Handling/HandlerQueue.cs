@@ -146,7 +146,7 @@ internal sealed class HandlerQueue(
             return Answer.Refused(GetReason(refusal));
         }
 
-        return context.Topic is null ? Answer.NoHandler(context.Type) : new Answer(SendOutcome.NoHandler, "the subscription has ended");
+        return context.Topic is null ? Answer.NoHandler(context.Type) : Answer.SubscriptionEnded;
     }
 
     private void WarnUnlessEnded(Task ended, string name)

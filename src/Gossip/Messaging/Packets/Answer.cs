@@ -22,6 +22,8 @@ internal readonly record struct Answer(
     /// <summary>The outcome of a call that was still pending when this node stopped.</summary>
     public static Answer Stopped => new(SendOutcome.TimedOut, Refusal.Stopping);
 
+    public static Answer SubscriptionEnded => new(SendOutcome.NoHandler, "the subscription has ended");
+
     public static Answer NoneWithin(TimeSpan timeout) => new(SendOutcome.TimedOut, $"no answer within {timeout}. {SlowHandlerHint}");
 
     public static Answer NoSlotWithin(TimeSpan timeout) => new(SendOutcome.TimedOut, $"{Refusal.TooManyPending}; timed out after {timeout}");

@@ -1,8 +1,8 @@
 namespace Gossip.Topics;
 
 /// <summary>
-/// Counts the threads between the choice of a route and the queueing of their publication, so that a handover can wait for those with an outdated route. As
-/// in read-copy-update, two counters take turns, and publishers never wait. Thread-safe.
+/// Counts the threads between the choice of a route and the queueing of their publication, so that a change of routes can wait for those with an
+/// outdated one. As in read-copy-update, two counters take turns, and publishers never wait. Thread-safe.
 /// </summary>
 internal sealed class RouteReaders
 {

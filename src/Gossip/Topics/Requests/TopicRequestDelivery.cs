@@ -166,12 +166,12 @@ internal sealed class TopicRequestDelivery
         _forwardings.TryGetValue(context, out var forwarding);
         var (body, consumers, deadline) = forwarding!;
         var result = consumers.Any(static consumer => consumer is RequestConsumer) ? Answer.Refused(Refusal.ClientUnreachable) : NoHandler;
-        foreach (var client in consumers.OfType<ForwardingConsumer>().Select(static consumer => consumer.Client).Distinct())
+        foreach (var path in consumers.OfType<ForwardingConsumer>().Select(static consumer => consumer.Path).Distinct())
         {
             var timeout = TimeSpan.FromTicks(Math.Max(1, deadline - _host.TimeProvider.GetTicks()));
             var options = new RequestOptions { Headers = context.Headers, Timeout = timeout, FailsFast = true, Topic = body.Topic };
-            var payload = body.EncodeFor(client.Id, _messages.Sender.Encoder);
-            var (_, answer) = await _messages.Sender.Requests.RequestAsync(client.Id, context.Type, payload, options, cancellationToken).ConfigureAwait(false);
+            var payload = body.EncodeFor(path.Client.Id, _messages.Sender.Encoder);
+            var (_, answer) = await path.RequestAsync(payload, options, cancellationToken).ConfigureAwait(false);
             result = answer.Outcome switch
             {
                 SendOutcome.NoHandler => result,
