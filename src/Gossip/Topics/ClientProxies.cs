@@ -53,13 +53,16 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
             proxy = FindOrAdd(context.Sender);
             proxy.RenewedAt = host.TimeProvider.GetTicks();
+            if (page.Version > proxy.Position.Version)
+            {
+                proxy.Path.IsClientStopping = AnnouncesStop(page, proxy.Position.Version);
+            }
+
             if (!proxy.Apply(page))
             {
                 throw new AnswerException(Answer.Refused("this member lacks earlier subscriptions of the client"));
             }
 
-            // A stopping client sends an empty list. Disposals arrive as changes, unless hundreds coincide.
-            proxy.Path.IsClientStopping = page is { IsChanges: false, Entries: [] };
             if (proxy.ConfirmedVersion < proxy.Position.Version && proxy.AnnounceTask.IsCompleted)
             {
                 proxy.AnnounceTask = AnnounceAsync(proxy, proxy.Position.Version, local.Version);
@@ -90,6 +93,10 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
             return _proxies.GetValueOrDefault(client)?.IsForwarding == true;
         }
     }
+
+    /// <summary>A stopping client sends an empty list. A running one sends its disposals as changes, unless they are more than it retains.</summary>
+    private static bool AnnouncesStop(InterestPage page, ulong knownVersion) =>
+        page is { IsChanges: false, Entries: [] } && page.Version - knownVersion <= InterestSet.MinRetainedChanges;
 
     private Proxy FindOrAdd(NodeInstance client)
     {

@@ -12,8 +12,8 @@ namespace Gossip.Topics;
 /// </remarks>
 internal sealed class InterestSet
 {
-    /// <summary>The number of recent changes that even a small set keeps.</summary>
-    private const int MinRetainedChanges = 128;
+    /// <summary>The number of recent changes that even a small set keeps. <see cref="ClientProxies"/> on other nodes relies on it.</summary>
+    public const int MinRetainedChanges = 128;
 
     private readonly Dictionary<Interest, int> _counts = [];
     private List<InterestChange> _changes = [];

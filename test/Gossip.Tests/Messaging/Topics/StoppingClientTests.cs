@@ -76,6 +76,24 @@ public sealed class StoppingClientTests
         Assert.Equal(Enumerable.Range(0, Jobs), await replies);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1000)]
+    public async Task Running_client_that_disposes_all_subscriptions_does_not_count_as_stopping(int count)
+    {
+        await using var cluster = new LocalCluster();
+        var (proxy, client) = await StartAsync(cluster);
+        var worker = new Worker();
+        var subscriptions = await Task.WhenAll(Enumerable.Range(0, count).Select(i => client.Topics.SubscribeAsync<int>($"jobs.{i}", worker.HandleAsync, null, Token)));
+
+        var publishing = Task.WhenAll(Enumerable.Range(0, Jobs).Select(job => proxy.Topics.PublishAsync("jobs.0", job, null, Token).AsTask()));
+        await worker.Begun;
+        await Task.WhenAll(subscriptions.Select(static subscription => subscription.DisposeAsync().AsTask()));
+        var outcomes = (await publishing).Select(static result => Assert.Single(result.Targets).Outcome);
+
+        Assert.Equal([SendOutcome.NoHandler], outcomes.Except([SendOutcome.Handled]));
+    }
+
     [Fact]
     public async Task Client_that_subscribes_again_gets_publications_again()
     {
