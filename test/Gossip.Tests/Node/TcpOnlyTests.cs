@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Tests.Transport;
+using Samples;
 using Xunit;
 
 namespace Gossip.Tests.Node;
@@ -16,7 +17,11 @@ public class TcpOnlyTests
         await using var cluster = new LocalCluster();
         var first = await cluster.AddAsync();
         var second = await cluster.AddAsync();
-        var closed = await cluster.AddAsync(options => options.TcpOnly = true);
+        var closed = await cluster.AddAsync(options =>
+        {
+            options.TcpOnly = true;
+            options.BindAddress = $"127.0.0.1:{FreePorts.FindConsecutive(1)}"; // free for UDP too
+        });
         using var trap = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         trap.Bind(new IPEndPoint(IPAddress.Loopback, closed.View.Local.Address.Port));
         await cluster.FormedAsync();

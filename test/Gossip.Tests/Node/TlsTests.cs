@@ -9,6 +9,7 @@ using Gossip.Tests.Wire;
 using Gossip.Transport;
 using Gossip.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
+using Samples;
 using Xunit;
 
 namespace Gossip.Tests.Node;
@@ -99,7 +100,13 @@ public sealed class TlsTests
     {
         var logs = new LogLines();
         await using var cluster = new LocalCluster();
-        var tls = await cluster.AddAloneAsync(options => options.Tls = Authority.Options(), logs);
+        var tls = await cluster.AddAloneAsync(
+            options =>
+            {
+                options.Tls = Authority.Options();
+                options.BindAddress = $"127.0.0.1:{FreePorts.FindConsecutive(1)}"; // free for UDP too
+            },
+            logs);
         await logs.FirstAsync("uses no datagrams");
         Assert.True(tls.Runtime.Transport.StreamOnly);
         Assert.True(tls.View.Local.TcpOnly);

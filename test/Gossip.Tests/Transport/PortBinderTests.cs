@@ -3,6 +3,7 @@ using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Gossip.Primitives;
 using Gossip.Transport;
+using Samples;
 using Xunit;
 
 namespace Gossip.Tests.Transport;
@@ -51,7 +52,7 @@ public sealed class PortBinderTests
     [Fact]
     public async Task Port_is_bound_again_while_a_connection_lingers()
     {
-        var options = new TransportOptions { BindEndpoint = NodeEndpoint.From(IPAddress.Loopback, (ushort)global::Samples.FreePorts.Find(1)[0]) };
+        var options = AtReservedPort();
         var node = LoopbackNode.Start(_ => options);
         using var stranger = await node.ConnectStrangerAsync();
         await Awaiting.UntilAsync(() => node.Counters.ConnectionsOpen == 1);
@@ -66,7 +67,7 @@ public sealed class PortBinderTests
     [Fact]
     public async Task Stream_only_transport_leaves_the_udp_port_free()
     {
-        await using var transport = SocketTransport.Bind(AnyPort with { StreamOnly = true });
+        await using var transport = SocketTransport.Bind(AtReservedPort() with { StreamOnly = true });
 
         Assert.True(transport.StreamOnly);
         using var udp = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
@@ -87,8 +88,8 @@ public sealed class PortBinderTests
     public void Taken_udp_port_error_says_what_to_change_and_tcp_is_freed()
     {
         using var other = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp) { ExclusiveAddressUse = true };
-        other.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        var endpoint = (IPEndPoint)other.LocalEndPoint!;
+        var endpoint = AtReservedPort().BindEndpoint.ToIPEndPoint();
+        other.Bind(endpoint);
 
         AssertTakenMessage("UDP", NodeEndpoint.From(endpoint));
 
@@ -113,8 +114,8 @@ public sealed class PortBinderTests
     public async Task Disposal_frees_the_port_and_closes_all_connections()
     {
         await using var peer = LoopbackNode.Start();
-        var node = LoopbackNode.Start();
-        var options = new TransportOptions { BindEndpoint = node.Endpoint };
+        var options = AtReservedPort();
+        var node = LoopbackNode.Start(usual => usual with { BindEndpoint = options.BindEndpoint });
         Assert.True(node.Transport.TrySendFrame(peer.Endpoint, [1]));
         Assert.True(peer.Transport.TrySendFrame(node.Endpoint, [2]));
         await node.Sink.Frames.NextAsync();
@@ -167,6 +168,9 @@ public sealed class PortBinderTests
         await node.Sink.Disconnects.NextAsync();
         Assert.Equal(0, node.Counters.ConnectionsOpen);
     }
+
+    /// <summary>A port from the system is free for one protocol only, and another test may get it as soon as it is closed.</summary>
+    private static TransportOptions AtReservedPort() => new() { BindEndpoint = NodeEndpoint.From(IPAddress.Loopback, (ushort)FreePorts.FindConsecutive(1)) };
 
     private static void AssertTaken(IPEndPoint endpoint, SocketType type, ProtocolType protocol)
     {

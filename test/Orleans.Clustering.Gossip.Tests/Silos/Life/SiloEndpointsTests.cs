@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Samples;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -138,7 +139,7 @@ public sealed class SiloEndpointsTests
     {
         using var living = new Socket(SocketType.Stream, ProtocolType.Tcp);
         living.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true); // as Orleans does
-        living.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        living.Bind(new IPEndPoint(IPAddress.Loopback, FreePorts.FindConsecutive(1)));
         living.Listen();
         var port = ((IPEndPoint)living.LocalEndPoint!).Port;
         using var silo = Silo(silo => silo.Services.Configure<EndpointOptions>(options => (options.AdvertisedIPAddress, options.SiloPort, options.GatewayPort) = (IPAddress.Loopback, port, 0)));
