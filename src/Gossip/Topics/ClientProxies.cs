@@ -8,7 +8,8 @@ namespace Gossip.Topics;
 /// The member side of subscribing through a proxy. Clients are not in the members' views, so this member subscribes on their behalf and forwards
 /// publications to them. A client must renew its subscriptions periodically. The subscriptions end when its connection closes or the renewals stop.
 /// </summary>
-internal sealed class ClientProxies(INodeContext host, MessageSender sender, LocalSubscriptions local, InterestAnnouncer announcer, CancellationToken stopped)
+internal sealed class ClientProxies(
+    INodeContext host, MessageSender sender, LocalSubscriptions local, InterestAnnouncer announcer, GroupFailover failover, CancellationToken stopped)
 {
     /// <summary>How long a client's subscriptions last without a renewal. A client that is silent for longer has probably switched to another member.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(10);
@@ -117,7 +118,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
                 throw new AnswerException(Answer.Refused($"this member already subscribes for {MaxClients} clients"));
             }
 
-            proxy = new Proxy(this, sender, new ForwardingPath(sender, client));
+            proxy = new Proxy(this, sender, new ForwardingPath(sender, client), failover);
             _proxies.Add(client, proxy);
         }
 
@@ -222,10 +223,10 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
         }
     }
 
-    private sealed class Proxy(ClientProxies owner, MessageSender sender, ForwardingPath path) : InterestCopy
+    private sealed class Proxy(ClientProxies owner, MessageSender sender, ForwardingPath path, GroupFailover failover) : InterestCopy
     {
         /// <summary>All subscriptions without a queue group share one consumer, so the client gets each publication once.</summary>
-        private readonly ForwardingConsumer _ungroupedConsumer = new(sender, path, group: null);
+        private readonly ForwardingConsumer _ungroupedConsumer = new(sender, path, group: null, failover);
         private readonly Dictionary<Interest, TopicSubscription> _subscriptions = [];
 
         public ForwardingPath Path => path;
@@ -240,7 +241,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
         protected override void OnAdding(in Interest interest)
         {
-            var consumer = interest.Group is { } group ? new ForwardingConsumer(sender, path, group) : _ungroupedConsumer;
+            var consumer = interest.Group is { } group ? new ForwardingConsumer(sender, path, group, failover) : _ungroupedConsumer;
             var subscription = new TopicSubscription(interest, consumer, static _ => default);
             path.Open();
             owner.Subscribe(subscription);
