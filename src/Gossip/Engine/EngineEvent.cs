@@ -70,6 +70,9 @@ internal enum JoinStatus
     CertificateRefused = 14,
     NodeIdRefused = 15,
     OtherTable = 16,
+
+    /// <summary>Not an outcome yet: the newcomer repeats its request with <see cref="ClaimStatement.Token"/>.</summary>
+    OpenTokenNeeded = 17,
 }
 
 /// <summary>An event for the engine's owner. The kind determines which properties are set.</summary>

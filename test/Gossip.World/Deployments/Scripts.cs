@@ -87,6 +87,7 @@ internal static class Scripts
         ["reattached-of-two"] = On(new(2, Seeds: 0, Directories.All), SharedVolumes.ReattachEachAsync),
         ["reattached-while-store-opens"] = On(new(2, Seeds: 0, Directories.All), SharedVolumes.ReattachWhileStoreOpensAsync),
         ["reattached-before-first-vote"] = On(new(1, Seeds: 0, Directories.All), SharedVolumes.ReattachBeforeFirstVoteAsync),
+        ["reattached-while-alone"] = SharedVolumes.ReattachWhileAloneAsync,
         ["reattached-and-moved"] = On(Copies.Three with { Seeds = 0 }, SharedVolumes.ReattachAndMoveAsync),
         ["start-first-share"] = On(new(1, Seeds: 0, Directories.All), SharedVolumes.StartSuccessorFirstAsync),
         ["old-machine-behind-cut"] = On(Copies.Three with { Seeds = 2 }, Copies.RefuseWithoutProofAsync),

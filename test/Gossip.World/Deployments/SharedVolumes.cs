@@ -50,6 +50,23 @@ internal static class SharedVolumes
         Demand(hung.Node.FatalError is TableStoreException { Failure: TableStoreFailure.InUse }, $"{hung} says: {hung.Node.FatalError?.Message}");
     }
 
+    /// <summary>Neither process has a table or a member, so both claims stay open. The first process asks the second.</summary>
+    public static async Task ReattachWhileAloneAsync(NodeWorld world)
+    {
+        var cluster = await Deployment.StartAsync(world, Pods.Of(1) with { Directories = Directories.All });
+        cluster.Founding = TableFounding.Never;
+        await cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: true);
+        await world.PassAsync(10);
+
+        // After a restart on its own machine, the first process has the higher rank.
+        await cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: false);
+        await world.PassAsync(10);
+        await TryReattachAsync(cluster, cluster[0]);
+
+        var error = cluster[0].Node.FatalError;
+        Demand(error is TableStoreException { Failure: TableStoreFailure.InUse }, $"{cluster[0]} says: {error?.Message}");
+    }
+
     /// <summary>The directory moves on while its first machine still hangs. The copy on the second machine must be marked, and the directory must not.</summary>
     public static async Task ReattachAndMoveAsync(Deployment cluster)
     {

@@ -187,6 +187,39 @@ public class JoinResponderTests
         Assert.Equal(loser == "newcomer", newcomer.Options.Claim.IsLost);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Host_gets_the_token_of_a_twin_before_it_gives_way(bool isSameDirectory)
+    {
+        var (host, newcomer) = TwinsWithDirectories(isSameDirectory);
+        newcomer.Do((engine, now) => engine.Join(now, host.Options.Endpoint, Token));
+
+        Exchange(newcomer, host);
+        Assert.True(host.Options.Claim.IsOpen);
+        Assert.DoesNotContain(newcomer.Events, static settled => settled.Kind == EngineEventKind.JoinSettled);
+
+        Exchange(newcomer, host);
+        Assert.Equal((isSameDirectory, !isSameDirectory), (host.Options.Claim.IsLostOnSameDirectory, host.Options.Claim.IsLostToCopy));
+        Assert.Equal(JoinStatus.NotReady, newcomer.Events.Single(static settled => settled.Kind == EngineEventKind.JoinSettled).Status);
+    }
+
+    [Fact]
+    public void Newcomer_sends_its_token_once_and_keeps_its_deadline()
+    {
+        var (host, newcomer) = TwinsWithDirectories(isSameDirectory: false);
+        newcomer.Do((engine, now) => engine.Join(now, host.Options.Endpoint, Token));
+        newcomer.Advance(newcomer.Options.Timing.JoinTimeout / 2);
+        var demand = Exchange(newcomer, host);
+        Assert.Single(newcomer.Take());
+
+        newcomer.Receive(new PacketSource(host.Options.Endpoint, Connection), demand.Bytes);
+        newcomer.Advance(newcomer.Options.Timing.JoinTimeout / 2);
+
+        Assert.Empty(newcomer.Take());
+        Assert.Equal(JoinStatus.TimedOut, newcomer.Events.Single(static settled => settled.Kind == EngineEventKind.JoinSettled).Status);
+    }
+
     [Fact]
     public void Starting_node_does_not_give_way_to_a_client_with_its_id()
     {
@@ -205,6 +238,16 @@ public class JoinResponderTests
 
         Assert.Equal(JoinStatus.NotReady, Join(a, twin));
         Assert.Equal(TestNodes.Instance('b'), a.Member('b').Instance);
+    }
+
+    /// <summary>The newcomer has the higher rank. The host has opened its directory last.</summary>
+    private static (EngineHarness Host, EngineHarness Newcomer) TwinsWithDirectories(bool isSameDirectory)
+    {
+        var (hostsToken, newcomersToken) = (Guid.NewGuid(), Guid.NewGuid());
+        var (host, newcomer) = (new IdentityClaim(), new IdentityClaim());
+        host.Open(new ClaimGrounds(Guid.AllBitsSet, Rank: 0) { Token = hostsToken, ReadToken = () => hostsToken }, random: 0);
+        newcomer.Open(new ClaimGrounds(Guid.AllBitsSet, Rank: 2) { Token = newcomersToken, ReadToken = () => isSameDirectory ? hostsToken : newcomersToken }, random: 0);
+        return (Joining(TestNodes.Options('a') with { Claim = host }), Joining(TestNodes.Options('a') with { Endpoint = TestNodes.Endpoint('z'), Claim = newcomer }));
     }
 
     private static IdentityClaim ClaimOf(int? rank)
@@ -232,15 +275,22 @@ public class JoinResponderTests
     {
         host.Take(); // what is left of an earlier join
         newcomer.Do((engine, now) => engine.Join(now, host.Options.Endpoint, Token));
-        host.Receive(new PacketSource(default, Connection), newcomer.Take().Single().Bytes);
-        var reply = host.Take().Single(packet => packet.Path == TransmitPath.Connection);
-        newcomer.Receive(new PacketSource(host.Options.Endpoint, Connection), reply.Bytes);
+        Exchange(newcomer, host);
         foreach (var packet in newcomer.Take().Where(packet => packet.Path == TransmitPath.Stream))
         {
             host.Receive(new PacketSource(default, Connection), packet.Bytes);
         }
 
         return newcomer.Events.Single(settled => settled.Kind == EngineEventKind.JoinSettled).Status;
+    }
+
+    /// <summary>Delivers the newcomer's request and the reply, and returns the reply.</summary>
+    private static SentPacket Exchange(EngineHarness newcomer, EngineHarness host)
+    {
+        host.Receive(new PacketSource(default, Connection), newcomer.Take().Single().Bytes);
+        var reply = host.Take().Single(packet => packet.Path == TransmitPath.Connection);
+        newcomer.Receive(new PacketSource(host.Options.Endpoint, Connection), reply.Bytes);
+        return reply;
     }
 
     private static JoinStatus ReplyStatus(List<SentPacket> packets)

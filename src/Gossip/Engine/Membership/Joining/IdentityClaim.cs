@@ -43,7 +43,11 @@ internal sealed class IdentityClaim
     public bool IsLostOnSameDirectory => Winner?.Token == _grounds.Token && _grounds.Token != Guid.Empty;
 
     /// <summary>What this node says in its join requests.</summary>
-    public ClaimStatement Statement => new(_grounds.ReplicaId, State == ClaimState.Held ? Unbeatable : _openPrecedence, _grounds.Openings);
+    public ClaimStatement Statement => new(
+        _grounds.ReplicaId, State == ClaimState.Held ? Unbeatable : _openPrecedence, _grounds.Openings, OffersToken: IsOpen && _grounds.ReadToken is not null);
+
+    /// <summary>Gets the statement for a process with the same replica. It reads the disk, which an ordinary join must not wait for.</summary>
+    public ClaimStatement ReadStatementWithToken() => Statement with { Token = _grounds.ReadToken?.Invoke() ?? Guid.Empty, OffersToken = false };
 
     /// <summary>Opens the claim of a starting node that may vote.</summary>
     /// <param name="grounds">What the node knows of its directory.</param>
@@ -60,12 +64,16 @@ internal sealed class IdentityClaim
     {
         if (IsCopy(otherReplicaId))
         {
-            return Statement with { Token = _grounds.ReadToken?.Invoke() ?? Guid.Empty };
+            return ReadStatementWithToken();
         }
 
         var letsPass = State == ClaimState.Held && isLeaving;
-        return letsPass ? Statement with { Precedence = Lowest } : Statement;
+        var answer = Statement with { OffersToken = false };
+        return letsPass ? answer with { Precedence = Lowest } : answer;
     }
+
+    /// <summary>Whether this node would yield and mark its directory, unless the duplicate node's token shows that both use the same directory.</summary>
+    public bool NeedsTokenOf(DuplicateNode duplicate) => IsOpen && IsCopy(duplicate.ReplicaId) && IsOutrankedBy(duplicate);
 
     /// <summary>Whether a duplicate node's request must be followed by a request to that node. Only its answer tells a copy from the same directory.</summary>
     public bool MustAskBack(Guid otherReplicaId, ulong precedence) => IsOpen && precedence == Unbeatable && IsCopy(otherReplicaId);
@@ -175,8 +183,9 @@ internal readonly record struct DuplicateNode(NodeEndpoint Endpoint, Guid Replic
 /// <param name="ReplicaId">The id of the table's replica in the node's data directory, or empty.</param>
 /// <param name="Precedence">The higher number wins, and zero wins against all others.</param>
 /// <param name="Openings">That replica's count of openings when it last took part. Zero for a new one, and from versions before 0.9.</param>
-/// <param name="Token">In an answer to a node with the same replica: the token of the latest opening of the sender's directory. Otherwise empty.</param>
-internal readonly record struct ClaimStatement(Guid ReplicaId, ulong Precedence, ulong Openings = 0, Guid Token = default);
+/// <param name="Token">For a node with the same replica: the token of the latest opening of the sender's directory. Otherwise empty.</param>
+/// <param name="OffersToken">In a request: whether the sender repeats it with the token on demand. False from versions before 0.10.</param>
+internal readonly record struct ClaimStatement(Guid ReplicaId, ulong Precedence, ulong Openings = 0, Guid Token = default, bool OffersToken = false);
 
 /// <summary>What a starting node knows of its data directory.</summary>
 /// <param name="ReplicaId">See <see cref="ClaimStatement.ReplicaId"/>.</param>

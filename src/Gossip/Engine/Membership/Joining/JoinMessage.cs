@@ -16,7 +16,7 @@ internal readonly ref partial struct JoinMessage
     /// The maximum size of a packet with a join message, in bytes. It allows for the names, the longest application version and the longest web address.
     /// The configured datagram size is not used as the limit, because it may be too small for such a packet.
     /// </summary>
-    public const int MaxPacketSize = 1072;
+    public const int MaxPacketSize = 1096;
 
     [Field(1, IsSigned = true)]
     public long Token { get; private init; }
@@ -46,6 +46,10 @@ internal readonly ref partial struct JoinMessage
     /// <inheritdoc cref="ClaimStatement.Token"/>
     [Field(43, IsOptional = true)]
     public Guid OpenToken { get; private init; }
+
+    /// <inheritdoc cref="ClaimStatement.OffersToken"/>
+    [Field(44)]
+    public bool OffersOpenToken { get; private init; }
 
     /// <summary>
     /// The protocol versions that the sender and all its known members can read. The numbers need no validation: at worst they form an empty range, and the
@@ -94,9 +98,13 @@ internal readonly ref partial struct JoinMessage
             Precedence = claim.Precedence,
             Openings = claim.Openings,
             OpenToken = claim.Token,
+            OffersOpenToken = claim.OffersToken,
         };
         Write(ref writer, (int)kind, message);
     }
+
+    /// <summary>Describes the sender as another process with this node's id.</summary>
+    public DuplicateNode ToDuplicate(in NodeEndpoint endpoint) => new(endpoint, ReplicaId, Precedence, Openings, OpenToken);
 
     /// <summary>Reads the sender's statement about its own state. Returns false if the statement is missing, malformed or about another node.</summary>
     public bool TryReadStatement(NodeInstance sender, out MemberStatement statement) =>

@@ -50,25 +50,7 @@ internal sealed class JoinRequester(
 
         var isAwaited = token >= 0; // joins that the engine starts by itself have negative tokens, and must never merge two tables
         var mayMerge = isAwaited && context.Guard.MayMerge;
-        _pending[token] = new Pending(endpoint, context.Now.Ticks + context.Timing.JoinTimeout.Ticks, mayMerge);
-        var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);
-        JoinMessage.Write(
-            ref writer,
-            MessageKind.JoinRequest,
-            (ulong)token,
-            default,
-            0,
-            context.Versions,
-            context.Options.ApplicationVersion,
-            CreateOwnStatement(),
-            context.Options.Names,
-            Claim.Statement);
-        if (!mayMerge)
-        {
-            context.Guard.WriteMark(ref writer);
-        }
-
-        context.Packets.SendUnmarkedFrame(ref writer, endpoint);
+        SendRequest(token, new Pending(endpoint, context.Now.Ticks + context.Timing.JoinTimeout.Ticks, mayMerge), Claim.Statement);
     }
 
     /// <summary>Sends a join request to the other process that has this node's id. Its reply decides which of the two keeps the id.</summary>
@@ -120,7 +102,15 @@ internal sealed class JoinRequester(
             return OnAccepted(reply, header, pending.Endpoint);
         }
 
-        OnRefused(status, reply, header, pending.Endpoint);
+        if (status != JoinStatus.OpenTokenNeeded)
+        {
+            OnRefused(status, reply, header, pending.Endpoint);
+        }
+        else if (pending.OffersOpenToken)
+        {
+            SendRequest(reply.Token, pending, Claim.ReadStatementWithToken());
+        }
+
         return false;
     }
 
@@ -132,7 +122,7 @@ internal sealed class JoinRequester(
             return;
         }
 
-        Claim.OnDuplicate(new DuplicateNode(endpoint, message.ReplicaId, message.Precedence, message.Openings, message.OpenToken));
+        Claim.OnDuplicate(message.ToDuplicate(endpoint));
         if (Claim.State == ClaimState.Yielded)
         {
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.IdentityLost));
@@ -147,6 +137,29 @@ internal sealed class JoinRequester(
             // Both processes started at the same time, so their generations are equal. Members can tell them apart only if this node takes a new one.
             context.Outbox.Events.Add(new EngineEvent(EngineEventKind.GenerationOutdated) { Generation = duplicate.Generation, Endpoint = endpoint });
         }
+    }
+
+    private void SendRequest(long token, Pending pending, ClaimStatement claim)
+    {
+        _pending[token] = pending with { OffersOpenToken = claim.OffersToken };
+        var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);
+        JoinMessage.Write(
+            ref writer,
+            MessageKind.JoinRequest,
+            (ulong)token,
+            default,
+            0,
+            context.Versions,
+            context.Options.ApplicationVersion,
+            CreateOwnStatement(),
+            context.Options.Names,
+            claim);
+        if (!pending.MayMerge)
+        {
+            context.Guard.WriteMark(ref writer);
+        }
+
+        context.Packets.SendUnmarkedFrame(ref writer, pending.Endpoint);
     }
 
     /// <summary>Checks a host that has accepted this node, because this node may still refuse the host. Returns true if this node has joined.</summary>
@@ -271,5 +284,5 @@ internal sealed class JoinRequester(
             OtherNames = otherNames,
         });
 
-    private readonly record struct Pending(NodeEndpoint Endpoint, long Deadline, bool MayMerge);
+    private readonly record struct Pending(NodeEndpoint Endpoint, long Deadline, bool MayMerge, bool OffersOpenToken = false);
 }

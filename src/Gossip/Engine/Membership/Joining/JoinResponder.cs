@@ -99,8 +99,13 @@ internal sealed class JoinResponder(EngineContext context, JoinCompatibility com
         if (header.Sender.Id == context.Self.Id)
         {
             // The endpoint is compared too, because two processes that start at the same time have the same generation.
-            var isSelf = header.Sender == context.Self.Instance && statement.Endpoint == context.Self.Endpoint;
-            return new Decision(isSelf ? JoinStatus.Self : JoinStatus.DuplicateId);
+            if (header.Sender == context.Self.Instance && statement.Endpoint == context.Self.Endpoint)
+            {
+                return new Decision(JoinStatus.Self);
+            }
+
+            var needsToken = request.OffersOpenToken && Claim.NeedsTokenOf(request.ToDuplicate(statement.Endpoint));
+            return new Decision(needsToken ? JoinStatus.OpenTokenNeeded : JoinStatus.DuplicateId);
         }
 
         if (Claim.IsLost)
