@@ -1,4 +1,5 @@
 using Gossip.Tests.Node;
+using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Gossip.Tests.Messaging.Topics;
@@ -104,6 +105,23 @@ public sealed class StoppingClientTests
 
         Assert.Equal(worker.Handled, outcomes.Count(static outcome => outcome == SendOutcome.Handled));
         Assert.Equal([SendOutcome.Refused], outcomes.Except([SendOutcome.Handled]));
+    }
+
+    [Fact]
+    public async Task Each_crashed_client_is_tried_once()
+    {
+        await using var cluster = new LocalCluster();
+        var (proxy, client) = await StartAsync(cluster);
+        foreach (var crashing in new[] { client, await cluster.AddAsync(static options => options.Client = true) })
+        {
+            await crashing.Topics.SubscribeAsync<int>("jobs", new Worker().HandleAsync, InGroup, Token);
+        }
+
+        await Task.WhenAll(cluster.Nodes.Except([proxy]).Select(cluster.KillAsync));
+        await Awaiting.UntilAsync(() => proxy.Context.Clients.Find(client.Id) is null);
+        var result = await proxy.Topics.PublishAsync("jobs", 1, null, Token);
+
+        Assert.EndsWith("cannot be reached", Assert.Single(result.Targets).Error, StringComparison.Ordinal);
     }
 
     [Fact]
