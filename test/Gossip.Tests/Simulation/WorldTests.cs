@@ -17,6 +17,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
         [
             ("old-machine-of-only-voter-boots", "writes-stay"),
             ("pods-restart-before-listed", "one-table"),
+            ("reattached-last-member", "advice"),
             ("succession-without-any-copy", "recovery"),
             ("succession-without-any-copy-in-memory", "recovery"),
             ("unlisted-silo-in-partition", "succeeded"),

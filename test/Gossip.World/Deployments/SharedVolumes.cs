@@ -55,16 +55,35 @@ internal static class SharedVolumes
     {
         var cluster = await Deployment.StartAsync(world, Pods.Of(1) with { Directories = Directories.All });
         cluster.Founding = TableFounding.Never;
+        cluster.Registers.IsProtected = true;
         await cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: true);
         await world.PassAsync(10);
 
         // After a restart on its own machine, the first process has the higher rank.
         await cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: false);
         await world.PassAsync(10);
+        var hung = cluster[0].Process;
+
         await TryReattachAsync(cluster, cluster[0]);
 
-        var error = cluster[0].Node.FatalError;
-        Demand(error is TableStoreException { Failure: TableStoreFailure.InUse }, $"{cluster[0]} says: {error?.Message}");
+        Demand(hung.Node.FatalError is TableStoreException { Failure: TableStoreFailure.InUse }, $"{hung} says: {hung.Node.FatalError?.Message}");
+        await Recovery.DemandWorkingOrAdviceAsync(cluster);
+    }
+
+    /// <summary>The first process has met a member, which has left since. The second meets none, and has no table.</summary>
+    public static async Task ReattachLastMemberAsync(NodeWorld world)
+    {
+        var cluster = await Deployment.StartAsync(world, Pods.Of(2) with { Directories = Directories.All });
+        cluster.Founding = TableFounding.Never;
+        cluster.Registers.IsProtected = true;
+        await cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: true);
+        await world.PassAsync(20);
+        await cluster.ScaleAsync(1);
+        await world.PassAsync(10);
+
+        await TryReattachAsync(cluster, cluster[0]);
+
+        await Recovery.DemandWorkingOrAdviceAsync(cluster);
     }
 
     /// <summary>The directory moves on while its first machine still hangs. The copy on the second machine must be marked, and the directory must not.</summary>
@@ -102,6 +121,11 @@ internal static class SharedVolumes
             await pause;
             await cluster.World.PassAsync(20);
             health = hung is { IsRunning: true, Time.IsPaused: false } ? await hung.CheckHealthAsync() : null;
+        }
+
+        if (hung.Node.RuntimeOrNull?.Claim is { IsHeld: true } && successor.Node.FatalError is TableStoreException { Failure: TableStoreFailure.InUse } && successor.IsRunning)
+        {
+            cluster.World.Causes.Add(KnownLimit.NewOwnerStopped);
         }
 
         cluster.Faults.Crash(hung);

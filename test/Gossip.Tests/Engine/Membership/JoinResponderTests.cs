@@ -187,12 +187,31 @@ public class JoinResponderTests
         Assert.Equal(loser == "newcomer", newcomer.Options.Claim.IsLost);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Host_gets_the_token_of_a_twin_before_it_gives_way(bool isSameDirectory)
+    [Fact]
+    public void Newcomer_gives_way_to_the_new_owner_of_its_directory()
     {
-        var (host, newcomer) = TwinsWithDirectories(isSameDirectory);
+        var (owner, former) = TwinsWithDirectories(isSameDirectory: true);
+
+        Assert.Equal(JoinStatus.DuplicateId, Join(former, owner));
+        Assert.Equal((true, false), (owner.Options.Claim.IsOpen, former.Options.Claim.IsOpen));
+    }
+
+    [Fact]
+    public void Host_gives_way_to_the_new_owner_of_its_directory()
+    {
+        var (owner, former) = TwinsWithDirectories(isSameDirectory: true);
+        owner.Do((engine, now) => engine.Join(now, former.Options.Endpoint, Token));
+
+        Exchange(owner, former);
+        Exchange(owner, former);
+
+        Assert.Equal((true, false), (owner.Options.Claim.IsOpen, former.Options.Claim.IsOpen));
+    }
+
+    [Fact]
+    public void Host_gets_the_token_of_a_copy_before_it_gives_way()
+    {
+        var (host, newcomer) = TwinsWithDirectories(isSameDirectory: false);
         newcomer.Do((engine, now) => engine.Join(now, host.Options.Endpoint, Token));
 
         Exchange(newcomer, host);
@@ -200,7 +219,7 @@ public class JoinResponderTests
         Assert.DoesNotContain(newcomer.Events, static settled => settled.Kind == EngineEventKind.JoinSettled);
 
         Exchange(newcomer, host);
-        Assert.Equal((isSameDirectory, !isSameDirectory), (host.Options.Claim.IsLostOnSameDirectory, host.Options.Claim.IsLostToCopy));
+        Assert.True(host.Options.Claim.IsLostToCopy);
         Assert.Equal(JoinStatus.NotReady, newcomer.Events.Single(static settled => settled.Kind == EngineEventKind.JoinSettled).Status);
     }
 
@@ -240,14 +259,14 @@ public class JoinResponderTests
         Assert.Equal(TestNodes.Instance('b'), a.Member('b').Instance);
     }
 
-    /// <summary>The newcomer has the higher rank. The host has opened its directory last.</summary>
-    private static (EngineHarness Host, EngineHarness Newcomer) TwinsWithDirectories(bool isSameDirectory)
+    /// <summary>The later process has opened its directory last. The earlier one has the higher rank.</summary>
+    private static (EngineHarness Later, EngineHarness Earlier) TwinsWithDirectories(bool isSameDirectory)
     {
-        var (hostsToken, newcomersToken) = (Guid.NewGuid(), Guid.NewGuid());
-        var (host, newcomer) = (new IdentityClaim(), new IdentityClaim());
-        host.Open(new ClaimGrounds(Guid.AllBitsSet, Rank: 0) { Token = hostsToken, ReadToken = () => hostsToken }, random: 0);
-        newcomer.Open(new ClaimGrounds(Guid.AllBitsSet, Rank: 2) { Token = newcomersToken, ReadToken = () => isSameDirectory ? hostsToken : newcomersToken }, random: 0);
-        return (Joining(TestNodes.Options('a') with { Claim = host }), Joining(TestNodes.Options('a') with { Endpoint = TestNodes.Endpoint('z'), Claim = newcomer }));
+        var (laterToken, earlierToken) = (Guid.NewGuid(), Guid.NewGuid());
+        var (later, earlier) = (new IdentityClaim(), new IdentityClaim());
+        later.Open(new ClaimGrounds(Guid.AllBitsSet, Rank: 0) { Token = laterToken, ReadToken = () => laterToken }, random: 0);
+        earlier.Open(new ClaimGrounds(Guid.AllBitsSet, Rank: 2) { Token = earlierToken, ReadToken = () => isSameDirectory ? laterToken : earlierToken }, random: 0);
+        return (Joining(TestNodes.Options('a') with { Claim = later }), Joining(TestNodes.Options('a') with { Endpoint = TestNodes.Endpoint('z'), Claim = earlier }));
     }
 
     private static IdentityClaim ClaimOf(int? rank)

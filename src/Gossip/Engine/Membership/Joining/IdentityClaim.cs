@@ -47,7 +47,7 @@ internal sealed class IdentityClaim
         _grounds.ReplicaId, State == ClaimState.Held ? Unbeatable : _openPrecedence, _grounds.Openings, OffersToken: IsOpen && _grounds.ReadToken is not null);
 
     /// <summary>Gets the statement for a process with the same replica. It reads the disk, which an ordinary join must not wait for.</summary>
-    public ClaimStatement ReadStatementWithToken() => Statement with { Token = _grounds.ReadToken?.Invoke() ?? Guid.Empty, OffersToken = false };
+    public ClaimStatement ReadStatementWithToken() => Statement with { Token = ReadToken(), OffersToken = false };
 
     /// <summary>Opens the claim of a starting node that may vote.</summary>
     /// <param name="grounds">What the node knows of its directory.</param>
@@ -72,8 +72,11 @@ internal sealed class IdentityClaim
         return letsPass ? answer with { Precedence = Lowest } : answer;
     }
 
-    /// <summary>Whether this node would yield and mark its directory, unless the duplicate node's token shows that both use the same directory.</summary>
-    public bool NeedsTokenOf(DuplicateNode duplicate) => IsOpen && IsCopy(duplicate.ReplicaId) && IsOutrankedBy(duplicate);
+    /// <summary>Whether the decision depends on the tokens, because both processes may have opened the same directory.</summary>
+    public bool NeedsTokenOf(DuplicateNode duplicate) => IsOpen && IsCopy(duplicate.ReplicaId) && (IsOutrankedBy(duplicate) || IsForeign(ReadToken()));
+
+    /// <summary>Whether the duplicate node has opened this node's directory since this node did. This node can then never vote.</summary>
+    public bool IsTakenOverBy(DuplicateNode duplicate) => IsOpen && IsCopy(duplicate.ReplicaId) && IsForeign(duplicate.Token) && duplicate.Token == ReadToken();
 
     /// <summary>Whether a duplicate node's request must be followed by a request to that node. Only its answer tells a copy from the same directory.</summary>
     public bool MustAskBack(Guid otherReplicaId, ulong precedence) => IsOpen && precedence == Unbeatable && IsCopy(otherReplicaId);
@@ -81,7 +84,15 @@ internal sealed class IdentityClaim
     /// <summary>Handles a meeting with a process that has this node's id.</summary>
     public void OnDuplicate(DuplicateNode duplicate)
     {
-        if (IsOpen && IsOutrankedBy(duplicate))
+        var isTakenOver = IsTakenOverBy(duplicate);
+        if (isTakenOver)
+        {
+            // The new owner must not yield to this node's answer.
+            _openPrecedence = Lowest;
+            _grounds = _grounds with { Rank = 0, Openings = 0 };
+        }
+
+        if (isTakenOver || (IsOpen && IsOutrankedBy(duplicate)))
         {
             Winner = duplicate;
             State = State == ClaimState.Joining ? ClaimState.Outranked : ClaimState.Yielded;
@@ -136,6 +147,10 @@ internal sealed class IdentityClaim
         var order = Middle + Math.Min(emptyOpenings, Middle - 1);
         return (order << RandomBitsIfEmpty) | (random >> (64 - RandomBitsIfEmpty));
     }
+
+    private Guid ReadToken() => _grounds.ReadToken?.Invoke() ?? Guid.Empty;
+
+    private bool IsForeign(Guid token) => token != Guid.Empty && token != _grounds.Token;
 
     private bool IsCopy(Guid replicaId) => replicaId != Guid.Empty && replicaId == _grounds.ReplicaId;
 

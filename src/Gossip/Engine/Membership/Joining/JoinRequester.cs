@@ -106,6 +106,10 @@ internal sealed class JoinRequester(
         {
             OnRefused(status, reply, header, pending.Endpoint);
         }
+        else if (Claim.IsTakenOverBy(reply.ToDuplicate(pending.Endpoint)))
+        {
+            OnRefused(JoinStatus.DuplicateId, reply, header, pending.Endpoint);
+        }
         else if (pending.OffersOpenToken)
         {
             SendRequest(reply.Token, pending, Claim.ReadStatementWithToken());

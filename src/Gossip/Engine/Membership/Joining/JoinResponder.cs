@@ -64,7 +64,7 @@ internal sealed class JoinResponder(EngineContext context, JoinCompatibility com
             context.Options.ApplicationVersion,
             described,
             sendsNames ? context.Options.Names : null,
-            decision.Status == JoinStatus.DuplicateId ? Claim.AnswerTo(request.ReplicaId, isLeaving) : default);
+            decision.Status is JoinStatus.DuplicateId or JoinStatus.OpenTokenNeeded ? Claim.AnswerTo(request.ReplicaId, isLeaving) : default);
         context.Packets.Reply(ref writer, source, null);
     }
 
