@@ -8,8 +8,7 @@ namespace Gossip.Topics;
 /// The member side of subscribing through a proxy. Clients are not in the members' views, so this member subscribes on their behalf and forwards
 /// publications to them. A client must renew its subscriptions periodically. The subscriptions end when its connection closes or the renewals stop.
 /// </summary>
-internal sealed class ClientProxies(
-    INodeContext host, MessageSender sender, LocalSubscriptions local, InterestAnnouncer announcer, GroupFailover failover, CancellationToken stopped)
+internal sealed class ClientProxies(INodeContext host, MessageSender sender, LocalSubscriptions local, InterestAnnouncer announcer, CancellationToken stopped)
 {
     /// <summary>How long a client's subscriptions last without a renewal. A client that is silent for longer has probably switched to another member.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(10);
@@ -118,7 +117,7 @@ internal sealed class ClientProxies(
                 throw new AnswerException(Answer.Refused($"this member already subscribes for {MaxClients} clients"));
             }
 
-            proxy = new Proxy(this, sender, new ForwardingPath(sender, client), failover);
+            proxy = new Proxy(this, sender, new ForwardingPath(sender, client));
             _proxies.Add(client, proxy);
         }
 
@@ -223,10 +222,10 @@ internal sealed class ClientProxies(
         }
     }
 
-    private sealed class Proxy(ClientProxies owner, MessageSender sender, ForwardingPath path, GroupFailover failover) : InterestCopy
+    private sealed class Proxy(ClientProxies owner, MessageSender sender, ForwardingPath path) : InterestCopy
     {
         /// <summary>All subscriptions without a queue group share one consumer, so the client gets each publication once.</summary>
-        private readonly ForwardingConsumer _ungroupedConsumer = new(sender, path, group: null, failover);
+        private readonly ForwardingConsumer _ungroupedConsumer = new(sender, path, group: null);
         private readonly Dictionary<Interest, TopicSubscription> _subscriptions = [];
 
         public ForwardingPath Path => path;
@@ -241,7 +240,7 @@ internal sealed class ClientProxies(
 
         protected override void OnAdding(in Interest interest)
         {
-            var consumer = interest.Group is { } group ? new ForwardingConsumer(sender, path, group, failover) : _ungroupedConsumer;
+            var consumer = interest.Group is { } group ? new ForwardingConsumer(sender, path, group) : _ungroupedConsumer;
             var subscription = new TopicSubscription(interest, consumer, static _ => default);
             path.Open();
             owner.Subscribe(subscription);

@@ -2,9 +2,6 @@ using Gossip.Messaging;
 
 namespace Gossip.Topics;
 
-/// <summary>Queues a publication for another subscription in its queue group. Returns whether one took it.</summary>
-internal delegate bool GroupFailover(string group, in InboundMessage declined);
-
 /// <summary>Forwards publications to a client, in the order of each publisher. It does not wait for one to be handled before it sends the next.</summary>
 internal sealed class ForwardingConsumer : TopicConsumer
 {
@@ -14,14 +11,9 @@ internal sealed class ForwardingConsumer : TopicConsumer
     /// </summary>
     private const double ShareOfTimeout = 0.98;
 
-    private readonly string? _group;
-    private readonly GroupFailover _failover;
-
-    public ForwardingConsumer(MessageSender sender, ForwardingPath path, string? group, GroupFailover failover)
+    public ForwardingConsumer(MessageSender sender, ForwardingPath path, string? group)
         : base($"client {path.Client.ToKey()}", static (_, _) => default, InOrder)
     {
-        _group = group;
-        _failover = failover;
         Path = path;
         OrdersOnlyStart = true;
         OnlyForwards = true;
@@ -31,19 +23,6 @@ internal sealed class ForwardingConsumer : TopicConsumer
     public ForwardingPath Path { get; }
 
     public NodeInstance Client => Path.Client;
-
-    private string UnreachableReason => $"client {Client} cannot be reached";
-
-    /// <summary>A publisher tries each member once, so this member must try its other subscribers in the queue group.</summary>
-    public override bool TryPassOn(in InboundMessage message, in Answer answer) => _group is not null && IsSubscriberGone(answer) && _failover(_group, message);
-
-    /// <summary>An overload does not count. Trying each client would then multiply the traffic.</summary>
-    private bool IsSubscriberGone(in Answer answer) => answer.Outcome switch
-    {
-        SendOutcome.NoHandler => true,
-        SendOutcome.Refused => answer.Reason == FailureReason.Stopping || answer.Error == UnreachableReason,
-        _ => false,
-    };
 
     private async ValueTask<MessagePayload> ForwardAsync(
         MessageSender sender, NodeInstance client, string? group, MessageContext context, CancellationToken cancellationToken)
@@ -76,7 +55,7 @@ internal sealed class ForwardingConsumer : TopicConsumer
         return result.Targets[0] switch
         {
             { Succeeded: true } => default,
-            { Outcome: SendOutcome.Unreachable } => throw new AnswerException(Answer.Refused(UnreachableReason)),
+            { Outcome: SendOutcome.Unreachable } => throw new AnswerException(Answer.Refused($"client {client} cannot be reached")),
             { Outcome: SendOutcome.TimedOut or SendOutcome.Left } uncertain =>
                 throw new AnswerException(new Answer(SendOutcome.Failed, $"client {client}: {uncertain.Error}")),
             var answered => throw new AnswerException(new Answer(answered.Outcome, answered.Error)),

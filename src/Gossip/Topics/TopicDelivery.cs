@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
@@ -21,7 +20,6 @@ internal sealed class TopicDelivery
     private readonly HandlerQueue _queue;
     private readonly LocalSubscriptions _local;
     private readonly ResolutionCache<string, Matches> _matches = new(StringComparer.Ordinal);
-    private readonly ConditionalWeakTable<MessageContext, HashSet<HandlerEntry>> _declinedBy = [];
     private Publication.Head? _lastHead;
     private long _lastOwnId;
     private uint _turn;
@@ -82,18 +80,6 @@ internal sealed class TopicDelivery
         var (pattern, group) = subscription.Interest;
         var ended = _queue.Close(subscription.Consumer, message => group is not null && TryEnqueueInGroup(group, message.Context, message.Arrival) is null);
         return _queue.WaitAsync(ended, $"the subscription to '{pattern}'");
-    }
-
-    /// <inheritdoc cref="GroupFailover"/>
-    /// <remarks>A crashed client stays subscribed for a moment. Each is tried once, so that two of them cannot pass a publication back and forth.</remarks>
-    public bool TryPassOn(string group, in InboundMessage declined)
-    {
-        var tried = _declinedBy.GetOrCreateValue(declined.Context);
-        lock (tried) // the copies for several groups share their context
-        {
-            tried.Add(declined.Handler);
-            return TryEnqueueInGroup(group, declined.Context, declined.Arrival, tried) is null;
-        }
     }
 
     private void OnMessage(in RoutedMessage message, in MessagePayload payload, MessageBatch? batch)
@@ -175,9 +161,9 @@ internal sealed class TopicDelivery
     private Answer? TryEnqueue(TopicConsumer consumer, MessageContext context, in Arrival arrival) =>
         consumer.Takes(context) ? _queue.TryEnqueue(new InboundMessage(consumer, context, arrival)) : InboxFull;
 
-    private Answer? TryEnqueueInGroup(string group, MessageContext context, in Arrival arrival, HashSet<HandlerEntry>? tried = null)
+    private Answer? TryEnqueueInGroup(string group, MessageContext context, in Arrival arrival)
     {
-        while (ChooseInGroup(group, context, tried) is { } consumer)
+        while (ChooseInGroup(group, context) is { } consumer)
         {
             var refusal = TryEnqueue(consumer, context, arrival);
             if (refusal is null || !consumer.IsClosed)
@@ -215,7 +201,7 @@ internal sealed class TopicDelivery
         new(SendOutcome.NoHandler, $"this node has no subscription in queue group '{group}' for '{context.Topic}'");
 
     /// <summary>Chooses the subscriptions of a queue group in turn. An inbox that is full, or soon will be, is chosen only if all others are.</summary>
-    private TopicConsumer? ChooseInGroup(string group, MessageContext context, HashSet<HandlerEntry>? tried = null)
+    private TopicConsumer? ChooseInGroup(string group, MessageContext context)
     {
         var candidates = Match(context.Topic!).Groups.GetValueOrDefault(group, []);
         var turn = candidates.Length > 1 ? Interlocked.Increment(ref _turn) : 0;
@@ -223,7 +209,7 @@ internal sealed class TopicDelivery
         for (var i = 0; i < candidates.Length; i++)
         {
             var candidate = candidates[(turn + i) % candidates.Length];
-            if (candidate.IsClosed || tried?.Contains(candidate) == true)
+            if (candidate.IsClosed)
             {
                 continue;
             }

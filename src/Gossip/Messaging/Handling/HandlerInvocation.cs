@@ -281,12 +281,8 @@ internal sealed class HandlerInvocation(
         try
         {
             var answer = await AwaitAnswerAsync(message.Handler, message.Context, message.Answers, running, activity, token).ConfigureAwait(false);
-            if (!message.Handler.TryPassOn(message, answer))
-            {
-                var needsParts = PartSender.IsLarge(answer.Reply) && message.Answers is not OwnAnswer;
-                Finish(message, needsParts ? await SendReplyPartsAsync(message, answer, token).ConfigureAwait(false) : answer);
-            }
-
+            var needsParts = PartSender.IsLarge(answer.Reply) && message.Answers is not OwnAnswer;
+            Finish(message, needsParts ? await SendReplyPartsAsync(message, answer, token).ConfigureAwait(false) : answer);
             EndMeasurement(measurement, answer.Outcome);
         }
         catch (Exception e)

@@ -97,7 +97,7 @@ public sealed class ClientSubscriptionTests
     {
         _member.HasDeafClients = true;
         var local = new LocalSubscriptions();
-        var proxies = new ClientProxies(_member, sender: null!, local, new InterestAnnouncer(_member, sender: null!, local, Token), failover: null!, Token);
+        var proxies = new ClientProxies(_member, sender: null!, local, new InterestAnnouncer(_member, sender: null!, local, Token), Token);
         for (var i = 0; i < ClientProxies.MaxClients; i++)
         {
             await Assert.ThrowsAsync<AnswerException>(() => proxies.OnPageAsync(Request(i, new InterestPage(5, [])), isChanges: true).AsTask()); // the first five are missing
@@ -115,7 +115,7 @@ public sealed class ClientSubscriptionTests
     {
         _member.HasDeafClients = true;
         var local = new LocalSubscriptions();
-        var proxies = new ClientProxies(_member, sender: null!, local, new InterestAnnouncer(_member, sender: null!, local, Token), failover: null!, Token) { MaxSubscriptions = 3 };
+        var proxies = new ClientProxies(_member, sender: null!, local, new InterestAnnouncer(_member, sender: null!, local, Token), Token) { MaxSubscriptions = 3 };
         var two = InterestPage.List(1, [new Interest("a", null), new Interest("b", null)]);
         await SendAsync(1, two);
         var error = await Assert.ThrowsAsync<AnswerException>(() => SendAsync(2, two));

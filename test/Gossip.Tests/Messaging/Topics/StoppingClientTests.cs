@@ -1,5 +1,4 @@
 using Gossip.Tests.Node;
-using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Gossip.Tests.Messaging.Topics;
@@ -9,8 +8,6 @@ namespace Gossip.Tests.Messaging.Topics;
 public sealed class StoppingClientTests
 {
     private const int Jobs = 300;
-
-    private static readonly SubscribeOptions InGroup = new() { QueueGroup = "workers" };
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -39,103 +36,6 @@ public sealed class StoppingClientTests
         Assert.InRange(worker.Handled, 1, Jobs - 1);
         Assert.Equal(worker.Handled, outcomes.Count(static outcome => outcome == SendOutcome.Handled));
         Assert.Equal([disposesFirst ? SendOutcome.NoHandler : SendOutcome.Refused], outcomes.Except([SendOutcome.Handled]));
-    }
-
-    [Theory]
-    [InlineData(true, true)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    [InlineData(false, false)]
-    public async Task Another_subscriber_of_the_same_member_gets_the_jobs_that_waited(bool isOtherClient, bool disposesFirst)
-    {
-        await using var cluster = new LocalCluster();
-        var (proxy, client) = await StartAsync(cluster);
-        var other = isOtherClient ? await cluster.AddAsync(static options => options.Client = true) : proxy;
-        var publisher = await cluster.AddAsync(static options => options.Client = true);
-        var (worker, otherWorker) = (new Worker(), new Worker());
-        var subscription = await client.Topics.SubscribeAsync<int>("jobs", worker.HandleAsync, InGroup, Token);
-        await other.Topics.SubscribeAsync<int>("jobs", otherWorker.HandleAsync, InGroup, Token);
-
-        var publishing = PublishJobsAsync(publisher);
-        await worker.Begun;
-        if (disposesFirst)
-        {
-            await subscription.DisposeAsync();
-        }
-
-        await client.StopAsync(Token);
-
-        Assert.Equal([SendOutcome.Handled], (await publishing).Distinct());
-        Assert.Equal(Jobs, worker.Handled + otherWorker.Handled);
-        Assert.True(otherWorker.Handled > worker.Handled);
-    }
-
-    [Fact]
-    public async Task Job_that_is_passed_on_reaches_subscribers_outside_its_group_once()
-    {
-        await using var cluster = new LocalCluster();
-        var (proxy, client) = await StartAsync(cluster);
-        var (worker, otherWorker, observer) = (new Worker(), new Worker(), new Worker());
-        await client.Topics.SubscribeAsync<int>("jobs", worker.HandleAsync, InGroup, Token);
-        await proxy.Topics.SubscribeAsync<int>("jobs", otherWorker.HandleAsync, InGroup, Token);
-        await proxy.Topics.SubscribeAsync<int>("jobs", observer.HandleAsync, null, Token);
-
-        var publishing = PublishJobsAsync(proxy);
-        await worker.Begun;
-        await client.StopAsync(Token);
-
-        Assert.Equal([SendOutcome.Handled], (await publishing).Distinct());
-        Assert.Equal((Jobs, Jobs), (worker.Handled + otherWorker.Handled, observer.Handled));
-    }
-
-    [Fact]
-    public async Task Jobs_go_back_to_the_publisher_when_all_clients_stop()
-    {
-        await using var cluster = new LocalCluster();
-        var (proxy, client) = await StartAsync(cluster);
-        var otherClient = await cluster.AddAsync(static options => options.Client = true);
-        var worker = new Worker();
-        await client.Topics.SubscribeAsync<int>("jobs", worker.HandleAsync, InGroup, Token);
-        await otherClient.Topics.SubscribeAsync<int>("jobs", worker.HandleAsync, InGroup, Token);
-
-        var publishing = PublishJobsAsync(proxy);
-        await worker.Begun;
-        await Task.WhenAll(client.StopAsync(Token), otherClient.StopAsync(Token));
-        var outcomes = await publishing;
-
-        Assert.Equal(worker.Handled, outcomes.Count(static outcome => outcome == SendOutcome.Handled));
-        Assert.Equal([SendOutcome.Refused], outcomes.Except([SendOutcome.Handled]));
-    }
-
-    [Fact]
-    public async Task Each_crashed_client_is_tried_once()
-    {
-        await using var cluster = new LocalCluster();
-        var (proxy, client) = await StartAsync(cluster);
-        foreach (var crashing in new[] { client, await cluster.AddAsync(static options => options.Client = true) })
-        {
-            await crashing.Topics.SubscribeAsync<int>("jobs", new Worker().HandleAsync, InGroup, Token);
-        }
-
-        await Task.WhenAll(cluster.Nodes.Except([proxy]).Select(cluster.KillAsync));
-        await Awaiting.UntilAsync(() => proxy.Context.Clients.Find(client.Id) is null);
-        var result = await proxy.Topics.PublishAsync("jobs", 1, null, Token);
-
-        Assert.EndsWith("cannot be reached", Assert.Single(result.Targets).Error, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Job_whose_handler_has_failed_is_not_passed_on()
-    {
-        await using var cluster = new LocalCluster();
-        var (proxy, client) = await StartAsync(cluster);
-        var worker = new Worker();
-        await client.Topics.SubscribeAsync<int>("jobs", static (_, _, _) => throw new InvalidOperationException("stopping"), InGroup, Token);
-        await proxy.Topics.SubscribeAsync<int>("jobs", worker.HandleAsync, InGroup, Token);
-
-        var outcomes = await PublishJobsAsync(proxy);
-
-        Assert.Equal((Jobs / 2, Jobs / 2), (worker.Handled, outcomes.Count(static outcome => outcome == SendOutcome.Failed)));
     }
 
     [Fact]
@@ -207,12 +107,6 @@ public sealed class StoppingClientTests
         await proxy.Topics.PublishAsync("jobs", 1, null, Token);
 
         Assert.Equal(1, worker.Handled);
-    }
-
-    private static async Task<SendOutcome[]> PublishJobsAsync(GossipNode publisher)
-    {
-        var results = await Task.WhenAll(Enumerable.Range(0, Jobs).Select(job => publisher.Topics.PublishAsync("jobs", job, null, Token).AsTask()));
-        return [.. results.SelectMany(static result => result.Targets).Select(static target => target.Outcome)];
     }
 
     /// <summary>The proxy forwards few messages at a time, so that the others wait there.</summary>
