@@ -208,6 +208,18 @@ public class JoinResponderTests
         Assert.Equal((true, false), (owner.Options.Claim.IsOpen, former.Options.Claim.IsOpen));
     }
 
+    /// <summary>Version 0.9 gives way without asking for the token.</summary>
+    [Fact]
+    public void Newcomer_stays_if_the_new_owner_of_its_directory_has_given_way()
+    {
+        var (owner, former) = TwinsWithDirectories(isSameDirectory: true);
+        var said = former.Options.Claim.Statement;
+        owner.Options.Claim.OnDuplicate(new DuplicateNode(former.Options.Endpoint, said.ReplicaId, said.Precedence));
+
+        Assert.Equal(JoinStatus.NotReady, Join(former, owner));
+        Assert.Equal((false, true), (owner.Options.Claim.IsOpen, former.Options.Claim.IsOpen));
+    }
+
     [Fact]
     public void Host_gets_the_token_of_a_copy_before_it_gives_way()
     {

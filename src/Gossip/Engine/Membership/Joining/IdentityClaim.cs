@@ -84,7 +84,7 @@ internal sealed class IdentityClaim
     /// <summary>Handles a meeting with a process that has this node's id.</summary>
     public void OnDuplicate(DuplicateNode duplicate)
     {
-        var isTakenOver = IsTakenOverBy(duplicate);
+        var isTakenOver = !duplicate.HasDecided && IsTakenOverBy(duplicate);
         if (isTakenOver)
         {
             // The new owner must not yield to this node's answer.
@@ -192,7 +192,11 @@ internal sealed class IdentityClaim
 /// <param name="Precedence">See <see cref="ClaimStatement.Precedence"/>.</param>
 /// <param name="Openings">See <see cref="ClaimStatement.Openings"/>.</param>
 /// <param name="Token">See <see cref="ClaimStatement.Token"/>.</param>
-internal readonly record struct DuplicateNode(NodeEndpoint Endpoint, Guid ReplicaId, ulong Precedence, ulong Openings = 0, Guid Token = default);
+internal readonly record struct DuplicateNode(NodeEndpoint Endpoint, Guid ReplicaId, ulong Precedence, ulong Openings = 0, Guid Token = default)
+{
+    /// <summary>Whether it has compared the precedences already. They must then decide here too, or both processes could yield.</summary>
+    public bool HasDecided { get; init; }
+}
 
 /// <summary>What a join message says of its sender's claim.</summary>
 /// <param name="ReplicaId">The id of the table's replica in the node's data directory, or empty.</param>

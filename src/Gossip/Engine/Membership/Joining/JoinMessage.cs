@@ -104,7 +104,8 @@ internal readonly ref partial struct JoinMessage
     }
 
     /// <summary>Describes the sender as another process with this node's id.</summary>
-    public DuplicateNode ToDuplicate(in NodeEndpoint endpoint) => new(endpoint, ReplicaId, Precedence, Openings, OpenToken);
+    public DuplicateNode ToDuplicate(in NodeEndpoint endpoint) =>
+        new(endpoint, ReplicaId, Precedence, Openings, OpenToken) { HasDecided = Status == JoinStatus.DuplicateId };
 
     /// <summary>Reads the sender's statement about its own state. Returns false if the statement is missing, malformed or about another node.</summary>
     public bool TryReadStatement(NodeInstance sender, out MemberStatement statement) =>
