@@ -25,6 +25,12 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
     /// </summary>
     private static readonly TimeSpan MaxReplyDelay = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>
+    /// How long a stopping client still gets the messages that wait at this member. Its handlers run until the confirmation, so a short backlog need not be
+    /// refused. It is below <see cref="MaxReplyDelay"/>, so that the client does not have to ask again.
+    /// </summary>
+    private static readonly TimeSpan BacklogGrace = TimeSpan.FromMilliseconds(20);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeInstance, Proxy> _proxies = [];
     private NodeInstance _closedInstance; // not a flag, because a node that rejoins with a new generation accepts clients again
@@ -33,6 +39,9 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
     /// <inheritdoc cref="TopicLimits.MaxClientSubscriptions"/>
     public int MaxSubscriptions { get; init; } = TopicLimits.MaxClientSubscriptions;
+
+    /// <summary>The queue in which messages wait until they are forwarded.</summary>
+    public HandlerQueue? Queue { get; init; }
 
     /// <summary>
     /// Handles a page of a client's subscriptions, or a renewal without changes. Replies with this member's position, and with the latest version that
@@ -160,6 +169,11 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
             await announcer.GossipVersionAsync(stopped).ConfigureAwait(false);
             if (isConfirmed)
             {
+                if (proxy.Path.IsClientStopping && Queue is { HasWaiting: true })
+                {
+                    await Task.Delay(BacklogGrace, host.TimeProvider, stopped).ConfigureAwait(false);
+                }
+
                 await ClosePathIfUnusedAsync(proxy).ConfigureAwait(false);
             }
         }

@@ -51,7 +51,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         var stopping = new CancellationTokenSource(); // has no timer, so it needs no disposal
         _stopping = stopping.Token;
         messages.BeforeStop(_ => stopping.CancelAsync());
-        var proxies = new ClientProxies(_host, messages.Sender, _local, _announcer, _stopped);
+        var proxies = new ClientProxies(_host, messages.Sender, _local, _announcer, _stopped) { Queue = messages.Queue };
         _publisher = new TopicPublisher(_host, messages.Silos, messages.Sender, _local, _delivery, _tracker, Counters);
         Handover = new ProxyHandover(_host, messages, proxies, _tracker, _publisher.Readers);
         _publications = new PublicationPath(_host, messages, _publisher, _tracker);

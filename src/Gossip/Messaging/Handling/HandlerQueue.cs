@@ -18,6 +18,9 @@ internal sealed class HandlerQueue(
     /// <summary>Names this node in a refusal.</summary>
     public required Func<string> DescribeNode { get; init; }
 
+    /// <inheritdoc cref="HandlerDispatcher.HasWaiting"/>
+    public bool HasWaiting => dispatcher.HasWaiting;
+
     /// <summary>Queues a message. If it is refused, returns the reason without answering.</summary>
     public Answer? TryEnqueue(in InboundMessage message)
     {

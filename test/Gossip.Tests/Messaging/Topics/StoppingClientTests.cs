@@ -20,7 +20,7 @@ public sealed class StoppingClientTests
     {
         await using var cluster = new LocalCluster();
         var (proxy, client) = await StartAsync(cluster);
-        var worker = new Worker();
+        var worker = new Worker(proxy.Time);
         var subscription = await client.Topics.SubscribeAsync<int>("jobs", worker.HandleAsync, new() { QueueGroup = group }, Token);
 
         var publishing = Task.WhenAll(Enumerable.Range(0, Jobs).Select(job => proxy.Topics.PublishAsync("jobs", job, null, Token).AsTask()));
@@ -39,12 +39,27 @@ public sealed class StoppingClientTests
     }
 
     [Fact]
+    public async Task Stopping_client_handles_a_short_backlog()
+    {
+        await using var cluster = new LocalCluster();
+        var (proxy, client) = await StartAsync(cluster);
+        var worker = new Worker(proxy.Time);
+        await client.Topics.SubscribeAsync<int>("jobs", worker.HandleAsync, new() { QueueGroup = "workers" }, Token);
+
+        var publishing = Task.WhenAll(Enumerable.Range(0, 20).Select(job => proxy.Topics.PublishAsync("jobs", job, null, Token).AsTask()));
+        await worker.Begun;
+        await client.StopAsync(Token);
+
+        Assert.All(await publishing, static result => Assert.Equal(SendOutcome.Handled, Assert.Single(result.Targets).Outcome));
+    }
+
+    [Fact]
     public async Task Another_client_answers_the_requests_that_waited()
     {
         await using var cluster = new LocalCluster();
         var (proxy, client) = await StartAsync(cluster);
         var otherClient = await cluster.AddAsync(static options => options.Client = true);
-        var (worker, otherWorker) = (new Worker(), new Worker());
+        var (worker, otherWorker) = (new Worker(proxy.Time), new Worker(proxy.Time));
         await client.Topics.HandleRequestAsync<int, int>("jobs", worker.AnswerAsync, null, Token);
         await otherClient.Topics.HandleRequestAsync<int, int>("jobs", otherWorker.AnswerAsync, null, Token);
 
@@ -62,7 +77,7 @@ public sealed class StoppingClientTests
     {
         await using var cluster = new LocalCluster();
         var (proxy, client) = await StartAsync(cluster);
-        var worker = new Worker();
+        var worker = new Worker(proxy.Time);
         await client.Topics.HandleRequestAsync<int, int>("jobs", worker.AnswerAsync, null, Token);
         var idempotent = new RequestOptions { IsIdempotent = true };
 
@@ -83,7 +98,7 @@ public sealed class StoppingClientTests
     {
         await using var cluster = new LocalCluster();
         var (proxy, client) = await StartAsync(cluster);
-        var worker = new Worker();
+        var worker = new Worker(proxy.Time);
         var subscriptions = await Task.WhenAll(Enumerable.Range(0, count).Select(i => client.Topics.SubscribeAsync<int>($"jobs.{i}", worker.HandleAsync, null, Token)));
 
         var publishing = Task.WhenAll(Enumerable.Range(0, Jobs).Select(job => proxy.Topics.PublishAsync("jobs.0", job, null, Token).AsTask()));
@@ -99,7 +114,7 @@ public sealed class StoppingClientTests
     {
         await using var cluster = new LocalCluster();
         var (proxy, client) = await StartAsync(cluster);
-        var worker = new Worker();
+        var worker = new Worker(proxy.Time);
         var first = await client.Topics.SubscribeAsync<int>("jobs", worker.HandleAsync, null, Token);
         await first.DisposeAsync();
 
@@ -117,7 +132,8 @@ public sealed class StoppingClientTests
         return (proxy, client);
     }
 
-    private sealed class Worker
+    /// <summary>Its jobs take time, so that a long backlog outlasts the stop of a client.</summary>
+    private sealed class Worker(TimeProvider time)
     {
         private readonly TaskCompletionSource _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -130,7 +146,7 @@ public sealed class StoppingClientTests
         public async ValueTask<int> AnswerAsync(int job, MessageContext context, CancellationToken token)
         {
             _begun.TrySetResult();
-            await Task.Yield();
+            await Task.Delay(TimeSpan.FromMilliseconds(1), time, token);
             Handled++;
             return job;
         }
