@@ -25,12 +25,6 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
     /// </summary>
     private static readonly TimeSpan MaxReplyDelay = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>
-    /// How long a stopping client still gets the messages that wait at this member. Its handlers run until the confirmation, so a short backlog need not be
-    /// refused. It is below <see cref="MaxReplyDelay"/>, so that the client does not have to ask again.
-    /// </summary>
-    private static readonly TimeSpan BacklogGrace = TimeSpan.FromMilliseconds(20);
-
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeInstance, Proxy> _proxies = [];
     private NodeInstance _closedInstance; // not a flag, because a node that rejoins with a new generation accepts clients again
@@ -39,6 +33,12 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
     /// <inheritdoc cref="TopicLimits.MaxClientSubscriptions"/>
     public int MaxSubscriptions { get; init; } = TopicLimits.MaxClientSubscriptions;
+
+    /// <summary>
+    /// How long a stopping client still gets the messages that wait at this member. Its handlers run until the confirmation, so a short backlog need not be
+    /// refused. It is below <see cref="MaxReplyDelay"/>, so that the client does not have to ask again.
+    /// </summary>
+    public TimeSpan BacklogGrace { get; set; } = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The queue in which messages wait until they are forwarded.</summary>
     public HandlerQueue? Queue { get; init; }

@@ -51,9 +51,9 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         var stopping = new CancellationTokenSource(); // has no timer, so it needs no disposal
         _stopping = stopping.Token;
         messages.BeforeStop(_ => stopping.CancelAsync());
-        var proxies = new ClientProxies(_host, messages.Sender, _local, _announcer, _stopped) { Queue = messages.Queue };
+        Proxies = new ClientProxies(_host, messages.Sender, _local, _announcer, _stopped) { Queue = messages.Queue };
         _publisher = new TopicPublisher(_host, messages.Silos, messages.Sender, _local, _delivery, _tracker, Counters);
-        Handover = new ProxyHandover(_host, messages, proxies, _tracker, _publisher.Readers);
+        Handover = new ProxyHandover(_host, messages, Proxies, _tracker, _publisher.Readers);
         _publications = new PublicationPath(_host, messages, _publisher, _tracker);
         _requestDelivery = new TopicRequestDelivery(_host, messages, _local);
         _requests = new TopicRequestPath(_host, messages, options, _publisher, _tracker, _requestDelivery, Counters);
@@ -64,8 +64,8 @@ public sealed class GossipTopics : IGossipTopics, INodeService
             Handover.ThrowIfRedirected();
             return new(_announcer.OnRequest(context));
         });
-        messages.Handlers.Add(TopicMessage.ClientInterests, MessageVerb.Request, (context, _) => proxies.OnPageAsync(context, isChanges: false));
-        messages.Handlers.Add(TopicMessage.ClientInterestChanges, MessageVerb.Request, (context, _) => proxies.OnPageAsync(context, isChanges: true));
+        messages.Handlers.Add(TopicMessage.ClientInterests, MessageVerb.Request, (context, _) => Proxies.OnPageAsync(context, isChanges: false));
+        messages.Handlers.Add(TopicMessage.ClientInterestChanges, MessageVerb.Request, (context, _) => Proxies.OnPageAsync(context, isChanges: true));
         messages.Handlers.Add(TopicMessage.MoveSubscriptions, MessageVerb.Request, _clientSubscriptions.OnMoveAsync);
         messages.Handlers.Add(TopicMessage.Redirect, MessageVerb.Request, Handover.OnRedirectAsync);
         messages.Handlers.Add(TopicMessage.ForwardingEnded, MessageVerb.Request, (context, _) =>
@@ -78,6 +78,8 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     }
 
     internal SubscriptionExchange Exchange { get; }
+
+    internal ClientProxies Proxies { get; }
 
     internal ProxyHandover Handover { get; }
 

@@ -20,7 +20,7 @@ public sealed class StoppingClientTests
     {
         await using var cluster = new LocalCluster();
         var (proxy, client) = await StartAsync(cluster);
-        var worker = new Worker(proxy.Time);
+        var worker = new Worker();
         var subscription = await client.Topics.SubscribeAsync<int>("jobs", worker.HandleAsync, new() { QueueGroup = group }, Token);
 
         var publishing = Task.WhenAll(Enumerable.Range(0, Jobs).Select(job => proxy.Topics.PublishAsync("jobs", job, null, Token).AsTask()));
@@ -38,19 +38,29 @@ public sealed class StoppingClientTests
         Assert.Equal([disposesFirst ? SendOutcome.NoHandler : SendOutcome.Refused], outcomes.Except([SendOutcome.Handled]));
     }
 
-    [Fact]
-    public async Task Stopping_client_handles_a_short_backlog()
+    [Theory]
+    [InlineData(20, SendOutcome.Handled)]
+    [InlineData(Jobs, SendOutcome.Refused)]
+    public async Task Stopping_client_handles_only_a_short_backlog(int jobs, SendOutcome lastOutcome)
     {
         await using var cluster = new LocalCluster();
-        var (proxy, client) = await StartAsync(cluster);
-        var worker = new Worker(proxy.Time);
-        await client.Topics.SubscribeAsync<int>("jobs", worker.HandleAsync, new() { QueueGroup = "workers" }, Token);
+        var (proxy, client) = await StartAsync(cluster, hasGrace: true);
+        var worker = new Worker();
+        await client.Topics.SubscribeAsync<int>("jobs", HandleSlowlyAsync, new() { QueueGroup = "workers" }, Token);
 
-        var publishing = Task.WhenAll(Enumerable.Range(0, 20).Select(job => proxy.Topics.PublishAsync("jobs", job, null, Token).AsTask()));
+        var publishing = Task.WhenAll(Enumerable.Range(0, jobs).Select(job => proxy.Topics.PublishAsync("jobs", job, null, Token).AsTask()));
         await worker.Begun;
         await client.StopAsync(Token);
+        var outcomes = (await publishing).Select(static result => Assert.Single(result.Targets).Outcome).ToArray();
 
-        Assert.All(await publishing, static result => Assert.Equal(SendOutcome.Handled, Assert.Single(result.Targets).Outcome));
+        Assert.Equal(lastOutcome, outcomes[^1]);
+        Assert.Equal(jobs - worker.Handled, outcomes.Count(static outcome => outcome == SendOutcome.Refused));
+
+        async ValueTask HandleSlowlyAsync(int job, MessageContext context, CancellationToken token)
+        {
+            await worker.HandleAsync(job, context, token);
+            await Task.Delay(TimeSpan.FromMilliseconds(1), client.Time, token);
+        }
     }
 
     [Fact]
@@ -59,7 +69,7 @@ public sealed class StoppingClientTests
         await using var cluster = new LocalCluster();
         var (proxy, client) = await StartAsync(cluster);
         var otherClient = await cluster.AddAsync(static options => options.Client = true);
-        var (worker, otherWorker) = (new Worker(proxy.Time), new Worker(proxy.Time));
+        var (worker, otherWorker) = (new Worker(), new Worker());
         await client.Topics.HandleRequestAsync<int, int>("jobs", worker.AnswerAsync, null, Token);
         await otherClient.Topics.HandleRequestAsync<int, int>("jobs", otherWorker.AnswerAsync, null, Token);
 
@@ -77,7 +87,7 @@ public sealed class StoppingClientTests
     {
         await using var cluster = new LocalCluster();
         var (proxy, client) = await StartAsync(cluster);
-        var worker = new Worker(proxy.Time);
+        var worker = new Worker();
         await client.Topics.HandleRequestAsync<int, int>("jobs", worker.AnswerAsync, null, Token);
         var idempotent = new RequestOptions { IsIdempotent = true };
 
@@ -98,7 +108,7 @@ public sealed class StoppingClientTests
     {
         await using var cluster = new LocalCluster();
         var (proxy, client) = await StartAsync(cluster);
-        var worker = new Worker(proxy.Time);
+        var worker = new Worker();
         var subscriptions = await Task.WhenAll(Enumerable.Range(0, count).Select(i => client.Topics.SubscribeAsync<int>($"jobs.{i}", worker.HandleAsync, null, Token)));
 
         var publishing = Task.WhenAll(Enumerable.Range(0, Jobs).Select(job => proxy.Topics.PublishAsync("jobs.0", job, null, Token).AsTask()));
@@ -114,7 +124,7 @@ public sealed class StoppingClientTests
     {
         await using var cluster = new LocalCluster();
         var (proxy, client) = await StartAsync(cluster);
-        var worker = new Worker(proxy.Time);
+        var worker = new Worker();
         var first = await client.Topics.SubscribeAsync<int>("jobs", worker.HandleAsync, null, Token);
         await first.DisposeAsync();
 
@@ -125,15 +135,19 @@ public sealed class StoppingClientTests
     }
 
     /// <summary>The proxy forwards few messages at a time, so that the others wait there.</summary>
-    private static async Task<(GossipNode Proxy, GossipNode Client)> StartAsync(LocalCluster cluster)
+    private static async Task<(GossipNode Proxy, GossipNode Client)> StartAsync(LocalCluster cluster, bool hasGrace = false)
     {
         var proxy = await cluster.AddAsync(static options => options.Messaging.HandlerConcurrency = 4);
+        if (!hasGrace)
+        {
+            proxy.Topics.Proxies.BacklogGrace = TimeSpan.Zero; // jobs that take no virtual time would all end within it
+        }
+
         var client = await cluster.AddAsync(static options => options.Client = true);
         return (proxy, client);
     }
 
-    /// <summary>Its jobs take time, so that a long backlog outlasts the stop of a client.</summary>
-    private sealed class Worker(TimeProvider time)
+    private sealed class Worker
     {
         private readonly TaskCompletionSource _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -146,7 +160,7 @@ public sealed class StoppingClientTests
         public async ValueTask<int> AnswerAsync(int job, MessageContext context, CancellationToken token)
         {
             _begun.TrySetResult();
-            await Task.Delay(TimeSpan.FromMilliseconds(1), time, token);
+            await Task.Yield();
             Handled++;
             return job;
         }
