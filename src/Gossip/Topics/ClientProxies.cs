@@ -95,6 +95,14 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
         }
     }
 
+    public bool IsStopping(NodeId client)
+    {
+        lock (_gate)
+        {
+            return host.Clients.Find(client) is { } instance && _proxies.GetValueOrDefault(instance)?.Path.IsClientStopping == true;
+        }
+    }
+
     public bool IsForwardingTo(NodeInstance client)
     {
         lock (_gate)

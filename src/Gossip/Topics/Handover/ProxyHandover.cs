@@ -39,8 +39,10 @@ internal sealed class ProxyHandover(INodeContext host, MessagingService messages
                 .ConfigureAwait(false);
             _redirected = host.Self;
             var successors = moves.SelectMany(static move => move).ToHashSet();
-            await Task.WhenAll(OtherMembers.Concat(messages.ClientPeers).Select(node => RequestAsync(node, TopicMessage.Redirect, successors, RedirectShare)))
-                .ConfigureAwait(false);
+
+            // A stopping client publishes no more, and may end before it has replied.
+            var publishers = OtherMembers.Concat(messages.ClientPeers.Where(client => !proxies.IsStopping(client)));
+            await Task.WhenAll(publishers.Select(node => RequestAsync(node, TopicMessage.Redirect, successors, RedirectShare))).ConfigureAwait(false);
             await readers.WaitAsync(host.TimeProvider, cancellationToken).ConfigureAwait(false);
             await Task.WhenAll(clients.Select(FinishAsync)).ConfigureAwait(false);
         }
