@@ -1,4 +1,5 @@
 using Gossip.Tests.Node;
+using Gossip.Topics;
 using Xunit;
 
 namespace Gossip.Tests.Messaging.Topics;
@@ -61,6 +62,34 @@ public sealed class StoppingClientTests
             await worker.HandleAsync(job, context, token);
             await Task.Delay(TimeSpan.FromMilliseconds(1), client.Time, token);
         }
+    }
+
+    [Fact]
+    public async Task Stopping_member_does_not_redirect_a_stopping_client()
+    {
+        await using var cluster = new LocalCluster();
+        var (proxy, client) = await StartAsync(cluster, hasGrace: true);
+        var otherClient = await cluster.AddAsync(static options => options.Client = true);
+        var jobTime = TimeSpan.FromMilliseconds(1);
+        await client.Topics.SubscribeAsync<int>("jobs", async (_, _, token) => await Task.Delay(jobTime, client.Time, token), null, Token);
+        await otherClient.Topics.SubscribeAsync<int>("news", new Worker().HandleAsync, null, Token);
+        var successor = await cluster.AddAsync();
+        await cluster.UntilAllAsync(node => node.View.Find(successor.Id) is { State: MemberState.Alive });
+        List<NodeId> redirected = [];
+        proxy.Messages.Service.Handlers.Add(TopicMessage.Redirect, MessageVerb.Message, (barrier, _) =>
+        {
+            redirected.Add(barrier.Sender.Id);
+            return default;
+        });
+
+        var publishing = Task.WhenAll(Enumerable.Range(0, Jobs).Select(job => proxy.Topics.PublishAsync("jobs", job, null, Token).AsTask()));
+        await Task.Delay(jobTime, proxy.Time, Token);
+        var stopping = client.StopAsync(Token);
+        await Task.Delay(jobTime, proxy.Time, Token);
+        await Task.WhenAll(proxy.StopAsync(Token), stopping, publishing);
+
+        Assert.Contains(otherClient.Id, redirected);
+        Assert.DoesNotContain(client.Id, redirected);
     }
 
     [Fact]
