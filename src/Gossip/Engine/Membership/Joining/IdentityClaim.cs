@@ -73,10 +73,26 @@ internal sealed class IdentityClaim
     }
 
     /// <summary>Whether the decision depends on the tokens, because both processes may have opened the same directory.</summary>
-    public bool NeedsTokenOf(DuplicateNode duplicate) => IsOpen && IsCopy(duplicate.ReplicaId) && (IsOutrankedBy(duplicate) || IsForeign(ReadToken()));
+    public bool NeedsTokenOf(DuplicateNode duplicate)
+    {
+        if (!IsOpen || !IsCopy(duplicate.ReplicaId))
+        {
+            return false;
+        }
+
+        return IsOutrankedBy(duplicate) || IsForeign(ReadToken());
+    }
 
     /// <summary>Whether the duplicate node has opened this node's directory since this node did. This node can then never vote.</summary>
-    public bool IsTakenOverBy(DuplicateNode duplicate) => IsOpen && IsCopy(duplicate.ReplicaId) && IsForeign(duplicate.Token) && duplicate.Token == ReadToken();
+    public bool IsTakenOverBy(DuplicateNode duplicate)
+    {
+        if (!IsOpen || !IsCopy(duplicate.ReplicaId))
+        {
+            return false;
+        }
+
+        return IsForeign(duplicate.Token) && duplicate.Token == ReadToken();
+    }
 
     /// <summary>Whether a duplicate node's request must be followed by a request to that node. Only its answer tells a copy from the same directory.</summary>
     public bool MustAskBack(Guid otherReplicaId, ulong precedence) => IsOpen && precedence == Unbeatable && IsCopy(otherReplicaId);
