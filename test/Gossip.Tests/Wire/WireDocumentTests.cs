@@ -148,7 +148,7 @@ public class WireDocumentTests
         [
             new StateChunk(position, position, 1, bytes, EndsPiece: true),
             new InquiryReply(bytes),
-            new HeartbeatReply(HasOvertaken: true, new(1), 2, 3) { HasSlowRounds = true },
+            new HeartbeatReply(HasOvertaken: true, new(1), 2, 3) { HasSlowRounds = true, PromisedRound = 4 },
             new NeedsBase(Ballot.None, position) { Bases = [position] },
             new Promise(Ballot.None, Ballot.None, new(position, [], null, position)) { Bases = [position] },
             new Report(Ballot.None, position, null) { IsCatchingUp = true, Findings = findings },

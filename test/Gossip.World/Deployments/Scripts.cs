@@ -49,6 +49,8 @@ internal static class Scripts
         ["intact-disk-last"] = EmptyDirectories.BootIntactDiskLastAsync,
         ["coordinator-far"] = static world => SickCoordinators.SlowDownAsync(world, new(RoundTripMs: 240, Mbit: 1000), size: 100),
         ["coordinator-narrow"] = static world => SickCoordinators.SlowDownAsync(world, new(RoundTripMs: 2, Mbit: 10), size: 400_000),
+        ["coordinator-outruns-voter"] = static world => SickCoordinators.OutrunVoterAsync(world, mbit: 25, laggingMbit: 10),
+        ["coordinator-outruns-voter-on-narrow-links"] = static world => SickCoordinators.OutrunVoterAsync(world, mbit: 10, laggingMbit: 4),
         ["coordinator-vanishes"] = static world => SickCoordinators.VanishAsync(world, voters: 1),
         ["coordinator-and-next-vanish"] = static world => SickCoordinators.VanishAsync(world, voters: 2),
         ["voter-works-while-it-stops"] = StoppingVoters.FinishWorkAsync,

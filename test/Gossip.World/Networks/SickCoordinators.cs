@@ -18,6 +18,24 @@ internal static class SickCoordinators
         await DemandWriteWithinAsync(world, cluster, writer, size, seconds: 0.1);
     }
 
+    /// <summary>Large rounds make the coordinator look slow, while the first candidate for its place falls behind on a narrower link.</summary>
+    public static async Task OutrunVoterAsync(NodeWorld world, int mbit, int laggingMbit)
+    {
+        var cluster = await StartAsync(world, members: 3, leaseSeconds: 10);
+        cluster.StartSmallCalls();
+        var writer = cluster.Coordinator;
+        var lagging = cluster.Members.Where(member => member != writer).MinBy(static member => member.Node.Id)!;
+        world.Network.Quality = new LinkQuality(RoundTripMs: 2, mbit);
+        world.Network.OwnLinks[lagging.Machine] = new LinkQuality(RoundTripMs: 2, laggingMbit);
+
+        await cluster.FloodAsync("a write", callers: 200, seconds: 6, () => cluster.WriteAsync(writer, size: 2000));
+
+        if (cluster.Coordinator == lagging)
+        {
+            throw new ViolationException("delay", $"{lagging} has the narrowest link, and has become the coordinator");
+        }
+    }
+
     public static async Task VanishAsync(NodeWorld world, int voters)
     {
         var cluster = await StartAsync(world, members: voters == 1 ? 3 : 9, leaseSeconds: 2);

@@ -24,5 +24,9 @@ internal sealed record HeartbeatReply(
     [Field(55)]
     public bool HasSlowRounds { get; init; }
 
+    /// <summary>The round of the highest ballot that the node's acceptor has promised. It is lower on a voter that lags behind the coordinator.</summary>
+    [Field(56)]
+    public ulong PromisedRound { get; init; }
+
     public bool Holds(ChangeId change) => change.Sequence >= FirstHeld && change.Sequence <= LastHeld;
 }

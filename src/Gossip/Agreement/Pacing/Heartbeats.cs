@@ -49,6 +49,7 @@ internal sealed class Heartbeats(AgreementContext context, ProposalHandler propo
             From = context.Setup.Acceptor,
             Tag = heartbeat.Tag,
             HasSlowRounds = slowness.HasSlowRounds(now),
+            PromisedRound = context.Acceptor.PromisedBallot.Round,
         };
         context.Outbox.Replies.Add(new GatedReply(from, reply, null, null));
     }

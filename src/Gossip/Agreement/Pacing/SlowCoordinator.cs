@@ -20,7 +20,8 @@ internal sealed class SlowCoordinator(AgreementContext context)
 
     private static readonly long ComparisonInterval = TimeSpan.FromSeconds(1).Ticks;
 
-    private readonly HashSet<NodeId> _quickVoters = [];
+    /// <summary>The <see cref="HeartbeatReply.PromisedRound"/> of each voter that has answered the comparison quickly.</summary>
+    private readonly Dictionary<NodeId, ulong> _quickVoters = [];
     private (Ballot Ballot, long At)? _ownVote;
     private (NodeId Coordinator, long At)? _comparison;
     private long _lostTime;
@@ -59,17 +60,26 @@ internal sealed class SlowCoordinator(AgreementContext context)
         }
         else if (IsQuick(now, from, reply) && voters.HasVoterOn(from))
         {
-            OnQuickVoter(now, from, voters);
+            OnQuickVoter(now, from, reply.PromisedRound, voters);
         }
     }
 
-    private void OnQuickVoter(long now, NodeId voter, Configuration voters)
+    private void OnQuickVoter(long now, NodeId voter, ulong promisedRound, Configuration voters)
     {
-        if (_quickVoters.Add(voter) && _quickVoters.Count == voters.Majority)
+        if (_quickVoters.TryAdd(voter, promisedRound) && _quickVoters.Count == voters.Majority)
         {
-            // All clients choose the same voter, so that no two compete.
-            context.Client.RequestTakeover(now, CoordinatorTakeover.InternalTicket, _quickVoters.Min());
+            context.Client.RequestTakeover(now, CoordinatorTakeover.InternalTicket, ChooseSuccessor());
         }
+    }
+
+    /// <summary>
+    /// A voter that lags would bid too low, and then reject the rounds that are still on their way to it. Among the others, all clients choose the lowest id,
+    /// so that no two compete.
+    /// </summary>
+    private NodeId ChooseSuccessor()
+    {
+        var latestRound = _quickVoters.Values.Max();
+        return _quickVoters.Where(voter => voter.Value == latestRound).Min(static voter => voter.Key);
     }
 
     private void Compare(long now, NodeId coordinator, Configuration voters)
