@@ -38,14 +38,24 @@ internal sealed class SilenceQuestions(PumpLinks links, NodeIdentity identity, F
 
     /// <summary>
     /// Answers a trial (a question that is repeated on a new connection) on the sender's other connections too. The sender's first question may wait there
-    /// behind a large frame or a slow handler.
+    /// behind a large frame or a slow handler. A stalled connection gets no answer, because that would keep the sender from replacing it.
     /// </summary>
     public void OnBypassFrame(in PacketHeader header, ReadOnlySpan<byte> packet)
     {
         var question = ClientDirectory.CreateQuery(header, identity.Instance);
-        if (packet[PacketHeader.Size..].SequenceEqual(question.AsSpan(PacketHeader.Size)))
+        if (!packet[PacketHeader.Size..].SequenceEqual(question.AsSpan(PacketHeader.Size)))
         {
-            links.SendOnEach(header.Sender, Write(header.Sender, PacketKind.Control));
+            return;
+        }
+
+        var answer = Write(header.Sender, PacketKind.Control);
+        foreach (var connection in links.ConnectionsOf(header.Sender))
+        {
+            connection.OnPeerTrial();
+            if (!connection.IsStalled)
+            {
+                connection.TrySend(answer);
+            }
         }
     }
 

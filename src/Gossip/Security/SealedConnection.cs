@@ -38,6 +38,10 @@ internal sealed class SealedConnection(SealedTransport owner, ITransportConnecti
 
     public bool IsLoaded => inner.IsLoaded;
 
+    public bool IsStalled => inner.IsStalled;
+
+    public void OnPeerTrial() => inner.OnPeerTrial();
+
     public bool TrySend(ReadOnlySpan<byte> packet) => TryQueue(new(packet));
 
     public bool TryQueue(in OutgoingFrame frame) => inner.TryQueue(frame with { Seal = owner.FrameSeal });

@@ -106,6 +106,15 @@ internal interface ITransportConnection
     /// <summary>Whether a frame or its answer may have to wait behind many bytes.</summary>
     bool IsLoaded => false;
 
+    /// <summary>Whether no byte has arrived for a while since <see cref="OnPeerTrial"/>. The peer's frames are then stuck, and not only slow.</summary>
+    bool IsStalled => false;
+
+    /// <summary>Records that the peer gets no answer, and has asked again on a new connection.</summary>
+    void OnPeerTrial()
+    {
+        // A connection without a socket never stalls.
+    }
+
     /// <summary>Queues a frame on this connection. Returns false when the connection is closed or its queue is full.</summary>
     bool TrySend(ReadOnlySpan<byte> packet);
 

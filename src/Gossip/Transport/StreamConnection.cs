@@ -94,6 +94,8 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     public bool IsLoaded => HasExpired(ref _writingSince, SlowWrite) || IsRecentLoad(ref _largeWriteAt) || IsRecentLoad(ref _partReceivedAt);
 
+    public bool IsStalled => Watch.IsStalled;
+
     public ConnectionUse Use { get; init; }
 
     /// <summary>Whether the connection accepts frames. Guarded by the lock of the table.</summary>
@@ -120,6 +122,8 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         Watch.OnSending();
         return _queue.EnqueueAsync(packet, cancellationToken);
     }
+
+    public void OnPeerTrial() => Watch.OnPeerTrial();
 
     public bool LeadsTo(in NodeEndpoint peer) => Peer == peer || Dialled == peer;
 

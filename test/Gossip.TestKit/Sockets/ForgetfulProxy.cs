@@ -12,6 +12,7 @@ internal sealed class ForgetfulProxy : IAsyncDisposable
     private readonly ConcurrentBag<Task> _work = [];
     private int _accepted;
     private volatile int _forgotten;
+    private volatile int _stalled;
 
     public ForgetfulProxy(int targetPort)
     {
@@ -27,6 +28,9 @@ internal sealed class ForgetfulProxy : IAsyncDisposable
     public int Accepted => Volatile.Read(ref _accepted);
 
     public void Forget() => _forgotten = Accepted;
+
+    /// <summary>Drops only the bytes of the callers on the open connections, as while TCP backs off in one direction.</summary>
+    public void StallCallers() => _stalled = Accepted;
 
     public async ValueTask DisposeAsync()
     {
@@ -51,18 +55,24 @@ internal sealed class ForgetfulProxy : IAsyncDisposable
         using var callee = new TcpClient { NoDelay = true };
         caller.NoDelay = true;
         await callee.ConnectAsync(IPAddress.Loopback, TargetPort, _stop.Token);
-        await Task.WhenAny(CopyAsync(caller.GetStream(), callee.GetStream(), number), CopyAsync(callee.GetStream(), caller.GetStream(), number));
-        if (number <= _forgotten)
+        var sending = CopyAsync(caller.GetStream(), callee.GetStream(), PassesCaller);
+        var answering = CopyAsync(callee.GetStream(), caller.GetStream(), PassesCallee);
+        await Task.WhenAny(sending, answering);
+        if (!PassesCaller())
         {
             await Task.Delay(Timeout.InfiniteTimeSpan, _stop.Token);
         }
+
+        bool PassesCallee() => number > _forgotten;
+
+        bool PassesCaller() => number > _forgotten && number > _stalled;
     }
 
-    private async Task CopyAsync(Stream from, Stream to, int number)
+    private async Task CopyAsync(Stream from, Stream to, Func<bool> passes)
     {
         var buffer = new byte[16 * 1024];
         var count = await from.ReadAsync(buffer, _stop.Token);
-        while (count > 0 && number > _forgotten)
+        while (count > 0 && passes())
         {
             await to.WriteAsync(buffer.AsMemory(0, count), _stop.Token);
             count = await from.ReadAsync(buffer, _stop.Token);

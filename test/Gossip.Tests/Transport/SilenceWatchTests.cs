@@ -36,6 +36,23 @@ public sealed class SilenceWatchTests : IAsyncDisposable
         await _log.FirstAsync(Replaced);
     }
 
+    [Theory]
+    [InlineData(Way.Tcp)]
+    [InlineData(Way.Tls)]
+    public async Task Connection_that_stalls_only_from_the_client_is_replaced(Way way)
+    {
+        await StartAsync(way, isClient: true);
+        var handled = 0;
+        using var handler = _cluster[0].Messages.HandleInline(Type, (_, _) => Interlocked.Increment(ref handled));
+        await SendAsync();
+
+        _proxies[0].StallCallers();
+        await SendAsync();
+
+        Assert.Equal(2, handled);
+        await _log.FirstAsync(Replaced);
+    }
+
     [Fact]
     public async Task Connection_whose_reader_is_blocked_is_kept()
     {
@@ -46,7 +63,7 @@ public sealed class SilenceWatchTests : IAsyncDisposable
         var before = _proxies[0].Accepted;
 
         var sending = SendAsync();
-        await Awaiting.UntilAsync(() => _proxies[0].Accepted >= before + 2); // two trials, or one and a replacement
+        await Awaiting.UntilAsync(() => _proxies[0].Accepted >= before + 4); // enough trials to find a stall, or fewer and a replacement
         var replacements = _log.Count(Replaced);
         release.Set();
         await sending;

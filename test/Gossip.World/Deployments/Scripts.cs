@@ -28,6 +28,11 @@ internal static class Scripts
         ["forgotten-client-of-one"] = On(new(1, Seeds: 1), ForgottenConnections.CallFromClientAsync),
         ["forgotten-client-of-three"] = On(new(3, Seeds: 3), ForgottenConnections.CallFromClientAsync),
         ["forgotten-cache"] = On(new(3, Seeds: 3), ForgottenConnections.UseCacheAsync, static services => services.AddGossipCache()),
+        ["stalled-client-of-three"] = On(new(3, Seeds: 3), StalledConnections.SendFromClientAsync),
+        ["stalled-between-two"] = On(
+            new(2, Seeds: 1),
+            StalledConnections.SendFromMemberAsync,
+            static services => services.Configure<GossipOptions>(static options => options.SilenceTimeout = TimeSpan.FromSeconds(30))),
         ["stream-through-silences"] = On(
             new(3, Seeds: 3),
             ForgottenConnections.KeepStreamAsync,

@@ -62,7 +62,7 @@ internal sealed class PumpLinks(ITransport transport) : IClientLinks
 
     public IReadOnlyList<IPAddress> AddressesOf(NodeInstance node) =>
     [
-        .. _connections.Where(pair => pair.Value.Peer == node).OrderBy(static pair => pair.Key).Select(static pair => pair.Value.Connection.RemoteEndpoint)
+        .. ConnectionsOf(node).Select(static connection => connection.RemoteEndpoint)
             .Where(static remote => remote.HasSocket).Select(static remote => remote.ToIPAddress()).Distinct(),
     ];
 
@@ -70,13 +70,8 @@ internal sealed class PumpLinks(ITransport transport) : IClientLinks
 
     public NodeInstance? FindNode(ITransportConnection connection) => _connections.TryGetValue(connection.Id, out var known) ? known.Peer : null;
 
-    public void SendOnEach(NodeInstance to, ReadOnlySpan<byte> packet)
-    {
-        foreach (var (_, known) in _connections.Where(pair => pair.Value.Peer == to).OrderBy(static pair => pair.Key))
-        {
-            known.Connection.TrySend(packet);
-        }
-    }
+    public IEnumerable<ITransportConnection> ConnectionsOf(NodeInstance node) =>
+        _connections.Where(pair => pair.Value.Peer == node).OrderBy(static pair => pair.Key).Select(static pair => pair.Value.Connection);
 
     public bool IsConnected(NodeInstance node) => Find(node.Id) == node;
 

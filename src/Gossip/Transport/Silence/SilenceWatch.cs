@@ -14,14 +14,24 @@ internal sealed class SilenceWatch(StreamConnection connection, ConnectionTable 
     /// <summary>A connection that has received bytes so recently needs no check, which would cost a round trip.</summary>
     private static readonly TimeSpan BusyTime = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>How long after the peer's trial a connection may deliver nothing, and still count as slow. TCP retransmits three times in that time.</summary>
+    private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(1.5);
+
     private readonly Lock _gate = new(); // never held while calling the table or the sink
     private volatile Silence? _silence;
     private ITimer? _timer;
     private long _receivedAt;
+    private long _doubtedAt = long.MinValue; // the peer's first trial since the last bytes arrived
     private bool _isStopped;
 
     /// <summary>Whether this node waits for bytes, and has received none for a while.</summary>
     public bool IsSilent => _silence is not null && Quiet >= SilenceRule.Threshold;
+
+    /// <inheritdoc cref="ITransportConnection.IsStalled"/>
+    public bool IsStalled => IsInDoubt && table.Options.TimeProvider.Since(Volatile.Read(ref _doubtedAt)) >= StallTime;
+
+    /// <summary>Whether nothing has arrived since the peer's trial. While this node handles a frame, it reads nothing.</summary>
+    private bool IsInDoubt => !connection.IsHandlingFrame && !HasReceivedSince(Volatile.Read(ref _doubtedAt));
 
     private TimeSpan Quiet => table.Options.TimeProvider.Since(Volatile.Read(ref _receivedAt));
 
@@ -51,6 +61,15 @@ internal sealed class SilenceWatch(StreamConnection connection, ConnectionTable 
 
         Ask(silence);
         return connection.IsReplaced ? Task.CompletedTask : silence.Settled.Task;
+    }
+
+    /// <inheritdoc cref="ITransportConnection.OnPeerTrial"/>
+    public void OnPeerTrial()
+    {
+        if (!IsInDoubt)
+        {
+            Volatile.Write(ref _doubtedAt, table.Options.TimeProvider.GetTicks());
+        }
     }
 
     public void OnReplaced() => _silence?.Settled.TrySetResult();
