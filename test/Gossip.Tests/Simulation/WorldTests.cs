@@ -34,6 +34,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [InlineData("caches 1 1 two-of-five-fail", "skipped-copy", "lost entry")]
     [InlineData("scripts cut-link", "no-relay", "delay")]
     [InlineData("scripts publisher-before-seed", "no-handover", "publications")]
+    [InlineData("scripts 1 4 client-between-two-clusters", "no-handover", "publications")]
     [InlineData("scripts never-all-disks-lost", "ignored-never", "never")]
     [Long(IsPatient = true)]
     public async Task Excuse_hides_no_injected_bug(string scenario, string bug, string rule) =>

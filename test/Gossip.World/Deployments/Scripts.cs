@@ -68,6 +68,7 @@ internal static class Scripts
         ["client-through-rolling-update"] = On(new(3, Seeds: 3), Subscribers.RollBesideClientAsync),
         ["client-while-most-members-stop"] = On(new(7, Seeds: 1), Subscribers.StopMostMembersAsync),
         ["publisher-before-seed"] = On(new(1, Seeds: 1, Directories.All), Subscribers.PublishBeforeJoiningAsync),
+        ["client-between-two-clusters"] = On(new(3, Seeds: 0, Directories.All), Subscribers.PublishBeforeMergeAsync),
         ["client-outlives-cluster"] = On(new(3, Seeds: 1), ReplaceAllBesideClientAsync),
         ["site-outlives-seed"] = On(new(1, Seeds: 1), ReplaceAllBesideSiteAsync),
         ["site-outlives-cluster"] = On(new(3, Seeds: 0), ReplaceAllBesideSiteAsync),

@@ -60,4 +60,37 @@ internal static class Subscribers
         await cluster.StartAsync(seed);
         await cluster.World.PassAsync(4);
     }
+
+    /// <summary>A client finds the replacements of all members before the old members do. Until they meet, only one side can know its subscription.</summary>
+    public static async Task PublishBeforeMergeAsync(Deployment cluster)
+    {
+        cluster.IsIdle = true;
+        await cluster.World.PassAsync(5);
+        var client = cluster.StartClient();
+        await cluster.World.PassAsync(1);
+        var old = cluster.Wanted;
+        cluster.Founding = TableFounding.Never; // a second table would excuse all misses
+        old.ForEach(cluster.DeleteByForce);
+        await cluster.World.PassAsync(0.5);
+
+        await client.Node.JoinAsync([$"{cluster.World.Network.AddressOf(cluster[0].Machine)}"]);
+        await cluster.Messages.PublishOrSubscribeAsync(client);
+        await cluster.World.PassAsync(0.1);
+        await Task.WhenAll(cluster.Messages.PublishOrSubscribeAsync(old[0].Process), cluster.Messages.PublishOrSubscribeAsync(cluster[0].Process));
+
+        cluster.IsIdle = false;
+        await cluster.World.PassAsync(15);
+
+        // After the merge, the publishers of both sides must reach the client while its member stops.
+        List<Instance> all = [.. old, .. cluster.Instances];
+        var proxy = all.Single(static instance => instance.Node.Topics.SubscriptionCount > 0);
+        await cluster.StopAsync(proxy);
+        await Task.WhenAll(all.Select(instance => cluster.Messages.PublishOrSubscribeAsync(instance.Process)));
+        await cluster.StartAsync(proxy);
+        await cluster.World.PassAsync(4);
+        foreach (var instance in old)
+        {
+            await cluster.StopAsync(instance);
+        }
+    }
 }

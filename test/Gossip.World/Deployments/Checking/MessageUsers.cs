@@ -22,7 +22,11 @@ internal sealed class MessageUsers(NodeWorld world, Faults faults, RegisterLedge
     private readonly HashSet<long> _finished = [];
     private readonly Dictionary<NodeProcess, TimeSpan> _subscribedAt = [];
     private readonly HashSet<NodeProcess> _joined = [];
+    private readonly HashSet<NodeProcess> _listedByProxy = []; // when a subscription was confirmed
     private long _lastNumber;
+
+    /// <summary>The members through which clients subscribe.</summary>
+    private List<NodeProcess> Proxies => Members(static member => member.Node.Topics.SubscriptionCount > 0);
 
     public void AddHandlers(NodeProcess process) => process.Node.Messages.Handle(Type, (context, token) => HandleAsync(process, context, null, token));
 
@@ -71,6 +75,8 @@ internal sealed class MessageUsers(NodeWorld world, Faults faults, RegisterLedge
         {
             await process.Node.Topics.SubscribeAsync(Topic, (context, token) => HandleAsync(process, context, process, token));
             _subscribedAt[process] = world.Time.Now;
+            var proxies = Proxies;
+            _listedByProxy.UnionWith(Members(member => proxies.Exists(proxy => Lists(proxy, member))));
         }
         else if (!process.Node.Options.Client && _subscribedAt.Count > 0)
         {
@@ -95,10 +101,20 @@ internal sealed class MessageUsers(NodeWorld world, Faults faults, RegisterLedge
     private static bool KnowCommonMember(NodeProcess publisher, NodeProcess client) =>
         publisher.Node.View.Present.Any(member => client.Node.View.Find(member.Id)?.Instance == member.Instance);
 
+    private static bool Lists(NodeProcess viewer, NodeProcess member) => viewer.Node.View.Find(member.Node.Id)?.Instance == member.Node.Instance;
+
+    /// <summary>A client can know the members of two clusters that have not met. It subscribes in only one of them.</summary>
+    private bool IsApartFromProxies(NodeProcess publisher)
+    {
+        var proxies = Proxies;
+        var knowsProxy = proxies.Exists(proxy => Lists(publisher, proxy));
+        return proxies.Count > 0 && !knowsProxy && !_listedByProxy.Contains(publisher);
+    }
+
     private async Task PublishAsync(NodeProcess publisher)
     {
         var (number, sentAt) = (++_lastNumber, world.Time.Now);
-        if (_subscribedAt.Keys.Any(client => KnowCommonMember(publisher, client)))
+        if (_subscribedAt.Keys.Any(client => KnowCommonMember(publisher, client)) && !IsApartFromProxies(publisher))
         {
             _joined.Add(publisher);
         }
