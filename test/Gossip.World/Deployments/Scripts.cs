@@ -29,6 +29,7 @@ internal static class Scripts
         ["forgotten-client-of-three"] = On(new(3, Seeds: 3), ForgottenConnections.CallFromClientAsync),
         ["forgotten-cache"] = On(new(3, Seeds: 3), ForgottenConnections.UseCacheAsync, static services => services.AddGossipCache()),
         ["stalled-client-of-three"] = On(new(3, Seeds: 3), StalledConnections.SendFromClientAsync),
+        ["stalled-stream-of-client"] = On(new(3, Seeds: 3), StalledConnections.KeepStreamOfClientAsync),
         ["stalled-between-two"] = On(
             new(2, Seeds: 1),
             StalledConnections.SendFromMemberAsync,

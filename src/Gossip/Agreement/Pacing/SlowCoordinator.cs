@@ -73,8 +73,8 @@ internal sealed class SlowCoordinator(AgreementContext context)
     }
 
     /// <summary>
-    /// A voter that lags would bid too low, and then reject the rounds that are still on their way to it. Among the others, all clients choose the lowest id,
-    /// so that no two compete.
+    /// A voter that lags would bid too low, and then reject the rounds that are still on their way to it. Among the others the lowest id wins, so that
+    /// clients rarely ask different voters.
     /// </summary>
     private NodeId ChooseSuccessor()
     {
