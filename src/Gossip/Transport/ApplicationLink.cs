@@ -11,6 +11,9 @@ internal sealed class ApplicationLink(Stream stream, NodeEndpoint remote) : IByt
 {
     public NodeEndpoint RemoteEndpoint => remote;
 
+    /// <summary>An application's stream may carry each write as one message of another protocol.</summary>
+    public bool ReceivesWholeSegments => true;
+
     public async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         using var registration = DisposeOnCancellation(cancellationToken);

@@ -24,6 +24,9 @@ internal interface IByteLink : IDisposable
     /// <summary>Whether the link has arrived with the <see cref="SegmentMark"/>.</summary>
     bool IsMarked => false;
 
+    /// <summary>Whether bytes may become readable only in large segments. On a slow network, seconds without a byte are then normal.</summary>
+    bool ReceivesWholeSegments => false;
+
     /// <summary>Receives bytes. Returns 0 when the peer will send no more.</summary>
     ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken);
 

@@ -44,6 +44,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
     private volatile bool _isReplaced;
     private volatile bool _isStopped;
     private bool _established;
+    private bool _receivesWholeSegments;
     private bool _hasReceivedFrame;
     private bool _isHandlingFrame;
     private long _openedAt = Never;
@@ -94,7 +95,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     public bool IsLoaded => HasExpired(ref _writingSince, SlowWrite) || IsRecentLoad(ref _largeWriteAt) || IsRecentLoad(ref _partReceivedAt);
 
-    public bool IsStalled => Watch.IsStalled;
+    public bool IsStalled => !_receivesWholeSegments && Watch.IsStalled;
 
     public ConnectionUse Use { get; init; }
 
@@ -240,6 +241,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
             RemoteNode = link.RemoteNode;
             LocalPort = link.LocalPort;
             IsMarked = link.IsMarked;
+            _receivesWholeSegments = link.ReceivesWholeSegments;
             var now = _options.TimeProvider.GetTicks();
             Volatile.Write(ref _openedAt, now);
             Volatile.Write(ref _lastActivityAt, now);

@@ -23,6 +23,9 @@ internal sealed class ForgetfulProxy : IAsyncDisposable
 
     public int TargetPort { get; }
 
+    /// <summary>The rate at which each connection passes on the bytes of its caller.</summary>
+    public double CallerBytesPerSecond { get; init; } = double.PositiveInfinity;
+
     public string Address => $"{_listener.LocalEndpoint}";
 
     public int Accepted => Volatile.Read(ref _accepted);
@@ -55,8 +58,8 @@ internal sealed class ForgetfulProxy : IAsyncDisposable
         using var callee = new TcpClient { NoDelay = true };
         caller.NoDelay = true;
         await callee.ConnectAsync(IPAddress.Loopback, TargetPort, _stop.Token);
-        var sending = CopyAsync(caller.GetStream(), callee.GetStream(), PassesCaller);
-        var answering = CopyAsync(callee.GetStream(), caller.GetStream(), PassesCallee);
+        var sending = CopyAsync(caller.GetStream(), callee.GetStream(), PassesCaller, CallerBytesPerSecond);
+        var answering = CopyAsync(callee.GetStream(), caller.GetStream(), PassesCallee, double.PositiveInfinity);
         await Task.WhenAny(sending, answering);
         if (!PassesCaller())
         {
@@ -68,13 +71,14 @@ internal sealed class ForgetfulProxy : IAsyncDisposable
         bool PassesCaller() => number > _forgotten && number > _stalled;
     }
 
-    private async Task CopyAsync(Stream from, Stream to, Func<bool> passes)
+    private async Task CopyAsync(Stream from, Stream to, Func<bool> passes, double bytesPerSecond)
     {
         var buffer = new byte[16 * 1024];
         var count = await from.ReadAsync(buffer, _stop.Token);
         while (count > 0 && passes())
         {
             await to.WriteAsync(buffer.AsMemory(0, count), _stop.Token);
+            await Task.Delay(TimeSpan.FromSeconds(count / bytesPerSecond), _stop.Token);
             count = await from.ReadAsync(buffer, _stop.Token);
         }
     }

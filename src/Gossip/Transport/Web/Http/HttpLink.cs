@@ -34,6 +34,8 @@ internal sealed class HttpLink : IByteLink
 
     public NodeEndpoint RemoteEndpoint { get; }
 
+    public bool ReceivesWholeSegments => true;
+
     /// <summary>Opens a session with a node. Throws the same exceptions as <see cref="HttpExchange.SendAsync"/>.</summary>
     public static async Task<HttpLink> OpenAsync(HttpExchange exchange, NodeEndpoint peer, TimeProvider time, CancellationToken cancellationToken)
     {

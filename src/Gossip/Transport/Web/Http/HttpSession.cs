@@ -42,6 +42,8 @@ internal sealed class HttpSession : IByteLink
 
     public NodeEndpoint RemoteEndpoint { get; }
 
+    public bool ReceivesWholeSegments => true;
+
     public async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken) => await WaitForResultAsync<int>(
         () =>
         {
