@@ -55,7 +55,7 @@ internal sealed class Casualties(NodeWorld world)
             var isOutvoted = 2 * PartitionTable.CountOf(members) > table.Members.Length && table.In(members).Any(member => !stricken[member.Node].HasCrashed);
             if (members != 0)
             {
-                MarkLost(table, now, copies => isOutvoted || (copies != 0 && (copies & ~members) == 0));
+                MarkLost(now, i => isOutvoted || AreAllCopiesAway(table, i, members));
             }
 
             ObserveTieOfTwo(table);
@@ -72,16 +72,31 @@ internal sealed class Casualties(NodeWorld world)
             if (running == pair && PartitionTable.CountOf(pair) == 2)
             {
                 _splitUntil = Later(_splitUntil, end + Aftermath);
-                MarkLost(table, end, copies => (copies & pair) != pair);
+                MarkLost(end, i => (table.Partitions[i].Sources & pair) != pair);
             }
         }
     }
 
-    private void MarkLost(PartitionTable table, TimeSpan time, Predicate<ulong> areLost)
+    /// <summary>While a partition has no reader, a healthy writer that has not finished copying it cannot save its entries.</summary>
+    private bool AreAllCopiesAway(PartitionTable table, int index, ulong away)
+    {
+        var partition = table.Partitions[index];
+        var copies = partition.Sources;
+        if (partition.Readers == 0)
+        {
+            var copying = world.Processes.FindAll(process => process.IsRunning && !process.Get<CacheNode>().Entries.IsComplete(index));
+            var incomplete = table.Where(member => copying.Exists(process => process.Node.Instance == member.Node));
+            copies &= away | ~incomplete;
+        }
+
+        return copies != 0 && (copies & ~away) == 0;
+    }
+
+    private void MarkLost(TimeSpan time, Predicate<int> isLost)
     {
         for (var i = 0; i < _lostAt.Length; i++)
         {
-            if (areLost(table.Partitions[i].Sources))
+            if (isLost(i))
             {
                 _lostAt[i] = Later(_lostAt[i], time);
             }
