@@ -15,6 +15,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     {
         (string Script, string Rule)[] open =
         [
+            ("old-machine-beside-lone-copy", "advice"),
             ("old-machine-of-only-voter-boots", "writes-stay"),
             ("pods-restart-before-listed", "one-table"),
             ("reattached-last-member", "advice"),

@@ -23,12 +23,39 @@ internal static class MovedDirectories
         return TryAsync(cluster, cluster[0]);
     }
 
+    /// <summary>The directory moves while the other voters are down. Both copies are then equal, and the old machine wins. It is switched off again.</summary>
+    public static async Task PlayWithoutMembersAsync(NodeWorld world)
+    {
+        var cluster = await Deployment.StartAsync(world, new(3, Seeds: 0, Directories.All));
+        await world.PassAsync(6);
+        await Task.WhenAll(cluster.Instances.Select(cluster.CrashAsync));
+        await cluster.ScaleAsync(1);
+        await world.PassAsync(5);
+
+        await TryAsync(cluster, cluster[0]);
+
+        await Recovery.DemandWorkingOrAdviceAsync(cluster);
+    }
+
     /// <summary>
     /// Returns false if another event got in the way before the old machine was refused. Nothing tells that machine from a directory that has moved back.
     /// </summary>
     public static async Task<bool> TryAsync(Deployment cluster, Instance instance)
     {
-        if (await TryMoveAsync(cluster, instance) is not { } old || await BootAsync(cluster, old, Refusing) is not TableStoreException)
+        if (await TryMoveAsync(cluster, instance) is not { } old)
+        {
+            return false;
+        }
+
+        var moved = instance.Process;
+        var hasTakenPart = moved.Node.RuntimeOrNull?.Claim is { IsHeld: true };
+        var refusal = await BootAsync(cluster, old, Refusing);
+        if (!hasTakenPart && moved.Node.FatalError is TableStoreException && moved.Disk!.Identity is { IsOutdated: true })
+        {
+            cluster.World.Causes.Add(KnownLimit.LoneCopyStopped);
+        }
+
+        if (refusal is not TableStoreException)
         {
             return false;
         }

@@ -165,6 +165,7 @@ internal static class Scripts
         ["succession-without-any-copy-in-memory"] = On(new(4, Seeds: 3), static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 2)),
         ["unlisted-silo-in-partition"] = static world => new SiloStory(world, bug: null).IsolateUnlistedSiloAsync(),
         ["reattached-last-member"] = SharedVolumes.ReattachLastMemberAsync,
+        ["old-machine-beside-lone-copy"] = MovedDirectories.PlayWithoutMembersAsync,
         ["pods-restart-before-listed"] = On(Pods.Of(1), Pods.RestartBeforeListedAsync),
         ["old-machine-of-only-voter-boots"] = On(Pods.Of(1) with { Directories = Directories.All }, MovedDirectories.PlayWithLateListAsync),
     };

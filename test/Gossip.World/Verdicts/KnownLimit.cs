@@ -23,6 +23,9 @@ internal sealed record KnownLimit(string Text, string Page, params string[] Rule
     public static KnownLimit NewOwnerStopped { get; } =
         new("a lone node stopped, because a member still ran on its directory", "docs/internals/disk.md#copied-directories", "advice");
 
+    public static KnownLimit LoneCopyStopped { get; } =
+        new("a copy that had met no member stopped when it found its original", "docs/internals/disk.md#copied-directories", "advice");
+
     public static KnownLimit UnlistedSiloSeemsDead { get; } =
         new("gossip declared a new silo dead before the sender could read its row", "docs/reference/limits.md#known-issues", "succeeded");
 }
