@@ -104,6 +104,6 @@ public sealed class PackageVersionTests(Workshop workshop) : IClassFixture<Works
             """);
         await workshop.SdkAsync(folder, "msbuild", "-t:Number");
         var numbers = await File.ReadAllLinesAsync(Path.Combine(folder, "numbers.txt"), TestContext.Current.CancellationToken);
-        return folders.Zip(numbers).ToDictionary(static pair => pair.First, static pair => Version.Parse($"0.10.{pair.Second}"), StringComparer.Ordinal);
+        return folders.Zip(numbers).ToDictionary(static pair => pair.First, static pair => Version.Parse($"0.11.{pair.Second}"), StringComparer.Ordinal);
     }
 }

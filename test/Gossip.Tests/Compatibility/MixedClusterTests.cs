@@ -21,7 +21,8 @@ public sealed class MixedClusterTests
     private const string ReleasedWithLifelines = "5d15f8a9"; // version 0.6
     private const string ReleasedWithDrains = "89310ef3"; // version 0.7
     private const string ReleasedWithSingleForms = "22ef1546"; // version 0.8
-    private const string LastReleased = "8eea0a82"; // version 0.9
+    private const string ReleasedWithoutBypass = "8eea0a82"; // version 0.9
+    private const string LastReleased = "ea7afca1"; // version 0.10
     private const string ReleasedTag = "released";
     private const string OurTag = "ours";
     private const int Voters = 3;
@@ -70,6 +71,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithLifelines)]
     [FullData(ReleasedWithDrains)]
     [FullData(ReleasedWithSingleForms)]
+    [FullData(ReleasedWithoutBypass)]
     [InlineData(LastReleased)]
     public async Task Released_nodes_share_locks_and_the_store_and_are_replaced_one_by_one(string commit)
     {
@@ -120,6 +122,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithLifelines, true)]
     [FullData(ReleasedWithDrains, true)]
     [FullData(ReleasedWithSingleForms, true)]
+    [FullData(ReleasedWithoutBypass, true)]
     [InlineData(LastReleased, true)]
     public async Task Released_client_that_has_only_joined_answers_in_the_format_it_announced(string commit, bool hasLanes)
     {
@@ -141,6 +144,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithLifelines, DateTimeKind.Unspecified)]
     [FullData(ReleasedWithDrains, DateTimeKind.Unspecified)]
     [FullData(ReleasedWithSingleForms, DateTimeKind.Unspecified)]
+    [FullData(ReleasedWithoutBypass, DateTimeKind.Unspecified)]
     [InlineData(LastReleased, DateTimeKind.Unspecified)]
     public async Task Request_and_reply_keep_the_form_of_Orleans_from_0_5_on(string commit, DateTimeKind expected)
     {
@@ -192,6 +196,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithLifelines)]
     [FullData(ReleasedWithDrains)]
     [FullData(ReleasedWithSingleForms)]
+    [FullData(ReleasedWithoutBypass)]
     [InlineData(LastReleased)]
     public async Task Released_and_current_listed_nodes_heal_together_with_their_store(string commit)
     {
