@@ -9,6 +9,9 @@ internal sealed class SiloRoster(INodeContext node)
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeInstance, SiloNotice> _notices = [];
     private readonly SiloMemory _memory = new();
+
+    /// <summary>The silos that this node has seen serve since its latest copy of Orleans' membership, which lacks them.</summary>
+    private readonly HashSet<NodeInstance> _newerThanCopy = [];
     private IReadOnlyDictionary<string, MessageHostState> _membership = ImmutableDictionary<string, MessageHostState>.Empty;
     private volatile RoutingSnapshot _routing = new(ClusterView.Empty);
     private volatile RoutingSnapshot _byGossip = new(ClusterView.Empty);
@@ -70,6 +73,7 @@ internal sealed class SiloRoster(INodeContext node)
         lock (_gate)
         {
             _membership = membership;
+            _newerThanCopy.Clear();
             _routing = CreateSnapshot();
         }
 
@@ -120,6 +124,7 @@ internal sealed class SiloRoster(INodeContext node)
             if (SiloSignals.Read(member, _notices.GetValueOrDefault(member.Instance)) is { } announced)
             {
                 silos[member.Id] = new RoutingState(SiloRule.Decide(announced, FindInOrleans(member)), SiloMetadata.IsCordoned(member));
+                RecordIfNewerThanCopy(member, silos[member.Id]);
             }
         }
 
@@ -133,6 +138,16 @@ internal sealed class SiloRoster(INodeContext node)
         return new RoutingSnapshot(new ClusterView(byGossip.View.Version, byGossip.View.Local, [.. kept]), byGossip, silos, unfound);
     }
 
+    /// <summary>A node without Orleans never gets a copy, so it must go by gossip.</summary>
+    private void RecordIfNewerThanCopy(ClusterMember member, RoutingState state)
+    {
+        var isMissingFromCopy = _membership.Count > 0 && FindInOrleans(member) is null;
+        if (isMissingFromCopy && member.IsPresent && state.Serves)
+        {
+            _newerThanCopy.Add(member.Instance);
+        }
+    }
+
     /// <summary>Orleans decides which silos are alive. So gossip's verdict on a serving silo in Orleans' membership is only a suspicion.</summary>
     private ClusterMember KeepWhileListed(ClusterMember member, RoutingState state)
     {
@@ -141,7 +156,7 @@ internal sealed class SiloRoster(INodeContext node)
             return member;
         }
 
-        var mayBeListed = FindInOrleans(member) is not null || _memory.AwaitsCopy(member);
+        var mayBeListed = FindInOrleans(member) is not null || _memory.AwaitsCopy(member) || _newerThanCopy.Contains(member.Instance);
         return mayBeListed ? member with { State = MemberState.Suspect } : member;
     }
 

@@ -21,7 +21,6 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
             ("reattached-last-member", "advice"),
             ("succession-without-any-copy", "recovery"),
             ("succession-without-any-copy-in-memory", "recovery"),
-            ("unlisted-silo-in-partition", "succeeded"),
         ];
 
         var (_, output) = await world.RunAsync("open");

@@ -39,6 +39,7 @@ internal static class Scripts
             ForgottenConnections.KeepStreamAsync,
             static services => services.Configure<GossipOptions>(static options => options.SilenceTimeout = TimeSpan.FromSeconds(30))),
         ["silo-without-connections"] = On(new(2, Seeds: 1) { HasSiloPorts = true }, static cluster => new DeliveryAlarms(cluster).PlayAsync()),
+        ["unlisted-silo-in-partition"] = static world => new SiloStory(world, bug: null).IsolateUnlistedSiloAsync(),
         ["client-vanished"] = On(new(3, Seeds: 3), VanishedClient.PlayAsync),
         ["client-backlog"] = OverloadStory.PlayClientBacklogAsync,
         ["past-clients"] = On(new(1, Seeds: 1), Visits.PlayAsync),
@@ -163,7 +164,6 @@ internal static class Scripts
     {
         ["succession-without-any-copy"] = On(EmptyVoters.Four, static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 3)),
         ["succession-without-any-copy-in-memory"] = On(new(4, Seeds: 3), static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 2)),
-        ["unlisted-silo-in-partition"] = static world => new SiloStory(world, bug: null).IsolateUnlistedSiloAsync(),
         ["reattached-last-member"] = SharedVolumes.ReattachLastMemberAsync,
         ["old-machine-beside-lone-copy"] = MovedDirectories.PlayWithoutMembersAsync,
         ["pods-restart-before-listed"] = On(Pods.Of(1), Pods.RestartBeforeListedAsync),

@@ -42,9 +42,6 @@ internal sealed class PlayedSilo : IMessageHost
     /// <summary>Whether it is active, and has not been asked to stop. A crashed silo is active until Orleans declares it dead.</summary>
     public bool IsServing => State == MessageHostState.Active && !IsAskedToStop;
 
-    /// <summary>The silos that its copy of Orleans' table lacks, because it could not read the table.</summary>
-    public List<PlayedSilo> MissingFromCopy { get; set; } = [];
-
     public bool IsAskedToStop { get; set; }
 
     public TimeSpan? DefaultTimeout => TimeSpan.FromSeconds(29);

@@ -84,16 +84,12 @@ internal sealed class SiloStory(NodeWorld world, string? bug)
 
     private async Task FollowAsync(PlayedSilo node)
     {
-        List<PlayedSilo> listed = [];
         for (; !node.Process.IsEnding && bug != "no-membership"; await node.Process.PassAsync(node.IsClient ? 2 : 0.5))
         {
             if (!_cutOff.Contains(node.Process.Machine))
             {
                 node.Node.Messages.HostLink.Follow(_all.Where(static silo => !silo.IsClient).ToDictionary(static silo => $"{silo}", static silo => silo.State));
-                listed = [.. _all];
             }
-
-            node.MissingFromCopy = [.. _all.Except(listed)];
         }
     }
 

@@ -75,7 +75,6 @@ internal sealed class SiloUsers(NodeWorld world, List<PlayedSilo> silos)
 
     private async Task CheckAsync(Call call, Target anyOne)
     {
-        var unlistedAndDead = call.Sender.MissingFromCopy.FindAll(silo => silo.IsServing && call.Sender.Node.View.Find(silo.Node.Id)?.State == MemberState.Dead);
         Open++;
         var failure = await MakeAsync(call, anyOne);
         Open--;
@@ -87,11 +86,6 @@ internal sealed class SiloUsers(NodeWorld world, List<PlayedSilo> silos)
 
         if (failure is null && (call.IsToOne ? call.Got.Count == 0 : call.Serving.Exists(silo => silo.IsServing && !call.Got.Contains(silo))))
         {
-            if (!call.IsToOne && call.Serving.Except(call.Got).All(unlistedAndDead.Contains))
-            {
-                world.Causes.Add(KnownLimit.UnlistedSiloSeemsDead);
-            }
-
             throw new ViolationException("succeeded", $"{call} succeeded, but of {string.Join(' ', call.Serving)} only [{string.Join(' ', call.Got)}] have it");
         }
 

@@ -25,7 +25,4 @@ internal sealed record KnownLimit(string Text, string Page, params string[] Rule
 
     public static KnownLimit LoneCopyStopped { get; } =
         new("a copy that had met no member stopped when it found its original", "docs/internals/disk.md#copied-directories", "advice");
-
-    public static KnownLimit UnlistedSiloSeemsDead { get; } =
-        new("gossip declared a new silo dead before the sender could read its row", "docs/reference/limits.md#known-issues", "succeeded");
 }
