@@ -19,6 +19,11 @@ internal sealed record Layout(int Nodes, int Seeds, Directories Directories = Di
     public bool IsNumbered { get; init; }
 
     public bool IsTcpOnly { get; init; }
+
+    /// <summary>The zones that the machines get in turn, each named by a letter.</summary>
+    public string Zones { get; init; } = "";
+
+    public string ZoneOf(int machine) => Zones.Length == 0 ? "" : $"{Zones[(machine - 1) % Zones.Length]}";
 }
 
 internal enum Directories

@@ -7,6 +7,8 @@ internal record Excuse(string Text, string Page)
 {
     public static Excuse SuccessorLacksWrites { get; } = new("an automatic recovery has lost writes", "docs/features/table.md#automatic-recovery");
 
+    public static Excuse RemedyLacksWrites { get; } = new("an operator has given up writes whose copies were lost", "docs/orleans/outage.md#voters-are-permanently-lost");
+
     public static Excuse MemoryLost { get; } = new("a cluster without data directories has lost its store", "docs/orleans/storage.md#data-directory");
 
     public static Excuse EmptyDirectories { get; } = new("a cluster with data directories has started a new store", "docs/orleans/data-directories.md#missing-old-or-copied-directories");

@@ -101,10 +101,16 @@ internal sealed class InstallPhase(ProposerState state, ProposerOutbox outbox, P
             return false;
         }
 
-        (state.Register, state.Configuration) = earlier;
-        _earlierEpoch = null;
-        state.Chosen = null;
+        ReturnTo(earlier.Register, earlier.Configuration);
         return true;
+    }
+
+    public void ReturnTo(RegisterId register, Configuration configuration)
+    {
+        state.Register = register;
+        state.Configuration = configuration;
+        state.Chosen = null;
+        _earlierEpoch = null;
     }
 
     private bool IsEarlier(RegisterId register)

@@ -159,6 +159,17 @@ internal sealed class ProposerStateMachine(
         Advance();
     }
 
+    /// <summary>Lets an idle proposer prepare in an epoch that is over. A majority of its voters has the value that opens the next one.</summary>
+    public void ReturnToSealedEpoch(RegisterId register, Configuration configuration)
+    {
+        if (state.Phase == ProposerPhase.Idle && state.Now >= rivals.NotBefore)
+        {
+            install.ReturnTo(register, configuration);
+            accept.OnEpochChanged();
+            BeginPrepare();
+        }
+    }
+
     public void HoldRound() => _isRoundHeld = true;
 
     public void ReleaseRound()

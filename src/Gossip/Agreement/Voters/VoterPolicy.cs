@@ -40,8 +40,13 @@ internal static class VoterPolicy
     /// <param name="voters">The state of each current voter.</param>
     /// <param name="candidates">All nodes that are able to vote now, including the current voters.</param>
     /// <param name="remaining">If a node has departed, the number of remaining nodes that may vote, including the failed ones. Otherwise null.</param>
+    /// <param name="rules">The settings of the register.</param>
     public static ImmutableArray<AcceptorId>? Decide(
-        Configuration current, IReadOnlyDictionary<AcceptorId, VoterState> voters, IReadOnlyCollection<VoterCandidate> candidates, int? remaining = null)
+        Configuration current,
+        IReadOnlyDictionary<AcceptorId, VoterState> voters,
+        IReadOnlyCollection<VoterCandidate> candidates,
+        int? remaining = null,
+        VoterRules rules = default)
     {
         var states = current.Acceptors.ToDictionary(voter => voter, voter => voters.GetValueOrDefault(voter));
         var minimum = Math.Min(states.Count, remaining is { } count ? SizeFor(count, states) : int.MaxValue);
@@ -57,6 +62,11 @@ internal static class VoterPolicy
             {
                 next = Fill(states, candidates, next.Count - 1);
             }
+        }
+
+        if (rules.SpreadsOverZones)
+        {
+            next = ZoneSpread.Improve(next, current, candidates);
         }
 
         return IsUsable(next) && !IsCurrent(next) ? Configuration.Of(current.Epoch, next).Acceptors : null;
@@ -122,6 +132,10 @@ internal static class VoterPolicy
         Failed,
     }
 }
+
+/// <summary>The settings that affect the choice of a register's voters.</summary>
+/// <param name="SpreadsOverZones">Whether even serving voters give way to an emptier zone. False for a register that follows the voters of another.</param>
+internal readonly record struct VoterRules(bool SpreadsOverZones);
 
 /// <summary>A node that could vote.</summary>
 /// <param name="Acceptor">The node together with its replica id.</param>

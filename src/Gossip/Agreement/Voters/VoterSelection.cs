@@ -25,6 +25,8 @@ internal sealed class VoterSelection(AgreementSetup setup)
 
     public bool OffersVote => !HasWithdrawn && !HasStorageFailed && ListingState != ListingState.Barred;
 
+    private VoterRules Rules => new(SpreadsOverZones: setup.PreferredVoters is null);
+
     /// <summary>Handles an acceptor whose node has restarted with a different replica id.</summary>
     public void OnLost(AcceptorId voter) => _health.SetLost(voter);
 
@@ -54,13 +56,13 @@ internal sealed class VoterSelection(AgreementSetup setup)
             remaining = Math.Min(remaining ?? size, size); // the other register has seen a departure that this one may have missed
         }
 
-        if (VoterPolicy.Decide(configuration, states, answering, remaining) is { } next)
+        if (VoterPolicy.Decide(configuration, states, answering, remaining, Rules) is { } next)
         {
             return next;
         }
 
         // With no other change to make, a candidate that did not answer is tried again. That is harmless, because writes go on during the attempt.
-        return answering.Count < candidates.Count ? VoterPolicy.Decide(configuration, states, candidates, remaining) : null;
+        return answering.Count < candidates.Count ? VoterPolicy.Decide(configuration, states, candidates, remaining, Rules) : null;
     }
 
     private List<VoterCandidate> FindCandidates(

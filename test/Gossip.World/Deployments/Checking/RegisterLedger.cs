@@ -50,6 +50,9 @@ internal sealed class RegisterLedger
     /// <summary>Whether all members have <see cref="TableFounding.Never"/>, and no operator recovers the cluster. No register may then replace another.</summary>
     public bool IsProtected { get; set; }
 
+    /// <summary>Whether an operator has begun to repair the cluster.</summary>
+    public bool HasOperator { get; private set; }
+
     public RegisterRecord this[Guid incarnation] => _registers[incarnation];
 
     public void Add(NodeProcess process) => _replicas.AddRange(new Replica(process, isTable: true), new Replica(process, isTable: false));
@@ -61,6 +64,12 @@ internal sealed class RegisterLedger
         {
             _copies.Remove((disk, register.HistoryId.Incarnation));
         }
+    }
+
+    public void OnOperator()
+    {
+        HasOperator = true;
+        IsProtected = false;
     }
 
     public void OnVolumeReturned(TimeSpan unmountedAt)
@@ -130,7 +139,7 @@ internal sealed class RegisterLedger
         var since = (parent is null ? creator.Process.StartedAt : now) - Margin;
         var isSeparated = _faults.CountSince(since, FaultKinds.Separating) > 0;
         var near = _replicas.FindAll(other => !isSeparated && other.IsTable == creator.IsTable && other.Process is { IsRunning: true, Node.Options.Client: false });
-        var register = new RegisterRecord(creator.IsTable, voters) { HistoryId = historyId, CreatedAt = now };
+        var register = new RegisterRecord(creator.IsTable, voters) { HistoryId = historyId, CreatedAt = now, IsOfOperator = HasOperator };
         var predecessors = _registers.Values.Where(other => parent is null || other == parent);
         register.EarlierCounter = predecessors.Select(static other => Math.Max(other.Counter, other.EarlierCounter)).DefaultIfEmpty().Max();
         if (parent is not null)

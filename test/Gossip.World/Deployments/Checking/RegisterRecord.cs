@@ -11,6 +11,9 @@ internal sealed class RegisterRecord(bool isTable, Configuration voters)
 
     public TimeSpan CreatedAt { get; init; }
 
+    /// <summary>Whether it arose after an operator had given up its predecessors.</summary>
+    public bool IsOfOperator { get; init; }
+
     public Configuration Voters { get; set; } = voters;
 
     public bool HasSuccessor { get; set; }

@@ -57,6 +57,11 @@ internal sealed class StoreUsers(NodeWorld world, RegisterLedger registers)
 
     private Excuse ExplainLoss(RegisterRecord register)
     {
+        if (register.IsOfOperator)
+        {
+            return Excuse.RemedyLacksWrites;
+        }
+
         if (register.HistoryId.Ordinal > 0)
         {
             return Excuse.SuccessorLacksWrites;

@@ -1,0 +1,38 @@
+namespace Gossip.Agreement;
+
+/// <summary>Handles a change of the voters that is decided, but cannot be completed because none of the new voters is present. Pure.</summary>
+/// <remarks>
+/// The old voters will never decide again. While they count as a majority, no error names the missing voters, and every recovery is refused. So the nodes
+/// follow the new epoch although it has not opened, and the old voters keep trying to open it.
+/// </remarks>
+internal sealed class UnopenedEpoch(AgreementContext context, EpochFollower follower)
+{
+    public bool NeedsPeriodicCheck => HoldsSealOfCurrentEpoch;
+
+    /// <summary>Whether this node's acceptor has the last value of the previous epoch, and has not heard that the current one has opened.</summary>
+    private bool HoldsSealOfCurrentEpoch => context.Acceptor is { Value: { IsSealed: true, Configuration.Epoch: > 0 } held, IsVoter: true }
+        && context.Client.Register == new RegisterId(held.HistoryId.Incarnation, held.Configuration.Epoch + 1);
+
+    public void Check(long now)
+    {
+        if (context.Proposer.OpeningValue is { } opening)
+        {
+            FollowIfUnreachable(now, opening);
+        }
+        else if (HoldsSealOfCurrentEpoch && !HasPresentVoter(context.Configuration!))
+        {
+            // A new voter that returns without a copy does not know the old voters, so it could not open the epoch itself.
+            context.Proposer.ReturnToSealedEpoch(now, context.Acceptor.Register, context.Acceptor.Value!.Configuration);
+        }
+    }
+
+    private void FollowIfUnreachable(long now, RegisterValue opening)
+    {
+        if (opening.HistoryId.Incarnation == context.HistoryId.Incarnation && !HasPresentVoter(opening.Configuration))
+        {
+            follower.Follow(now, opening.HistoryId, opening.Configuration, source: null);
+        }
+    }
+
+    private bool HasPresentVoter(Configuration voters) => voters.Acceptors.Any(voter => voter == context.Setup.Acceptor || context.NoticeOf(voter) is not null);
+}
