@@ -36,6 +36,7 @@ namespace Gossip.Tool;
 [JsonSerializable(typeof(Received))]
 [JsonSerializable(typeof(RecoverVerb.Copy))]
 [JsonSerializable(typeof(RecoverVerb.Recovered))]
+[JsonSerializable(typeof(InitVerb.Created))]
 [JsonSerializable(typeof(AcknowledgeVerb.Acknowledged))]
 [JsonSerializable(typeof(SiloCordoned))]
 [JsonSerializable(typeof(SiloDrained))]

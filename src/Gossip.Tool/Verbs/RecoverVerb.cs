@@ -1,7 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 
 namespace Gossip.Tool;
 
@@ -88,8 +86,10 @@ internal static class RecoverVerb
             "The first copy of each is the latest. Make sure that the lost nodes are stopped and stay stopped. Then add --yes to recover from those copies.");
         return ExitCode.Success;
 
+        // The tool's own copy ends with this command.
         async Task AddAsync(string register, TableRecovery recovery) => copies.AddRange(
             (await RetryAsync(call, () => recovery.SurveyAsync(call.Token)))
+                .Where(copy => copy.Node != node.Id || MemberHelpers.IsMember(node))
                 .Select(copy => new Copy(copy.Node, copy.Epoch, copy.Revision, copy.Ballot, copy.Digest, copy.Version, copy.Age, register)));
     }
 
@@ -99,55 +99,12 @@ internal static class RecoverVerb
             new("NODE", static copy => copy.Node.DisplayName),
             new("EPOCH", static copy => copy.Epoch.ToString(CultureInfo.InvariantCulture)),
             new("REVISION", static copy => copy.Revision.ToString(CultureInfo.InvariantCulture)),
-            new("VERSION", static copy => copy.Version.ToString(CultureInfo.InvariantCulture)),
+            new("VERSION", static copy => HasVersion(copy) ? copy.Version.ToString(CultureInfo.InvariantCulture) : "-"),
             new("DIGEST", static copy => copy.Digest),
             new("COPY OF", static copy => copy.Register));
 
-    /// <summary>Only a voting node can perform a recovery, so the tool starts one. When that node stops, another member replaces it as a voter.</summary>
-    private static async Task<GossipNode> StartVoterAsync(Call call)
-    {
-        var client = await call.OwnNodes.GetNodeAsync(call.Token); // unlike a member, it finds a cluster without configuration
-        return await call.OwnNodes.StartMemberAsync(Configure, static _ => { }, call.Token);
-
-        void Configure(GossipOptions options)
-        {
-            options.Table!.Votes = true;
-            if (client.View.Present.FirstOrDefault(static member => !member.IsLocal) is not { } found)
-            {
-                return;
-            }
-
-            if (options is { Seeds.Count: 0, SeedsFile: null })
-            {
-                options.Seeds.Add(MemberHelpers.Address(found));
-            }
-
-            if (options.BindAddress == NodeSettings.DefaultBindAddress && FindOwnAddress(found.Address) is { } own)
-            {
-                options.BindAddress = new IPEndPoint(own, 0).ToString();
-            }
-        }
-    }
-
-    /// <summary>Gets the address from which this machine reaches a member beyond loopback. Connecting a UDP socket sends nothing.</summary>
-    private static IPAddress? FindOwnAddress(IPEndPoint member)
-    {
-        if (member.Port == 0 || IPAddress.IsLoopback(member.Address))
-        {
-            return null;
-        }
-
-        try
-        {
-            using var socket = new Socket(member.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-            socket.Connect(member);
-            return ((IPEndPoint)socket.LocalEndPoint!).Address;
-        }
-        catch (SocketException)
-        {
-            return null; // without a route, only the operator can choose a BindAddress
-        }
-    }
+    /// <summary>The report has room for the versions of the table. Those of the store are larger, and arrive as the highest number.</summary>
+    private static bool HasVersion(Copy copy) => copy.Version < int.MaxValue;
 
     /// <summary>The tool's node has the only vote of a successor until a member takes it over. So an end in between needs a second recovery.</summary>
     private static async Task<int> RecoverOrAdviseAsync(Call call, bool isLocksOnly)
@@ -163,31 +120,9 @@ internal static class RecoverVerb
         }
     }
 
-    /// <summary>Stops the tool's node, and reads through a new one.</summary>
-    private static async Task DemandHandoverAsync(Call call, GossipNode node, bool isLocksOnly, string? failure)
-    {
-        await node.StopAsync(call.Token);
-        string? error;
-        try
-        {
-            await using var witness = call.OwnNodes.CreateForShellCommand(ownTimeout: null);
-            var errors = await TableVerb.ProbeAsync(call, await witness.GetConnectedNodeAsync(call.Token), isLocksOnly);
-            error = errors.Table ?? (failure is null ? errors.LockStore : null);
-        }
-        catch (ToolException e)
-        {
-            error = e.Message;
-        }
-
-        if (error is not null)
-        {
-            throw new ToolException(ExitCode.Unavailable, $"No member has taken over the votes of the tool's node. {RunAgain} {error} {failure}".TrimEnd());
-        }
-    }
-
     private static async Task<int> RecoverAsync(Call call, bool isLocksOnly)
     {
-        var node = await StartVoterAsync(call);
+        var node = await ToolVoter.StartAsync(call, static _ => { });
         if (isLocksOnly)
         {
             await OpenLockStoreAsync(call, node);
@@ -222,7 +157,12 @@ internal static class RecoverVerb
                 lockStore is null ? null : $"The locks and the store continue as {lockStore.Successor}.",
             }.OfType<string>());
 
-        await DemandHandoverAsync(call, node, isLocksOnly, failure);
+        var errors = await ToolVoter.HandOverAsync(call, node, isLocksOnly);
+        if ((errors.Table ?? (failure is null ? errors.LockStore : null)) is { } error)
+        {
+            throw new ToolException(ExitCode.Unavailable, $"{ToolVoter.NotHandedOver} {RunAgain} {error} {failure}".TrimEnd());
+        }
+
         return failure is null ? ExitCode.Success : throw new ToolException(ExitCode.Failed, failure);
     }
 

@@ -202,6 +202,11 @@ public static class GossipServiceCollectionExtensions
                 ?? provider.GetRequiredService<HostedStart>().RunAsync(CancellationToken.None).WaitAsync(cancellationToken),
             StopHost = provider.GetService<IHostApplicationLifetime>() is { } host ? host.StopApplication : null,
         };
+        if (node.JointStop is { } jointStop)
+        {
+            provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(jointStop.OnHostStopping);
+        }
+
         var environment = provider.GetService<IHostEnvironment>();
         if (node.Options.Network is null && TemporaryHost.IsTemporary(services, Assembly.GetEntryAssembly()?.GetName(), environment?.ApplicationName))
         {

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
+using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Discovery;
 using Gossip.Node;
@@ -25,6 +26,9 @@ public sealed partial class GossipNode
 
     /// <summary>The fraction of the stop timeout in which the node's clients move their subscriptions. It is part of <see cref="DrainShare"/>.</summary>
     private const double ClientShare = 0.3;
+
+    /// <summary>Null unless this is a member with <see cref="TableOptions.MinVoters"/>.</summary>
+    internal JointStop? JointStop { get; }
 
     /// <summary>
     /// Creates a node without starting it, so that handlers can be added before the first message arrives. To start it, call
@@ -342,6 +346,7 @@ public sealed partial class GossipNode
         {
             if (shouldLeave)
             {
+                await (JointStop?.BeginAsync() ?? Task.CompletedTask).ConfigureAwait(false);
                 await Topics.Handover.RunAsync(_options.StopTimeout * ClientShare, drain.Token).ConfigureAwait(false);
                 await runtime.AnnounceLeavingAsync().ConfigureAwait(false);
             }
@@ -356,7 +361,14 @@ public sealed partial class GossipNode
                 using var leavingTimeout = new CancellationTokenSource(_options.StopTimeout * (1 - DrainShare), Time);
                 using var leaving = CancellationTokenSource.CreateLinkedTokenSource(leavingTimeout.Token, stopTimeout.Token, cancellationToken);
                 await CloseLeaseAsync(leaving.Token).ConfigureAwait(false);
-                await runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
+                if (JointStop is null)
+                {
+                    await runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
+                }
+                else
+                {
+                    await LeaveWithOthersAsync(runtime, JointStop, drain.Token, cancellationToken).ConfigureAwait(false);
+                }
             }
         }
         catch (OperationCanceledException)
@@ -367,6 +379,20 @@ public sealed partial class GossipNode
         {
             // The node's protocol loop (the pump) failed and has already logged the reason.
         }
+    }
+
+    private async Task LeaveWithOthersAsync(NodeRuntime runtime, JointStop stop, CancellationToken deadline, CancellationToken cancellationToken)
+    {
+        await stop.FinishAsync(cancellationToken).ConfigureAwait(false);
+        Configuration?[] registers = [TableOrNull?.Agreement.Voters, CoordinationOrNull?.Host?.Agreement.Voters];
+        if (registers.Any(voters => voters?.HasVoterOn(Id) == true))
+        {
+            await stop.WaitForOthersAsync(deadline, cancellationToken).ConfigureAwait(false);
+        }
+
+        using var timeout = new CancellationTokenSource(_options.StopTimeout * (1 - DrainShare), Time);
+        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        await runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
     }
 
     /// <summary>

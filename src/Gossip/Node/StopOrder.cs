@@ -12,8 +12,9 @@ namespace Gossip.Node;
 internal static class StopOrder
 {
     /// <summary>The time in which the others get a signal that was sent to all, and gossip it.</summary>
-    private static readonly TimeSpan SignalTime = TimeSpan.FromSeconds(1.5);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    public static readonly TimeSpan SignalTime = TimeSpan.FromSeconds(1.5);
+
+    public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
     /// Waits while a higher instance stops, unless a lower one stays. Returns false if that lasts until the deadline. This node then stays a voter.
@@ -26,7 +27,7 @@ internal static class StopOrder
             return true;
         }
 
-        while (Find(isHigher: true).Any(MayStop) && Find(isHigher: false).All(MayStop))
+        while (Find(isHigher: true).Any(higher => MayStop(higher) && !JointStop.IsDone(higher)) && Find(isHigher: false).All(MayStop))
         {
             if (deadline.IsCancellationRequested)
             {

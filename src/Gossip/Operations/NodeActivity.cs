@@ -59,6 +59,14 @@ public sealed partial record NodeActivity
     [Field(14)]
     public bool HasUnacknowledgedRecovery { get; init; }
 
+    /// <summary>Whether the node may vote, has no table, and has <see cref="TableFounding.Never"/>. False before 0.11.</summary>
+    [Field(15)]
+    public bool AwaitsTable { get; init; }
+
+    /// <summary>Whether the node knows a table or a lock store, or has the damaged files of one. False before 0.11.</summary>
+    [Field(16)]
+    public bool KnowsTable { get; init; }
+
     [Field(7, IsOptional = true)]
     private NodeId ProbedId { get => Probed ?? default; init => Probed = value.IsNone ? null : value; }
 

@@ -19,8 +19,6 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
             ("old-machine-of-only-voter-boots", "writes-stay"),
             ("pods-restart-before-listed", "one-table"),
             ("reattached-last-member", "advice"),
-            ("succession-without-any-copy", "recovery"),
-            ("succession-without-any-copy-in-memory", "recovery"),
         ];
 
         var (_, output) = await world.RunAsync("open");

@@ -20,11 +20,13 @@ internal static class EmptyVoters
         await cluster.CrashAndStartAsync(voters, isReplaced: true);
         await cluster.World.PassAsync(150);
 
-        if (await cluster[3].Process.CheckHealthAsync() is { Status: HealthStatus.Unhealthy } health)
+        var health = await cluster[3].Process.CheckHealthAsync();
+        if (health.Status == HealthStatus.Healthy || !health.Description!.Contains(Operator.StartAnew, StringComparison.Ordinal))
         {
-            cluster.Registers.OnStuck();
-            throw new ViolationException("recovery", $"{cluster[3]} is not ready: {health.Description}");
+            throw new ViolationException("advice", $"{cluster[3]} is {health.Status}: {health.Description}");
         }
+
+        await new Operator(cluster).RepairAsync();
     }
 
     /// <summary>After a power cut, the only voter that still has its disk starts last.</summary>

@@ -20,6 +20,11 @@ internal sealed record Layout(int Nodes, int Seeds, Directories Directories = Di
 
     public bool IsTcpOnly { get; init; }
 
+    /// <summary>Whether the nodes have <see cref="TableFounding.Never"/> from their first start, so that an operator creates the table.</summary>
+    public bool NeedsInit { get; init; }
+
+    public int MinVoters { get; init; } = 1;
+
     /// <summary>The zones that the machines get in turn, each named by a letter.</summary>
     public string Zones { get; init; } = "";
 

@@ -3,6 +3,8 @@ namespace Gossip.World;
 /// <summary>Does what the manual and the health checks say when a cluster stays down. The remedies must work.</summary>
 internal sealed class Operator(Deployment cluster)
 {
+    public const string StartAnew = "stop all nodes, start them with empty data directories";
+
     private const string NoCopy = "no reachable member has a copy";
 
     private NodeWorld World => cluster.World;
@@ -30,6 +32,15 @@ internal sealed class Operator(Deployment cluster)
     /// <summary>As <c>gossip table init</c>.</summary>
     public async Task InitializeAsync()
     {
+        await World.UntilAsync(30, () => cluster.Wanted.TrueForAll(static member => member.Process.IsRunning));
+        foreach (var member in cluster.Wanted)
+        {
+            if (await member.Node.GetActivityAsync(member.Node.Id) is not { AwaitsTable: true, KnowsTable: false })
+            {
+                throw new ViolationException("remedy", $"a new cluster is advised, but the tool would refuse it because of {member}");
+            }
+        }
+
         var tool = await StartToolAsync(TableFounding.Single);
         try
         {
@@ -48,12 +59,13 @@ internal sealed class Operator(Deployment cluster)
     private Remedy[] ListRemedies() =>
     [
         new("Stop this node's side", ReplaceDirectoriesAsync),
+        new(StartAnew, _ => StartNewClusterAsync()),
         new("`kubectl delete replicaset`", _ => UndoRolloutAsync()),
         new("move this node's data directory away", ReplaceDirectoriesAsync),
         new("`gossip table recover`", _ => RecoverAsync()),
+        new("`gossip table init`", _ => InitializeAsync()),
         new("start the missing nodes", _ => StartMissingAsync()),
         new("raise Table.InitialNodes", _ => RaiseInitialNodesAsync()),
-        new("start the nodes once without that setting", _ => InitializeAsync()),
     ];
 
     private async Task<Dictionary<Instance, string>> ReadAdviceAsync()
@@ -124,6 +136,10 @@ internal sealed class Operator(Deployment cluster)
         World.Result += " all data is lost;";
         await Task.WhenAll(World.Processes.Select(static process => process.StopAsync()).ToList());
         await ReplaceDirectoriesAsync(cluster.Wanted);
+        if (cluster.Founding == TableFounding.Never)
+        {
+            await InitializeAsync();
+        }
     }
 
     private async Task<NodeProcess> StartToolAsync(TableFounding founding)

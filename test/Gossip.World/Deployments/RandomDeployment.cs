@@ -19,13 +19,24 @@ internal static class RandomDeployment
         }
 
         await world.PassAsync(world.Pick(0, 6, 6));
-        await Task.WhenAll(Enumerable.Range(0, 1 + world.Random.Next(MostEvents)).Select(async index =>
+        await PlayEventsAsync(cluster);
+    }
+
+    /// <summary>The same events, on a cluster that follows production.md or the sample's StatefulSet. Half of them lack <c>MinVoters</c>.</summary>
+    public static async Task PlayChecklistAsync(NodeWorld world)
+    {
+        var nodes = world.Pick(3, 3, 3, 4, 5, 6);
+        var layout = world.Pick(new(nodes, Seeds: 3), new(nodes, Seeds: 0), Pods.Of(nodes)) with
         {
-            await world.PassAsync(index == 0 ? 0 : world.Between(0, 12));
-            await new Events(world, cluster).PlayOneAsync();
-        }).ToList());
-        await Task.WhenAll(cluster.Wanted.Select(cluster.StartAsync));
-        await Recovery.DemandWorkingOrAdviceAsync(cluster);
+            Directories = Directories.All,
+            Zones = world.Pick("abc", "aabbc", "abcdef"),
+            NeedsInit = true,
+            MinVoters = world.Pick(1, 3),
+        };
+        var cluster = await Deployment.StartAsync(world, layout);
+        world.Result = $"MinVoters {layout.MinVoters};";
+        await PlayEventsAsync(cluster);
+        await Zones.DemandSpreadAsync(cluster);
     }
 
     /// <summary>Pods with a bad list of all nodes. They never have two tables, and without directories they heal without a person.</summary>
@@ -53,6 +64,18 @@ internal static class RandomDeployment
         cluster.List.Distort = static (_, listed) => listed;
         var mustHeal = directories == Directories.None && !cluster.Registers.HasBlindFounder;
         await (mustHeal ? Recovery.DemandWorkingAsync(cluster) : Recovery.DemandWorkingOrAdviceAsync(cluster));
+    }
+
+    private static async Task PlayEventsAsync(Deployment cluster)
+    {
+        var world = cluster.World;
+        await Task.WhenAll(Enumerable.Range(0, 1 + world.Random.Next(MostEvents)).Select(async index =>
+        {
+            await world.PassAsync(index == 0 ? 0 : world.Between(0, 12));
+            await new Events(world, cluster).PlayOneAsync();
+        }).ToList());
+        await Task.WhenAll(cluster.Wanted.Select(cluster.StartAsync));
+        await Recovery.DemandWorkingOrAdviceAsync(cluster);
     }
 
     /// <summary>Some clusters have lossy links. Half of those with directories roll out <see cref="TableFounding.Never"/>, as the manual advises.</summary>

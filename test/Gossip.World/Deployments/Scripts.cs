@@ -14,6 +14,8 @@ internal static class Scripts
         ["seed-back-before-suspicion"] = On(new(2, Seeds: 1, Directories.All), ReplaceSeedAtOnceAsync),
         ["succession-beside-slow-store"] = On(new(3, Seeds: 3, Directories.All), SucceedBesideSlowStoreAsync),
         ["succession-from-late-voter"] = On(EmptyVoters.Four, EmptyVoters.AwaitLastDiskAsync),
+        ["succession-without-any-copy"] = On(EmptyVoters.Four, static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 3)),
+        ["succession-without-any-copy-in-memory"] = On(new(4, Seeds: 3), static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 2)),
         ["restarts-with-unset-clock"] = On(new(3, Seeds: 3), RestartWithUnsetClockAsync),
         ["client-outlives-accuser"] = On(new(4, Seeds: 3), LoseAccuserBesideClientAsync),
         ["client-outlives-clock"] = On(new(1, Seeds: 1, Directories.All), SetClockBackBesideClientAsync),
@@ -58,6 +60,11 @@ internal static class Scripts
         ["shutdown-loses-new-voter"] = On(Copies.Three, Shutdowns.LoseNewVoterAsync),
         ["shutdown-awaits-new-voter"] = On(Copies.Three, Shutdowns.AwaitNewVoterAsync),
         ["shutdown-awaits-spare"] = On(Copies.Three, Shutdowns.AwaitSpareWithoutCopyAsync),
+        ["min-voters-any-two-resume"] = On(ThreeVoters.Machines, ThreeVoters.ResumeWithAnyTwoAsync),
+        ["min-voters-all-stop"] = On(ThreeVoters.Machines, ThreeVoters.WriteWhileAllStopAsync, ThreeVoters.AddLastWriter),
+        ["min-voters-down-to-one"] = On(ThreeVoters.Machines, ThreeVoters.ScaleToOneAsync),
+        ["pods-min-voters-all-stop"] = On(ThreeVoters.StatefulSet, ThreeVoters.WriteWhileAllStopAsync, ThreeVoters.AddLastWriter),
+        ["pods-min-voters-through-zero"] = On(ThreeVoters.StatefulSet, ThreeVoters.ShrinkThroughZeroAsync),
         ["zones-through-rollout"] = On(Zones.Six, Zones.RollAndCutAsync),
         ["zones-after-outage"] = On(Zones.Six, Zones.LoseZoneAsync),
         ["coordinator-far"] = static world => SickCoordinators.SlowDownAsync(world, new(RoundTripMs: 240, Mbit: 1000), size: 100),
@@ -168,8 +175,6 @@ internal static class Scripts
     /// <summary>Stories that still fail. Each shows a <see cref="KnownLimit"/>, and moves to <see cref="All"/> with its fix.</summary>
     public static SortedDictionary<string, Func<NodeWorld, Task>> Open { get; } = new(StringComparer.Ordinal)
     {
-        ["succession-without-any-copy"] = On(EmptyVoters.Four, static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 3)),
-        ["succession-without-any-copy-in-memory"] = On(new(4, Seeds: 3), static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 2)),
         ["reattached-last-member"] = SharedVolumes.ReattachLastMemberAsync,
         ["old-machine-beside-lone-copy"] = MovedDirectories.PlayWithoutMembersAsync,
         ["pods-restart-before-listed"] = On(Pods.Of(1), Pods.RestartBeforeListedAsync),

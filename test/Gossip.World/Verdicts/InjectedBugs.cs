@@ -9,6 +9,7 @@ internal static class InjectedBugs
     {
         ["no-relay"] = Configure(static options => options.Messaging.RelayBytes = 0),
         ["no-handover"] = Configure(static options => options.StopTimeout = TimeSpan.FromMilliseconds(1)),
+        ["ignored-min-voters"] = Configure(static options => options.Table!.MinVoters = 1),
         ["ignored-never"] = Configure(static options => options.Table!.Founding = TableFounding.Seeds),
     };
 

@@ -17,9 +17,6 @@ internal sealed record KnownLimit(string Text, string Page, params string[] Rule
     public static KnownLimit VolumeAfterRecovery { get; } =
         new("volumes brought a replaced table back", "docs/orleans/data-directories.md#missing-old-or-copied-directories", "one-holder", "one-majority");
 
-    public static KnownLimit StoreLeftBehind { get; } =
-        new("the table was replaced, but the lock store has no majority", "docs/reference/limits.md#known-issues", "advice", "recovery");
-
     public static KnownLimit NewOwnerStopped { get; } =
         new("a lone node stopped, because a member still ran on its directory", "docs/internals/disk.md#copied-directories", "advice");
 

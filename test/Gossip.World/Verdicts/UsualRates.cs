@@ -15,6 +15,7 @@ internal static class UsualRates
             [Excuse.MemoryLost] = 115,
             [Excuse.MissedAfterFailure] = 85,
             [Excuse.SecondTable] = 80,
+            [Excuse.RemedyLacksWrites] = 60,
             [Excuse.EmptyDirectories] = 45,
             [Excuse.SuccessorLacksWrites] = 20,
             [Excuse.TwoClusters] = 12,
@@ -25,6 +26,7 @@ internal static class UsualRates
         {
             [Excuse.MemoryLost] = 220,
             [Excuse.LostMajority] = 40,
+            [Excuse.RemedyLacksWrites] = 35,
             [Excuse.SuccessorLacksWrites] = 15,
             [Excuse.EmptyDirectories] = 5,
             [Excuse.SecondTable] = 4,

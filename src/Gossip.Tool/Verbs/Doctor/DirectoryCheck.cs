@@ -20,7 +20,7 @@ internal static class DirectoryCheck
             yield return new(
                 Subject,
                 Verdict.Note,
-                $"An unmounted volume or a wrong path can lose writes. Once the cluster runs, set Table:Founding to Never on {trusting}. "
+                $"An unmounted volume or a wrong path can lose writes. To prevent that, set Table:Founding to Never on {trusting}. "
                 + "Voters without a directory need it too, and machines with several network interfaces also need AdvertiseNetwork. "
                 + "The cluster then waits for its directories, and needs an operator if most of them are lost.");
         }

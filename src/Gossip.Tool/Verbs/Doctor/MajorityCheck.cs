@@ -29,7 +29,7 @@ internal static class MajorityCheck
             Verdict.Note,
             $"{zone.Count()} of {status.Voters.Length} voters are in the zone '{zone.Key}': "
             + $"{string.Join(", ", zone.Select(static voter => voter.Node.DisplayName))}. "
-            + "If that zone is lost, the table and the store stop until a person acts. Move a voter to another zone."));
+            + "If that zone is lost, the table and the store stop until a person acts. Run nodes in three zones, and the votes move there."));
 
     private static Finding Describe(string subject, TableStatus status, bool isRead)
     {
@@ -42,11 +42,7 @@ internal static class MajorityCheck
 
         if (!status.IsFounded)
         {
-            return new(
-                subject,
-                Verdict.Problem,
-                "There is no majority, because the members have not created it yet. Start the nodes that their logs wait for, "
-                + "and compare Seeds, Table.InitialNodes and Table.Founding on all nodes.");
+            return new(subject, Verdict.Problem, $"There is no majority. {status.Diagnosis}");
         }
 
         // The diagnosis advises a recovery if members report that the voters are missing. Silence towards this tool proves nothing.

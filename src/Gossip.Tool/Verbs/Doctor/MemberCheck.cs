@@ -8,9 +8,6 @@ internal static class MemberCheck
     /// <summary>The largest clock difference that is not reported as a problem. Synchronised clocks differ by less.</summary>
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(1);
 
-    /// <summary>A request that fails sooner has not timed out, so repeating it would not help.</summary>
-    private static readonly TimeSpan MaxRefusalTime = TimeSpan.FromSeconds(1);
-
     /// <summary>The age after which a failed probe is ignored.</summary>
     private static readonly TimeSpan MaxProbeAge = TimeSpan.FromMinutes(5);
 
@@ -21,7 +18,7 @@ internal static class MemberCheck
     {
         var members = node.View.Members.Where(static member => !member.IsLocal).ToList();
         var present = members.FindAll(static member => member.IsPresent);
-        var answers = await Task.WhenAll(present.Select(member => AskAsync(node, member, timeout, cancellationToken)));
+        var answers = await Task.WhenAll(present.Select(member => MemberAnswer.AskAsync(node, member, timeout, cancellationToken)));
         var datagramFindings = await Task.WhenAll(present.Select(async member =>
             FindDatagramProblem(await node.ExplainAsync(member.Id, cancellationToken), TimeProvider.System.GetUtcNow()) is { } problem
                 ? new Finding(Subject(member), Verdict.Note, problem)
@@ -60,25 +57,10 @@ internal static class MemberCheck
             : new(subject, Verdict.Problem, $"A {taken}. Give the directory a faster disk, or one with less other load.");
     }
 
-    /// <summary>Asks a member for its activity. The library's request has a short timeout of its own, so it is repeated until the tool's is over.</summary>
-    private static async Task<Answer> AskAsync(GossipNode node, ClusterMember member, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        var start = TimeProvider.System.GetTimestamp();
-        while (true)
-        {
-            var before = TimeProvider.System.GetUtcNow();
-            var answer = new Answer(member, before, await node.GetActivityAsync(member.Id, cancellationToken), TimeProvider.System.GetUtcNow());
-            if (answer.Activity is not null || answer.After - before < MaxRefusalTime || TimeProvider.System.GetElapsedTime(start) >= timeout)
-            {
-                return answer;
-            }
-        }
-    }
-
     /// <summary>
     /// Names the members whose profile is not the most common one. The configured profile only breaks a tie, because the tool often runs with defaults.
     /// </summary>
-    private static IEnumerable<Finding> CompareProfiles(Answer[] answers, GossipProfile configured)
+    private static IEnumerable<Finding> CompareProfiles(MemberAnswer[] answers, GossipProfile configured)
     {
         var groups = answers.Where(static answer => answer.Activity?.Profile is not null)
             .GroupBy(static answer => answer.Activity!.Profile!.Value, static answer => answer.Member)
@@ -102,7 +84,7 @@ internal static class MemberCheck
     /// Compares a member's clock with the local clock. If the member's time falls between sending the request and receiving the reply, the difference
     /// counts as zero.
     /// </summary>
-    private static Finding CompareClocks(Answer answer)
+    private static Finding CompareClocks(MemberAnswer answer)
     {
         var subject = Subject(answer.Member);
         if (answer.Activity?.Time is not { } time)
@@ -150,7 +132,4 @@ internal static class MemberCheck
                 $"It supports protocol version {member.Protocol}, but this tool supports {ProtocolVersions.Supported}. Upgrade whichever is older.");
         }
     }
-
-    /// <summary>A member's activity, with the local times of the request and the reply.</summary>
-    private sealed record Answer(ClusterMember Member, DateTimeOffset Before, NodeActivity? Activity, DateTimeOffset After);
 }

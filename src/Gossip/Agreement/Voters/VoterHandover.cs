@@ -3,7 +3,8 @@ namespace Gossip.Agreement;
 /// <summary>Shuts the node down without leaving the register short of a majority of its voters, or of its last copy. Pure (no I/O or clocks).</summary>
 /// <remarks>
 /// A node without a vote, or whose vote no other node can take, stops once its copy is safe (<see cref="CopyRescue"/>). A voter with a data directory stops as
-/// a voter if a majority stays (<see cref="ShutdownQuorumCheck"/>). Any other voter asks to be replaced, and waits.
+/// a voter if a majority stays (<see cref="ShutdownQuorumCheck"/>). Any other voter asks to be replaced, and waits. If that would leave fewer than
+/// <see cref="AgreementSetup.MinVoters"/>, it stops as a voter too.
 /// </remarks>
 internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
 {
@@ -76,6 +77,10 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
         {
             KeepOrWithdrawVote(now);
         }
+        else if (hasVoteToHandOver && MustStayVoter(now))
+        {
+            _phase = Phase.ReadyToStop;
+        }
     }
 
     private void KeepOrWithdrawVote(long now)
@@ -85,6 +90,9 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
             case true:
                 _phase = Phase.ReadyToStop;
                 context.CheckBy(_quorumCheck.NextDeadline);
+                break;
+            case false when MustStayVoter(now):
+                _phase = Phase.ReadyToStop;
                 break;
             case false:
                 context.Selection.IsLeaving = true; // makes the coordinator replace this voter
@@ -113,6 +121,21 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
         }
 
         return _quorumCheck.Update(now, context.Client.Register, voters.Majority, others, context.Outbox.Requests);
+    }
+
+    /// <summary>Whether the nodes that stay cannot form a majority of <see cref="AgreementSetup.MinVoters"/> voters without this one.</summary>
+    private bool MustStayVoter(long now)
+    {
+        var voters = context.Configuration!;
+        var minimum = Math.Min(context.Setup.MinVoters, voters.Acceptors.Length);
+        if (minimum <= 1 || !context.IsVoter)
+        {
+            return false;
+        }
+
+        var staying = context.Peers.Values.Where(peer => MayBeCandidate(now, peer) && peer.Notice is not { IsStopping: true }).ToList();
+        var hasSpare = voters.Acceptors.Length > minimum || staying.Exists(peer => !voters.HasVoterOn(peer.Id));
+        return !hasSpare || staying.Count <= minimum / 2;
     }
 
     private bool IsVoteNeeded(long now)

@@ -49,7 +49,8 @@ internal static class VoterPolicy
         VoterRules rules = default)
     {
         var states = current.Acceptors.ToDictionary(voter => voter, voter => voters.GetValueOrDefault(voter));
-        var minimum = Math.Min(states.Count, remaining is { } count ? SizeFor(count, states) : int.MaxValue);
+        var floor = Math.Clamp(rules.MinVoters, OneVoter, Math.Max(OneVoter, states.Values.Count(static state => state != VoterState.Departed)));
+        var minimum = Math.Min(states.Count, remaining is { } count ? Math.Max(floor, SizeFor(count, states)) : int.MaxValue);
         var next = Fill(states, candidates, GetSize(states, candidates, minimum));
         if (!IsUsable(next) && states.Count(static voter => voter.Value != VoterState.Missing) >= current.Majority)
         {
@@ -58,7 +59,7 @@ internal static class VoterPolicy
             next = Fill(states, candidates, GetSize(states, candidates, minimum));
 
             // A departing voter takes its vote with it, so a smaller set that works is better than a larger one that does not.
-            while (!IsUsable(next) && next.Count > OneVoter && states.ContainsValue(VoterState.Departed))
+            while (!IsUsable(next) && next.Count > floor && states.Values.Any(static state => state >= VoterState.Stopped))
             {
                 next = Fill(states, candidates, next.Count - 1);
             }
@@ -119,7 +120,12 @@ internal static class VoterPolicy
                 return state == VoterState.Serving ? Priority.Serving : Priority.Missing;
             }
 
-            return known.ContainsKey(option.Acceptor) ? Priority.Candidate : Priority.Failed;
+            if (known.ContainsKey(option.Acceptor))
+            {
+                return Priority.Candidate;
+            }
+
+            return state == VoterState.Stopped ? Priority.Stopped : Priority.Failed;
         }
     }
 
@@ -129,13 +135,15 @@ internal static class VoterPolicy
         Serving,
         Missing,
         Candidate,
+        Stopped,
         Failed,
     }
 }
 
 /// <summary>The settings that affect the choice of a register's voters.</summary>
 /// <param name="SpreadsOverZones">Whether even serving voters give way to an emptier zone. False for a register that follows the voters of another.</param>
-internal readonly record struct VoterRules(bool SpreadsOverZones);
+/// <param name="MinVoters">The number of voters below which a <see cref="VoterState.Stopped"/> one does not reduce them.</param>
+internal readonly record struct VoterRules(bool SpreadsOverZones = false, int MinVoters = 1);
 
 /// <summary>A node that could vote.</summary>
 /// <param name="Acceptor">The node together with its replica id.</param>
@@ -157,6 +165,9 @@ internal enum VoterState
     /// <summary>The voter has been missing for too long, or its storage does not work. It stays a voter until another node can replace it.</summary>
     Failed = 2,
 
+    /// <summary>The voter has stopped cleanly, and can return with its storage. It is removed, unless <see cref="VoterRules.MinVoters"/> needs it.</summary>
+    Stopped = 3,
+
     /// <summary>The voter has stopped cleanly, has provably ended together with its storage, or was removed by an operator. It is removed.</summary>
-    Departed = 3,
+    Departed = 4,
 }

@@ -25,7 +25,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
 
     public bool OffersVote => !HasWithdrawn && !HasStorageFailed && ListingState != ListingState.Barred;
 
-    private VoterRules Rules => new(SpreadsOverZones: setup.PreferredVoters is null);
+    private VoterRules Rules => new(SpreadsOverZones: setup.PreferredVoters is null, setup.MinVoters);
 
     /// <summary>Handles an acceptor whose node has restarted with a different replica id.</summary>
     public void OnLost(AcceptorId voter) => _health.SetLost(voter);
@@ -56,6 +56,11 @@ internal sealed class VoterSelection(AgreementSetup setup)
             remaining = Math.Min(remaining ?? size, size); // the other register has seen a departure that this one may have missed
         }
 
+        foreach (var voter in configuration.Acceptors.Where(voter => states[voter] == VoterState.Departed && MayBeKept(now, voter, peers)))
+        {
+            states[voter] = VoterState.Stopped;
+        }
+
         if (VoterPolicy.Decide(configuration, states, answering, remaining, Rules) is { } next)
         {
             return next;
@@ -63,6 +68,17 @@ internal sealed class VoterSelection(AgreementSetup setup)
 
         // With no other change to make, a candidate that did not answer is tried again. That is harmless, because writes go on during the attempt.
         return answering.Count < candidates.Count ? VoterPolicy.Decide(configuration, states, candidates, remaining, Rules) : null;
+    }
+
+    /// <summary>Whether <see cref="AgreementSetup.MinVoters"/> applies to a departed voter, which must be able to return and vote.</summary>
+    private bool MayBeKept(long now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
+    {
+        if (setup.MinVoters <= 1 || Departures.IsRemoved(voter.Node, now))
+        {
+            return false;
+        }
+
+        return voter.Node == setup.Acceptor.Node || peers.GetValueOrDefault(voter.Node)?.Notice is null or { IsDurable: true, IsObserver: false };
     }
 
     private List<VoterCandidate> FindCandidates(

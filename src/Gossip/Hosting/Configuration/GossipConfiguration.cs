@@ -132,6 +132,7 @@ internal static partial class GossipConfiguration
         section.Verbatim(nameof(table.DataDirectory), value => table.DataDirectory = value.Trim()); // keeps quotation marks for the validator to reject
         section.Flag(nameof(table.Votes), value => table.Votes = value);
         section.Text(nameof(table.Zone), value => table.Zone = value);
+        section.Number<int>(nameof(table.MinVoters), value => table.MinVoters = value);
         section.Choice<TableFounding>(nameof(table.Founding), value => table.Founding = value);
         section.Number<int>(nameof(table.Expect), value => table.Expect = value);
         section.Number<int>(nameof(table.ExpectOf), value => table.ExpectOf = value);

@@ -21,6 +21,7 @@ internal sealed class RegisterLedger
     private readonly Dictionary<Guid, RegisterRecord> _registers = [];
     private readonly Dictionary<(object Medium, Guid Register), RegisterValue> _copies = [];
     private readonly List<(TimeSpan At, RegisterValue Copy)> _copiesAtStops = [];
+    private int _minVoters;
 
     public RegisterLedger(NodeWorld world, Faults faults, PlatformList list)
     {
@@ -70,7 +71,11 @@ internal sealed class RegisterLedger
     {
         HasOperator = true;
         IsProtected = false;
+        _minVoters = 0;
     }
+
+    /// <summary>Demands that no register gets fewer voters until an operator acts. A lost majority is then always one of that many voters.</summary>
+    public void KeepVoters(int minimum) => _minVoters = minimum;
 
     public void OnVolumeReturned(TimeSpan unmountedAt)
     {
@@ -78,17 +83,6 @@ internal sealed class RegisterLedger
         {
             AllowSplit(true, Excuse.ReturnedVolume);
             _world.Causes.Add(KnownLimit.VolumeAfterRecovery);
-        }
-    }
-
-    /// <summary>Records whether a known limit explains why the cluster does not recover.</summary>
-    public void OnStuck()
-    {
-        var table = _registers.Values.Last(static register => register.IsTable);
-        var store = _registers.Values.Last(static register => !register.IsTable);
-        if (table.CreatedAt > store.CreatedAt && HasMajority(table) && !HasMajority(store))
-        {
-            _world.Causes.Add(KnownLimit.StoreLeftBehind);
         }
     }
 
@@ -111,7 +105,7 @@ internal sealed class RegisterLedger
             {
                 (replica.Voters, replica.KnownSince) = (voters, replica.KnownSince ?? _world.Time.Now);
                 var register = _registers.GetValueOrDefault(engine.HistoryId.Incarnation) ?? OnCreated(replica, engine.HistoryId, voters);
-                register.Voters = voters.Epoch > register.Voters.Epoch ? voters : register.Voters;
+                OnVoters(register, voters);
             }
 
             if (engine.Acceptor.Value is { } copy && !ReferenceEquals(copy, replica.Copy) && replica.Process.Disk?.IsWriting != true)
@@ -119,6 +113,21 @@ internal sealed class RegisterLedger
                 _copies[(replica.Medium, copy.HistoryId.Incarnation)] = replica.Copy = copy;
             }
         }
+    }
+
+    private void OnVoters(RegisterRecord register, Configuration voters)
+    {
+        if (voters.Epoch <= register.Voters.Epoch)
+        {
+            return;
+        }
+
+        if (voters.Acceptors.Length < Math.Min(_minVoters, register.Voters.Acceptors.Length))
+        {
+            throw new ViolationException("min-voters", $"the voters shrink from {register.Voters} to {voters}");
+        }
+
+        register.Voters = voters;
     }
 
     private bool HasMajority(RegisterRecord register) => register.Voters.Majority <= _replicas.Count(
@@ -188,7 +197,7 @@ internal sealed class RegisterLedger
         if (maySplit)
         {
             MayBeSplit = true;
-            _world.Excuses.Add(reason);
+            _world.Excuses.Add(HasOperator && reason == Excuse.SecondTable ? Excuse.RemedyLacksWrites : reason);
         }
     }
 

@@ -1,0 +1,138 @@
+using System.CommandLine;
+
+namespace Gossip.Tool;
+
+/// <summary>Creates the first table of members with <see cref="TableFounding.Never"/>. The tool's node creates it, and hands its votes over.</summary>
+internal static class InitVerb
+{
+    private const int UsualNodes = 3;
+
+    private const string HowToComplete = "If `gossip table status` shows no table, run this command again. "
+        + "If it shows a table without a majority, run `gossip table recover --yes`.";
+
+    /// <summary>The shortest timeout of the tool's voter. It first listens for members that know a table, which a usual timeout does not allow for.</summary>
+    private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(30);
+
+    public static Command Create()
+    {
+        var nodes = new Option<int?>("--nodes")
+        {
+            Description = "How many members must be waiting for the table. Default: Table:InitialNodes, or else the number of seeds, but at least 3",
+            HelpName = "COUNT",
+        };
+        nodes.Validators.Add(static result =>
+        {
+            if (result.Tokens is [var token] && int.TryParse(token.Value, null, out var count) && count < 1)
+            {
+                result.AddError("--nodes must be 1 or more.");
+            }
+        });
+        return new Verb(
+            "init",
+            "Create the empty table and store of a new cluster whose members have Table:Founding = Never. Run it once, and never from a hook.",
+            call => RunAsync(call, call.Get(nodes)),
+            "gossip table init",
+            "gossip table init --nodes 1")
+        {
+            nodes,
+        };
+    }
+
+    private static async Task<int> RunAsync(Call call, int? nodes)
+    {
+        var members = await DemandNewClusterAsync(call, nodes ?? CountConfiguredNodes(call));
+        try
+        {
+            var table = await CreateAsync(call, members);
+            call.Output.Line(new Created(table), $"The cluster has its first table, {table}. The store is empty.");
+            return ExitCode.Success;
+        }
+        catch (Exception e) when (e is OperationCanceledException or GossipException)
+        {
+            call.Output.Hint($"The command is not complete. {HowToComplete}");
+            throw;
+        }
+    }
+
+    private static int CountConfiguredNodes(Call call)
+    {
+        var options = call.OwnNodes.ReadApplicationOptions();
+        return options.Table is { InitialNodes: > 0 } table ? table.InitialNodes : Math.Max(UsualNodes, options.Seeds.Count);
+    }
+
+    /// <summary>Asks each member, because one that is absent or does not answer may have the data. Returns the members.</summary>
+    private static async Task<List<ClusterMember>> DemandNewClusterAsync(Call call, int expected)
+    {
+        var client = await call.OwnNodes.GetConnectedNodeAsync(call.Token);
+        await SiloWait.UntilMembersAreKnownAsync(call, client);
+        var members = client.View.Present.Where(static member => !member.IsLocal).ToList();
+        var answers = await Task.WhenAll(members.Select(member => MemberAnswer.AskAsync(client, member, call.Timeout, call.Token)));
+        var knowing = NamesOf(static answer => answer.Activity is { KnowsTable: true });
+        if (knowing.Length > 0 || (await client.GetTableStatusAsync(call.Token)).IsFounded)
+        {
+            throw Refuse(
+                ExitCode.Failed,
+                $"this cluster already has a table{(knowing.Length > 0 ? $", or files of one, on {knowing}" : "")}. If it does not work, run `gossip doctor`.");
+        }
+
+        if (NamesOf(static answer => answer.Activity is null) is [_, ..] silent)
+        {
+            throw Refuse(ExitCode.Unavailable, $"{silent} did not answer, and may have a table. Check that this machine reaches all members, and try again.");
+        }
+
+        var waiting = answers.Count(static answer => answer.Activity!.AwaitsTable);
+        if (waiting < expected)
+        {
+            throw Refuse(
+                ExitCode.Unavailable,
+                $"only {waiting} of {expected} members are waiting for a table, and a missing one may have the data. Start the others. "
+                + "They need Table:Founding = Never, and version 0.11 or later. For a smaller cluster, add --nodes COUNT.");
+        }
+
+        return members;
+
+        string NamesOf(Func<MemberAnswer, bool> condition) => string.Join(", ", answers.Where(condition).Select(static answer => answer.Member.Id.DisplayName));
+    }
+
+    private static async Task<Guid> CreateAsync(Call call, List<ClusterMember> members)
+    {
+        var voter = await ToolVoter.StartAsync(call, options => Configure(options, members));
+        await voter.Table.ReadAllAsync(call.Token);
+
+        // This creates the lock store. Otherwise a member could name the tool's node as its only voter, just before that node stops.
+        if (await voter.Locks.TryAcquireAsync("gossip.init", cancellationToken: call.Token) is { } held)
+        {
+            await held.DisposeAsync();
+        }
+
+        var table = (await voter.GetTableStatusAsync(call.Token)).Incarnation;
+        var errors = await ToolVoter.HandOverAsync(call, voter, isLocksOnly: false);
+        if ((errors.Table ?? errors.LockStore) is { } error)
+        {
+            throw new ToolException(ExitCode.Unavailable, $"{ToolVoter.NotHandedOver} {HowToComplete} {error}");
+        }
+
+        return table;
+    }
+
+    private static void Configure(GossipOptions options, List<ClusterMember> members)
+    {
+        // The node would wait for a host name among its seeds, because no member has that address.
+        options.Seeds.Clear();
+        options.SeedProviders.Clear();
+        options.SeedsFile = null;
+        members.ForEach(member => options.Seeds.Add(MemberHelpers.Address(member)));
+
+        var table = options.Table!;
+        table.Founding = TableFounding.Single;
+        table.OperationTimeout = table.OperationTimeout > CreationTimeout ? table.OperationTimeout : CreationTimeout;
+
+        // The tool may make the first write, and cannot see whether the silos have a grain directory that needs this floor.
+        table.VersionFloor = TableVersionFloor.Clock;
+    }
+
+    private static ToolException Refuse(int exitCode, string reason) => new(exitCode, $"Nothing was created: {reason}");
+
+    /// <param name="Table">The id of the new table.</param>
+    internal sealed record Created(Guid Table);
+}

@@ -1,0 +1,114 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.World;
+
+/// <summary>What <see cref="TableOptions.MinVoters"/> promises, and what it costs.</summary>
+internal static class ThreeVoters
+{
+    public static Layout Machines { get; } = Copies.Three with { NeedsInit = true, MinVoters = 3 };
+
+    public static Layout StatefulSet { get; } = Pods.Of(5) with { Directories = Directories.All, IsNumbered = true, NeedsInit = true, MinVoters = 3 };
+
+    /// <summary>All nodes stop at some pace. Any two of them must then resume without an operator, and with every write.</summary>
+    public static async Task ResumeWithAnyTwoAsync(Deployment cluster)
+    {
+        var world = cluster.World;
+        foreach (var gap in new[] { 0, 0.1, 1, 3 })
+        {
+            await Task.WhenAll(cluster.Instances.Select(async (instance, index) =>
+            {
+                await world.PassAsync(index * gap);
+                await StopInTimeAsync(cluster, instance, seconds: 5);
+            }));
+            var away = gap == 3 ? cluster[2] : world.Pick(cluster.Instances);
+            away.IsWanted = false;
+            await Task.WhenAll(cluster.Instances.Select(cluster.StartAsync));
+            await Recovery.DemandWorkingAsync(cluster);
+            await cluster.ScaleAsync(3);
+            await Recovery.DemandWorkingAsync(cluster);
+        }
+    }
+
+    /// <summary>All nodes get their signal together. One of them has a service that writes for longer than the others' <c>StopTimeout</c>.</summary>
+    public static async Task WriteWhileAllStopAsync(Deployment cluster)
+    {
+        foreach (var slow in cluster.Wanted)
+        {
+            slow.Process.Get<LastWriter>().Work = async () =>
+            {
+                await slow.Process.PassAsync(cluster.World.Pick(0.5, 4, 20));
+                await DemandWriteAsync(cluster, slow);
+            };
+            await Task.WhenAll(cluster.Wanted.Select(async instance =>
+            {
+                await cluster.World.PassAsync(cluster.World.Between(0, 0.3));
+                await StopInTimeAsync(cluster, instance, seconds: 25);
+            }));
+            await cluster.ScaleAsync(cluster.Layout.Nodes);
+            await Recovery.DemandWorkingAsync(cluster);
+        }
+    }
+
+    /// <summary>A StatefulSet is scaled to zero, and then to three. The votes must have gone to the lowest numbers.</summary>
+    public static async Task ShrinkThroughZeroAsync(Deployment cluster)
+    {
+        await cluster.RollAsync(surges: false);
+        await Task.WhenAll(cluster.Wanted.Select(instance => StopInTimeAsync(cluster, instance, seconds: 8)));
+        await cluster.ScaleAsync(3);
+    }
+
+    /// <summary>Follows the manual to one node, which warns of its single copy, and grows again.</summary>
+    public static async Task ScaleToOneAsync(Deployment cluster)
+    {
+        await cluster.ScaleAsync(2);
+        await cluster.World.PassAsync(70);
+        cluster.Registers.OnOperator();
+        await cluster[0].Node.RemoveVoterAsync(cluster[2].Node.Id);
+        await cluster.ScaleAsync(1);
+        await Recovery.DemandWorkingAsync(cluster);
+        var health = await cluster[0].Process.CheckHealthAsync();
+        if (health.Status != HealthStatus.Degraded || !health.Description!.Contains("Table.MinVoters", StringComparison.Ordinal))
+        {
+            throw new ViolationException("advice", $"the only voter is {health.Status}: {health.Description}");
+        }
+
+        await cluster.ScaleAsync(3);
+    }
+
+    public static void AddLastWriter(IServiceCollection services) =>
+        services.AddSingleton<LastWriter>().AddHostedService(static provider => provider.GetRequiredService<LastWriter>());
+
+    private static async Task DemandWriteAsync(Deployment cluster, Instance instance)
+    {
+        try
+        {
+            await instance.Node.Store.IncrementAsync("saved");
+        }
+        catch (GossipException e)
+        {
+            cluster.World.Fail(new ViolationException("saves", $"{instance} cannot save while all nodes stop: {e.Message}"));
+        }
+    }
+
+    private static async Task StopInTimeAsync(Deployment cluster, Instance instance, double seconds)
+    {
+        var begun = cluster.World.Time.Now;
+        await cluster.StopAsync(instance);
+        if (cluster.World.Time.Now - begun > TimeSpan.FromSeconds(seconds))
+        {
+            throw new ViolationException("progress", $"{instance} took {cluster.World.Time.Now - begun} to stop");
+        }
+    }
+
+    /// <summary>Stands for grains that save their state when they deactivate.</summary>
+    private sealed class LastWriter : IHostedService
+    {
+        public Func<Task> Work { get; set; } = static () => Task.CompletedTask;
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Work();
+    }
+}
