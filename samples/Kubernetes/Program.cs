@@ -1,13 +1,12 @@
 // A silo with a web server. Its address, seeds, key and data directory come from deployment.yaml or statefulset.yaml.
+// Its ids are in appsettings.json, where the tool finds them too.
 using Gossip;
 using KubernetesSilo;
-using Orleans.Configuration;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning).AddFilter("Orleans", LogLevel.Warning);
 builder.Services.AddHealthChecks();
 builder.UseOrleans(silo => silo
-    .Configure<ClusterOptions>(options => options.ClusterId = options.ServiceId = "orders")
     .UseGossipClustering()
     .UseGossipReminders(options => options.AcceptLoss = builder.Configuration.GetValue<bool>("Reminders:AcceptLoss")));
 

@@ -1,4 +1,5 @@
 # Silos with volumes. The reminders outlive all pods. README.md creates the image and the Secret.
+# A new cluster waits until you run this once: kubectl exec silo-0 -- gossip table init
 apiVersion: v1
 kind: Service
 metadata: { name: silo }
@@ -44,10 +45,10 @@ spec:
         - { name: Gossip__BindAddress, value: "$(POD_IP):11511" }
         - { name: Gossip__Seeds__0, value: "silo" }
         - { name: Gossip__SeedsListAllNodes, value: "true" }     # the Service name resolves to all pods
-        - { name: Gossip__Table__InitialNodes, value: "3" }      # the fewest pods that create a table; keep it when you scale
+        - { name: Gossip__Table__InitialNodes, value: "3" }      # the pods that `gossip table init` needs; keep it when you scale
         - { name: Gossip__Table__DataDirectory, value: "/data/table" }
-        # Add this once the cluster runs. Pods with empty volumes then wait, and lose no write. Two really lost volumes need `gossip table recover`.
-        # - { name: Gossip__Table__Founding, value: "Never" }
+        - { name: Gossip__Table__Founding, value: "Never" }      # pods with empty volumes wait, and lose no write
+        - { name: Gossip__Table__MinVoters, value: "3" }         # every write is on two volumes; one pod alone cannot write
         # A silo waits up to three minutes for its table before the web server listens.
         startupProbe: { httpGet: { path: /live, port: 8080 }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 120 }
         livenessProbe: { httpGet: { path: /live, port: 8080 }, periodSeconds: 10, timeoutSeconds: 5 }

@@ -3,6 +3,7 @@
 //   node CLUSTER KEY [SEED]   a node that takes its orders line by line; it ends with its input
 //   client CLUSTER KEY SEED   the same as a client
 //   pod CLUSTER FILE          a node whose seeds file lists all nodes, from version 0.4 on
+//   zoned CLUSTER ZONE [SEED] a node in a zone
 //   tables FOLDER             writes data directories of the table, as text
 //   packets TESTS.DLL         prints the golden packets of that version's own tests, as text
 //
@@ -23,6 +24,9 @@ switch (args)
         return 0;
     case ["client", var cluster, var key, .. var seeds]:
         await OrderedNode.RunAsync(cluster, key, seeds, isClient: true);
+        return 0;
+    case ["zoned", var cluster, var zone, .. var seeds]:
+        await OrderedNode.RunAsync(cluster, key: "", seeds, configure: options => options.Table!.Zone = zone);
         return 0;
     case ["tables", var folder]:
         await StoredTables.WriteAsync(folder);

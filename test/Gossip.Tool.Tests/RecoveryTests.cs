@@ -150,6 +150,8 @@ public sealed class RecoveryTests
 
         var survey = await new ToolRun(["table", "recover", "--timeout", "1m", .. place]).EndAsync();
         Assert.Contains("lock store", survey.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain($"{int.MaxValue}", survey.Output, StringComparison.Ordinal);
+        Assert.All(survey.Output.Trim().Split('\n')[1..], row => Assert.StartsWith(cluster.Second.View.Local.Name, row, StringComparison.Ordinal));
     }
 
     [Fact]

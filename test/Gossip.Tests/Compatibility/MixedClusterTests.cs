@@ -221,6 +221,45 @@ public sealed class MixedClusterTests
         }
     }
 
+    /// <summary>Version 0.10 leaves two votes in one zone. Its nodes and ours must not undo each other's choice.</summary>
+    [Fact]
+    public async Task Vote_leaves_a_crowded_zone_at_most_once_beside_released_nodes()
+    {
+        var assembly = await ReleasedSource.BuildAsync(LastReleased);
+        await using var cluster = new LocalCluster();
+        await using var first = await ReleasedNode.StartInZoneAsync(assembly, cluster.Name, "a");
+        await using var second = await ReleasedNode.StartInZoneAsync(assembly, cluster.Name, "a", first.Address);
+        var ours = await StartInZoneAsync("b");
+        await Awaiting.UntilAsync(async () => await ReadZonesAsync() == "a a b");
+        var crowded = (await ours.GetTableStatusAsync(Token)).Epoch;
+
+        await using var third = await ReleasedNode.StartInZoneAsync(assembly, cluster.Name, "c", first.Address);
+        await WriteForSomeSecondsAsync(first, "old");
+        Assert.InRange((await ours.GetTableStatusAsync(Token)).Epoch, crowded, crowded + 1);
+
+        await StartInZoneAsync("a");
+        Assert.Equal("stopped", await first.DoAsync("stop"));
+        await Awaiting.UntilAsync(async () => await ReadZonesAsync() == "a b c");
+        var spread = (await ours.GetTableStatusAsync(Token)).Epoch;
+        await WriteForSomeSecondsAsync(second, "new");
+        Assert.Equal(spread, (await ours.GetTableStatusAsync(Token)).Epoch);
+
+        Task<GossipNode> StartInZoneAsync(string zone) => cluster.AddAsync(Options(
+            cluster, "", first.Address, options => options.Table = new TableOptions { Founding = TableFounding.Never, Zone = zone }));
+
+        async Task<string> ReadZonesAsync() => string.Join(' ', (await ours.GetTableStatusAsync(Token)).Voters
+            .Where(static voter => voter.State == TableVoterState.Serving).Select(static voter => voter.Zone).Order(StringComparer.Ordinal));
+
+        static async Task WriteForSomeSecondsAsync(ReleasedNode writer, string prefix)
+        {
+            for (var row = 0; row < 5; row++)
+            {
+                Assert.Equal("True", await writer.DoAsync($"insert {prefix}-{row}"));
+                await Task.Delay(TimeSpan.FromSeconds(1), Token);
+            }
+        }
+    }
+
     [Fact]
     [Full]
     public async Task Released_node_follows_the_fallback_from_UDP() =>

@@ -33,6 +33,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [InlineData("scripts cut-link", "no-relay", "delay")]
     [InlineData("scripts publisher-before-seed", "no-handover", "publications")]
     [InlineData("scripts 1 4 client-between-two-clusters", "no-handover", "publications")]
+    [InlineData("scripts min-voters-any-two-resume", "ignored-min-voters", "min-voters")]
     [InlineData("scripts never-all-disks-lost", "ignored-never", "never")]
     [Long(IsPatient = true)]
     public async Task Excuse_hides_no_injected_bug(string scenario, string bug, string rule) =>
@@ -120,6 +121,10 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
     public Task Random_deployments_violate_no_rule() => PlayAsync($"deployments 1 {LongAttribute.Size(sample: 10, whole: 100)}");
+
+    [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    public Task Clusters_that_follow_the_checklist_heal_or_are_repaired() => PlayAsync($"checklist 1 {LongAttribute.Size(sample: 3, whole: 50)}");
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]

@@ -15,8 +15,7 @@ public sealed class DataDirectoriesPageTests
     [InlineData(ChosenIn.Code, false)]
     [InlineData(ChosenIn.Configuration, false)]
     [InlineData(ChosenIn.Code, true)]
-    [Follows(Page, "Protect a running cluster", 3)]
-    public async Task Protected_cluster_waits_for_its_volumes_or_for_a_recovery(ChosenIn chosen, bool keepsRedis)
+    public async Task Cluster_that_gets_Never_later_waits_for_its_volumes_or_for_a_recovery(ChosenIn chosen, bool keepsRedis)
     {
         await using var site = await ShopSite.CreateAsync(chosen, keepsRedis);
         var release = Release.WithoutDatabase(chosen);
@@ -26,15 +25,12 @@ public sealed class DataDirectoriesPageTests
             release = new Release(chosen).Choose(Call.RedisClustering).Add(Call.AddGossip).WithStore().Choose(Call.GossipReminders);
         }
 
-        // Step 1
         var silos = await site.StartWithRemindersAsync(release);
         Assert.Contains(Suggestion, await silos[0].RunToolAsync("doctor"), StringComparison.Ordinal);
 
-        // Step 2
         release = release.WithNever();
         await silos.RollOutAsync(release);
 
-        // Step 3
         Assert.DoesNotContain(Suggestion, await silos[0].RunToolAsync("doctor"), StringComparison.Ordinal);
 
         var struck = await UnmountBesideLaggingSiloAsync(silos, release);

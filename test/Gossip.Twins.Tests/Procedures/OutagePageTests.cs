@@ -7,14 +7,15 @@ namespace Gossip.Twins.Tests.Procedures;
 public sealed class OutagePageTests
 {
     [Theory(Explicit = true)]
-    [InlineData(ChosenIn.Code, true)]
-    [InlineData(ChosenIn.Configuration, false)]
+    [InlineData(ChosenIn.Code, true, false)]
+    [InlineData(ChosenIn.Configuration, false, false)]
+    [InlineData(ChosenIn.Configuration, true, true)]
     [Follows("outage.md", "Voters are permanently lost", 3)]
-    public async Task Recovery_from_the_last_voter_keeps_reminders(ChosenIn chosen, bool lastVoterCrashes)
+    public async Task Recovery_from_the_last_voter_keeps_reminders(ChosenIn chosen, bool lastVoterCrashes, bool isProduction)
     {
-        await using var site = await ShopSite.CreateAsync(chosen);
-        var release = Release.WithoutDatabase(chosen);
-        var silos = await site.StartWithRemindersAsync(release);
+        await using var site = await ShopSite.CreateAsync(chosen, isProduction);
+        var release = isProduction ? Release.WithoutDatabase(chosen).ForProduction() : Release.WithoutDatabase(chosen);
+        var silos = await (isProduction ? site.InitializeWithRemindersAsync(release) : site.StartWithRemindersAsync(release));
         var last = silos[0];
         await silos.WaitForRemindersAsync();
 
@@ -50,13 +51,12 @@ public sealed class OutagePageTests
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code)]
     [InlineData(ChosenIn.Configuration)]
-    [Follows("outage.md", "All data is lost", 4)]
+    [Follows("outage.md", "All data is lost", 5)]
     public async Task Backup_brings_reminders_to_new_silos(ChosenIn chosen)
     {
         await using var site = await ShopSite.CreateAsync(chosen);
-        var release = Release.WithoutDatabase(chosen);
-        var silos = await site.StartWithRemindersAsync(release);
-        await silos.RollOutAsync(release.WithNever());
+        var release = Release.WithoutDatabase(chosen).ForProduction();
+        var silos = await site.InitializeWithRemindersAsync(release);
         await silos[0].RunToolAsync("store", "export", "shop.backup");
 
         // Step 1
@@ -64,14 +64,19 @@ public sealed class OutagePageTests
 
         // Step 2
         Array.ForEach(silos, static silo => silo.MoveDataAway());
-        await silos.StartAsync(release);
-        await silos[0].ExpectAsync(Verb.CountReminders, 0);
+        await silos.LaunchWithoutTableAsync(release);
+        Assert.Contains("volumes are mounted", await silos[0].RunFailingToolAsync("doctor"), StringComparison.Ordinal);
 
         // Step 3
-        await silos[0].RunToolAsync("store", "import", "shop.backup");
+        await silos[0].RunToolAsync("table", "init");
+        await silos.WaitForHealthAsync();
+        await silos[0].ExpectAsync(Verb.CountReminders, 0);
 
         // Step 4
-        await silos.RollOutAsync(release.WithNever());
+        await silos[0].RunToolAsync("store", "import", "shop.backup");
+
+        // Step 5
+        await silos.RollOutAsync(release);
         var client = await site.AddServerAsync();
         await client.StartAsync(Release.GossipClient(chosen));
 

@@ -9,6 +9,80 @@ public sealed class ProductionPageTests
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code)]
     [InlineData(ChosenIn.Configuration)]
+    [Follows("production.md", "The first start", 3)]
+    public async Task One_configuration_serves_from_the_first_start(ChosenIn chosen)
+    {
+        await using var site = await ShopSite.CreateAsync(chosen);
+        await site.OpenPortAndDistributeKeyAsync();
+        var silos = await site.AddServersAsync(3);
+        var release = Release.WithoutDatabase(chosen).ForProduction();
+
+        // Step 1
+        await silos[..2].LaunchWithoutTableAsync(release);
+        Assert.Contains("only 2 of 3", await silos[0].RunFailingToolAsync("table", "init"), StringComparison.Ordinal);
+        await silos[2].LaunchAsync(release);
+        await silos[2].Process.WhenAsync("gossip table init");
+
+        // Step 2
+        await silos[0].RunToolAsync("table", "init");
+        await silos.WaitForHealthAsync();
+
+        // Step 3
+        Assert.DoesNotContain("Founding", await silos[0].RunToolAsync("doctor"), StringComparison.Ordinal);
+
+        // The silos stop in turn, and the last one never returns.
+        await silos[0].ExpectAsync(Verb.Increment, 1);
+        await silos[0].StopAsync();
+        await silos[2].ExpectAsync(Verb.Increment, 2);
+        await silos[1].StopAsync();
+        await silos[2].StopAsync();
+        await silos[..2].LaunchAsync(release);
+        await silos[..2].WaitForMembershipAsync();
+        await silos[0].ExpectAsync(Verb.Increment, 3);
+    }
+
+    [Fact(Explicit = true)]
+    public async Task Store_beside_a_database_is_created_by_init()
+    {
+        await using var site = await ShopSite.CreateAsync();
+        await site.StartRedisAsync();
+        await site.OpenPortAndDistributeKeyAsync();
+        var silos = await site.AddServersAsync(3);
+        await silos.LaunchAsync(new Release(ChosenIn.Configuration).Choose(Call.RedisClustering).Add(Call.AddGossip).WithStore().WithNever());
+        await silos.WaitForMembershipAsync();
+
+        Assert.Contains("volumes are mounted", await silos[0].RunFailingToolAsync("table", "status"), StringComparison.Ordinal);
+        await silos[0].RunToolAsync("table", "init");
+
+        await silos.WaitForHealthAsync();
+        await silos[1].ExpectAsync(Verb.Increment, 1);
+    }
+
+    [Theory(Explicit = true)]
+    [InlineData(ChosenIn.Configuration)]
+    [Follows("production.md", "Down to one silo", 3)]
+    public async Task Last_silo_writes_alone_after_a_voter_is_removed(ChosenIn chosen)
+    {
+        await using var site = await ShopSite.CreateAsync(chosen);
+        var silos = await site.InitializeWithRemindersAsync(Release.WithoutDatabase(chosen).ForProduction());
+
+        // Step 1
+        await silos[2].StopAsync();
+
+        // Step 2
+        await silos[0].RunToolAsync("table", "remove", $"{silos[2].HostName}:{TwinCluster.GossipPort}");
+
+        // Step 3
+        await silos[1].StopAsync();
+
+        await silos[0].ExpectAsync(Verb.Increment, 1);
+        await silos[0].ExpectAsync(Verb.CountReminders, ShopProtocol.Grains);
+        Assert.Matches("^Degraded .*Table.MinVoters", await silos[0].AskAsync(Verb.Ready));
+    }
+
+    [Theory(Explicit = true)]
+    [InlineData(ChosenIn.Code)]
+    [InlineData(ChosenIn.Configuration)]
     [Follows("production.md", "From one silo to three", 3)]
     public async Task Only_silo_grows_to_three_with_its_store(ChosenIn chosen)
     {

@@ -55,7 +55,9 @@ internal sealed record Release(ChosenIn Chosen, ShopRole Role = ShopRole.Silo)
     public Release WithStore() =>
         Chosen == ChosenIn.Code ? Add(Call.StoreOptions) : Set("Gossip:Table:InitialNodes", "3").Set("Gossip:Table:DataDirectory", "data");
 
-    public Release WithNever() => Set(Manual.ReadSettings("data-directories.md", "Protect a running cluster"));
+    public Release WithNever() => Set(Manual.ReadSettings("data-directories.md", "Protection"));
+
+    public Release ForProduction() => Set(Manual.ReadSettings("production.md", "Without a database"));
 
     public Release Set(string key, string value) => this with { Settings = Settings.SetItem(key, value) };
 

@@ -66,6 +66,25 @@ internal static class SiloGroups
         Task<string> CountAsync() => Task.FromResult($"{silos.SelectMany(static silo => silo.Ticks).Distinct().Count()}");
     }
 
+    /// <summary>Starts silos that create no table, and waits until each has found the others.</summary>
+    public static async Task LaunchWithoutTableAsync(this ShopServer[] silos, Release release)
+    {
+        await silos.LaunchAsync(release);
+        await Task.WhenAll(silos.Select(static silo => silo.Process.WhenAsync("gossip table init")));
+        await Polling.UntilAsync("all members", () => silos[0].RunToolAsync("members"), members => silos.All(silo => members.Contains(silo.Address, StringComparison.Ordinal)));
+    }
+
+    public static async Task<ShopServer[]> InitializeWithRemindersAsync(this ShopSite site, Release release)
+    {
+        await site.OpenPortAndDistributeKeyAsync();
+        var silos = await site.AddServersAsync(3);
+        await silos.LaunchWithoutTableAsync(release);
+        await silos[0].RunToolAsync("table", "init");
+        await silos.WaitForHealthAsync();
+        await silos[0].ExpectAsync(Verb.RegisterReminders, ShopProtocol.Grains);
+        return silos;
+    }
+
     public static async Task<ShopServer[]> StartWithRemindersAsync(this ShopSite site, Release release)
     {
         await site.OpenPortAndDistributeKeyAsync();

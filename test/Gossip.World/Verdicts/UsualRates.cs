@@ -22,6 +22,11 @@ internal static class UsualRates
             [Excuse.ReturnedVolume] = 5,
             [Excuse.HolderInEachStore] = 3,
         },
+        ["checklist"] = new()
+        {
+            [Excuse.LostMajority] = 235,
+            [Excuse.RemedyLacksWrites] = 105,
+        },
         ["pods"] = new()
         {
             [Excuse.MemoryLost] = 220,

@@ -21,6 +21,7 @@ internal sealed class Pod : IAsyncDisposable
     public Pod(Manifest manifest, string name, string address, string program, IReadOnlyDictionary<string, string> environment, Action<string> log)
     {
         (_manifest, Name, Address) = (manifest, name, address);
+        Environment = environment;
         _http = new HttpClient { BaseAddress = new Uri(string.Create(CultureInfo.InvariantCulture, $"http://{address}:{manifest.Readiness.Port}")), Timeout = ProbeTimeout };
         var start = new ProcessStartInfo("dotnet", ["exec", program]) { WorkingDirectory = Path.GetDirectoryName(program) }; // as in its image
         start.Environment["ASPNETCORE_URLS"] = $"{_http.BaseAddress}";
@@ -36,6 +37,8 @@ internal sealed class Pod : IAsyncDisposable
     public string Name { get; }
 
     public string Address { get; }
+
+    public IReadOnlyDictionary<string, string> Environment { get; }
 
     /// <summary>Completes when the pod is ready, and fails when the kubelet would restart its container.</summary>
     public Task Ready => _ready.Task;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
 using Gossip.Tests;
@@ -37,6 +38,29 @@ internal sealed class StatefulSet : IAsyncDisposable
     private int Last => _pods.Count - 1;
 
     private string Log => string.Join('\n', _log);
+
+    /// <summary>Starts a new cluster, and runs <c>gossip table init</c> in its first pod once all pods wait for a table.</summary>
+    public async Task CreateAsync()
+    {
+        var starting = ScaleAsync(_manifest.Replicas);
+        while (!starting.IsCompleted && !AreAllWaiting())
+        {
+            await Task.Delay(LookAgain, Token);
+        }
+
+        var start = new ProcessStartInfo("dotnet", [BuiltProgram.Find("src", "Gossip.Tool"), "table", "init"]);
+        foreach (var (variable, value) in _pods[0].Environment)
+        {
+            start.Environment[variable] = value;
+        }
+
+        await using var tool = TestProcess.Start(start, _log.Enqueue);
+        Assert.True(await tool.WaitForExitAsync() == 0, Log);
+        await starting;
+
+        bool AreAllWaiting() => Enumerable.Range(0, _manifest.Replicas)
+            .All(ordinal => _log.Any(line => line.StartsWith($"{_manifest.Service}-{ordinal} ", StringComparison.Ordinal) && line.Contains("gossip table init", StringComparison.Ordinal)));
+    }
 
     /// <summary>Starts or stops the last pods, and waits until all are ready.</summary>
     public async Task ScaleAsync(int replicas)
@@ -128,6 +152,7 @@ internal sealed class StatefulSet : IAsyncDisposable
         environment["Gossip__DnsServers__0"] = $"{_dns.Endpoint}"; // which the cluster writes to /etc/resolv.conf
         environment["Logging__LogLevel__Default"] = "Warning";
         environment["Logging__LogLevel__Gossip"] = "Information";
+        environment["Logging__LogLevel__Orleans.Clustering"] = "Information";
         environment["Logging__Console__FormatterName"] = "simple";
         environment["Logging__Console__FormatterOptions__SingleLine"] = "true";
         environment["Logging__Console__FormatterOptions__TimestampFormat"] = "HH:mm:ss.fff ";

@@ -17,7 +17,7 @@ public sealed class StatefulSetTests
         Skipping.Unless(OperatingSystem.IsLinux(), "Each pod needs an address of its own, which only Linux has without configuration.");
         var manifest = Manifest.Read(startsInOrder);
         await using var pods = new StatefulSet(manifest);
-        await pods.ScaleAsync(manifest.Replicas);
+        await pods.CreateAsync();
         var table = await pods.SettleAsync(hasAllVoters: true);
 
         await StepAsync("rolling update", pods.UpdateAsync());

@@ -9,7 +9,8 @@ internal static class MajorityCheck
     public static async Task<IEnumerable<Finding>> RunAsync(Call call, GossipNode node, bool expectsTable)
     {
         await SiloWait.UntilMembersAreKnownAsync(call, node);
-        if (!expectsTable && !(await node.GetTableStatusAsync(call.Token)).IsFounded)
+        var hasTable = (await node.GetTableStatusAsync(call.Token)).IsFounded;
+        if (!expectsTable && !hasTable && !await TableVerb.AreMembersWaitingAsync(call, node))
         {
             return [new(TableVerb.Table, Verdict.Note, "No member has a table. That is fine unless gossip must keep locks, the store or Orleans' table.")];
         }

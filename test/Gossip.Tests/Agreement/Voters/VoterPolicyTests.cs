@@ -112,6 +112,22 @@ public sealed class VoterPolicyTests
         }
     }
 
+    [Theory]
+    [InlineData("a b c", "a b", "c", "", null)]
+    [InlineData("a b c", "a", "b c", "", null)]
+    [InlineData("a b c", "a b d", "c", "", "a b d")]
+    [InlineData("a b c", "a d", "b c", "", "a b d")]
+    [InlineData("a b c", "d", "a b c", "", null)] // the new voters would have no majority
+    [InlineData("a b c d e", "d e", "a b c", "", "a d e")]
+    [InlineData("a b c", "a b", "", "c", "a")] // removed by an operator
+    public void Stopped_voter_stays_for_MinVoters(string seats, string candidates, string stopped, string departed, string? expected) =>
+        Assert.Equal(expected, Text(VoterPolicy.Decide(
+            Of(seats),
+            Split(stopped + departed).ToDictionary(Acceptor, name => Split(stopped).Contains(name) ? VoterState.Stopped : VoterState.Departed),
+            [.. Split(candidates).Select(name => Candidate(name))],
+            remaining: Split(candidates).Count(),
+            new VoterRules(MinVoters: 3))));
+
     private static Dictionary<AcceptorId, VoterState> NothingKnown => [];
 
     private static string? Decide(string seats, string candidates, string departed = "", string failed = "") => Text(VoterPolicy.Decide(
