@@ -17,7 +17,7 @@ internal sealed class JointStop(INodeContext node)
     /// <summary>The time that a .NET host gives its services by default. The other hosts have cancelled their work by then.</summary>
     private static readonly TimeSpan HostTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>The time for a few rounds of gossip. A node that leaves tells only the members that stay, so the waiting ones would take it for silent.</summary>
+    /// <summary>A few rounds of gossip. A node that leaves tells only the members that stay, so the waiting ones need this announcement.</summary>
     private static readonly TimeSpan SpreadTime = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
