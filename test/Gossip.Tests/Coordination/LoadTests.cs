@@ -106,7 +106,7 @@ public sealed class LoadTests
         holder.Use(static (agent, now) => agent.Request(now, "leader", LockTerms.Exclusive, waits: true, long.MaxValue));
         Assert.True(world.Run(TimeSpan.FromMinutes(1), () => holder.Updates.Count > 0));
         world.SlowFlush = TimeSpan.FromMilliseconds(flushMilliseconds);
-        for (var writer = 0; writer < RegisterClient.MaxInFlight; writer++)
+        for (var writer = 0; writer < PendingChanges.MaxInFlight; writer++)
         {
             KeepWriting();
         }

@@ -39,7 +39,7 @@ public sealed class RegisterClientTests
     public void Changes_beyond_the_limit_wait_in_order_and_urgent_ones_overtake()
     {
         Follow();
-        var sent = Enumerable.Range(1, RegisterClient.MaxInFlight).Select(ticket => Change(ticket)).ToList();
+        var sent = Enumerable.Range(1, PendingChanges.MaxInFlight).Select(ticket => Change(ticket)).ToList();
         _client.Change(_now, 1001, "late"u8.ToArray(), _now + 1);
         _client.Change(_now, 1002, "first"u8.ToArray(), Deadline);
         _client.Change(_now, 1003, "second"u8.ToArray(), Deadline);

@@ -1,0 +1,68 @@
+using Gossip.Primitives;
+
+namespace Gossip.Agreement;
+
+/// <summary>Sends a change to a proposer, and sets the time of its next attempt. Pure (no I/O or clocks).</summary>
+internal sealed class ChangeSender(
+    ClientEpoch epoch,
+    PendingChanges changes,
+    CoordinatorGuess coordinator,
+    ClientReads reads,
+    ClientTiming timing,
+    SeededRandom random,
+    ClientOutbox outbox,
+    IClientNetwork? network)
+{
+    public void Send(long now, PendingChange pending, bool takeOver)
+    {
+        if (epoch.Configuration is null || pending.Deadline <= now)
+        {
+            pending.RetryAt = pending.Deadline; // no voter is known yet, or the deadline has passed; Follow sends the change once there are voters
+            return;
+        }
+
+        SendTo(now, pending, coordinator.ChooseTarget(epoch.Configuration, pending.Target, takeOver), takeOver);
+    }
+
+    public void SendTo(long now, PendingChange pending, NodeId target, bool takeOver)
+    {
+        pending.Target = target;
+        pending.IsSent = true;
+        pending.SentAt = now;
+        pending.IsPausing = false;
+        pending.TakeOverOnRetry = true;
+        pending.TakesOver = takeOver;
+        var timeout = coordinator.GetTimeout(pending).Ticks;
+        pending.RetryAt = now + timeout + random.NextTicks(timeout / 2);
+
+        // A second copy would only wait behind the first. A heartbeat shows if the first was lost.
+        var isUnderWay = pending.HasCopyAt(pending.Target) && network?.AnswersHeartbeats(pending.Target) == true;
+        if (!isUnderWay || pending.IsUrgent)
+        {
+            SendCopy(now, pending);
+        }
+    }
+
+    public void SendCopy(long now, PendingChange pending)
+    {
+        pending.AddCopy(now);
+        if (pending.After == Proposal.NoSerial)
+        {
+            pending.After = reads.Serial.Get(now);
+        }
+
+        var change = new Change(pending.Id, changes.FirstOutstanding, pending.Body);
+        var remaining = TimeSpan.FromTicks(pending.Deadline - now);
+        var registerId = epoch.Register.Epoch > 0 ? epoch.Register.Id : Guid.Empty;
+        var known = reads.Known.Value?.Position ?? Position.None;
+        var proposal = new Proposal(change, remaining, pending.TakesOver, known, registerId, pending.After, pending.Questions);
+        outbox.Proposals.Add((pending.Target, proposal));
+    }
+
+    public void Pause(long now, PendingChange pending, bool takeOverOnRetry)
+    {
+        pending.IsPausing = true;
+        pending.TakeOverOnRetry = takeOverOnRetry;
+        pending.RetryAt = now + timing.BusyDelay.Ticks + random.NextTicks(timing.BusyDelay.Ticks);
+    }
+}

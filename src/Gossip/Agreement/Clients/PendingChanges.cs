@@ -1,0 +1,64 @@
+namespace Gossip.Agreement;
+
+/// <summary>The changes of a <see cref="RegisterClient"/> that have a sequence number, but no answer yet. They are ordered by that number.</summary>
+internal sealed class PendingChanges(NodeInstance self)
+{
+    /// <summary>
+    /// The number of unanswered changes at which further ones wait in the backlog. It keeps the queues of the network, the coordinator and the disks short, so
+    /// that an urgent change passes them quickly. It is enough to fill the rounds of a busy coordinator.
+    /// </summary>
+    public const int MaxInFlight = 256;
+
+    /// <summary>The total size of the unanswered changes at which further ones wait, in bytes.</summary>
+    public const int MaxInFlightBytes = 512 * 1024;
+
+    /// <summary>
+    /// How far the sequence numbers may run ahead of the oldest unanswered change. The rest of <see cref="Sessions.MaxOutstanding"/> is left for urgent
+    /// changes.
+    /// </summary>
+    private const int MaxSequenceSpan = Sessions.MaxOutstanding * 3 / 4;
+
+    private readonly SortedDictionary<ulong, PendingChange> _changes = [];
+    private ulong _sequence;
+
+    public SortedDictionary<ulong, PendingChange>.ValueCollection All => _changes.Values;
+
+    public int Count => _changes.Count;
+
+    /// <summary>The total size of their bodies.</summary>
+    public int Bytes { get; private set; }
+
+    public ulong FirstOutstanding => Count == 0 ? _sequence + 1 : _changes.Keys.First();
+
+    public bool HasCapacity => Count < MaxInFlight && Bytes < MaxInFlightBytes && _sequence + 1 - FirstOutstanding < MaxSequenceSpan;
+
+    public long NextDeadline
+    {
+        get
+        {
+            var next = long.MaxValue;
+            foreach (var pending in All)
+            {
+                next = Math.Min(next, Math.Min(pending.Deadline, pending.RetryAt));
+            }
+
+            return next;
+        }
+    }
+
+    public ChangeId TakeId() => new(self, ++_sequence);
+
+    public PendingChange? Find(ChangeId id) => id.Session == self ? _changes.GetValueOrDefault(id.Sequence) : null;
+
+    public void Add(PendingChange pending)
+    {
+        _changes.Add(pending.Id.Sequence, pending);
+        Bytes += pending.Body.Length;
+    }
+
+    public void Remove(PendingChange pending)
+    {
+        _changes.Remove(pending.Id.Sequence);
+        Bytes -= pending.Body.Length;
+    }
+}
