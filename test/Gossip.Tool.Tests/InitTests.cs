@@ -39,6 +39,25 @@ public sealed class InitTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Interrupted_command_leaves_a_table_that_does_not_need_the_tool()
+    {
+        var members = await StartAsync("a", "b", "c");
+        var run = new ToolRun(["table", "init", "--cluster", _nodes.Name, "--seed", _seeds[0]]);
+        var first = await members[0].GetTableStatusAsync(Token);
+        while (!first.IsFounded)
+        {
+            await Task.Delay(1, Token);
+            first = await members[0].GetTableStatusAsync(Token);
+        }
+
+        await run.InterruptAsync();
+
+        Assert.Equal(members.Select(static member => member.Id).Order(), first.Voters.Select(static voter => voter.Node).Order());
+        await members[1].Store.SetAsync("color", "blue", Token);
+        await members[2].Table.ReadAllAsync(Token);
+    }
+
+    [Fact]
     public async Task Member_that_cannot_vote_does_not_make_up_the_number()
     {
         var members = await StartAsync("a", "b");

@@ -2,13 +2,12 @@ using System.CommandLine;
 
 namespace Gossip.Tool;
 
-/// <summary>Creates the first table of members with <see cref="TableFounding.Never"/>. The tool's node creates it, and hands its votes over.</summary>
+/// <summary>Creates the first table of members with <see cref="TableFounding.Never"/>. The tool's node creates it, with the members as its voters.</summary>
 internal static class InitVerb
 {
     private const int UsualNodes = 3;
 
-    private const string HowToComplete = "If `gossip table status` shows no table, run this command again. "
-        + "If it shows a table without a majority, run `gossip table recover --yes`.";
+    private const string HowToComplete = "If `gossip table status` shows no table, run this command again. Otherwise no further step is needed.";
 
     /// <summary>The shortest timeout of the tool's voter. It first listens for members that know a table, which a usual timeout does not allow for.</summary>
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(30);
@@ -99,7 +98,7 @@ internal static class InitVerb
         var voter = await ToolVoter.StartAsync(call, options => Configure(options, members));
         await voter.Table.ReadAllAsync(call.Token);
 
-        // This creates the lock store. Otherwise a member could name the tool's node as its only voter, just before that node stops.
+        // This creates the lock store, so that the command also proves that the members can write it.
         if (await voter.Locks.TryAcquireAsync("gossip.init", cancellationToken: call.Token) is { } held)
         {
             await held.DisposeAsync();
@@ -109,7 +108,7 @@ internal static class InitVerb
         var errors = await ToolVoter.HandOverAsync(call, voter, isLocksOnly: false);
         if ((errors.Table ?? errors.LockStore) is { } error)
         {
-            throw new ToolException(ExitCode.Unavailable, $"{ToolVoter.NotHandedOver} {HowToComplete} {error}");
+            throw new ToolException(ExitCode.Unavailable, $"The table was created, but its voters do not answer. Run `gossip doctor`. {error}");
         }
 
         return table;
@@ -123,6 +122,7 @@ internal static class InitVerb
         options.SeedsFile = null;
         members.ForEach(member => options.Seeds.Add(MemberHelpers.Address(member)));
 
+        options.CreateTableForOthers();
         var table = options.Table!;
         table.Founding = TableFounding.Single;
         table.OperationTimeout = table.OperationTimeout > CreationTimeout ? table.OperationTimeout : CreationTimeout;

@@ -58,9 +58,12 @@ public sealed class MinVotersTests : IAsyncDisposable
     {
         var silos = await StartAsync(0, 1, 2);
         var last = silos[2];
-        await DraftOn(last, 0).EditAsync("unsaved", TimeSpan.Zero);
         await using var held = await last.Get<GossipNode>().Locks.AcquireAsync("job", cancellationToken: Token);
         await StopAsync(silos[0]);
+
+        // About half of these grains are in the directory of the last silo, and stay active until it stops.
+        var work = TimeSpan.FromSeconds(4);
+        await Task.WhenAll(Enumerable.Range(0, 30).Select(key => DraftOn(last, key).EditAsync("unsaved", work)));
         await StopAsync(silos[1]);
 
         var error = await Assert.ThrowsAsync<CoordinationUnavailableException>(() => last.Get<IGossipStore>().SetAsync("alone", 1, Token));
@@ -69,7 +72,7 @@ public sealed class MinVotersTests : IAsyncDisposable
         var start = TimeProvider.System.GetTimestamp();
         await StopAsync(last);
 
-        Assert.InRange(TimeProvider.System.GetElapsedTime(start) - wait.Longest, TimeSpan.MinValue, TimeSpan.FromSeconds(10));
+        Assert.InRange(TimeProvider.System.GetElapsedTime(start), work, TimeSpan.FromSeconds(10) + wait.Longest);
         Assert.Contains("2 of 3 voters must answer", error.Message, StringComparison.Ordinal);
         TestContext.Current.SendDiagnosticMessage($"The lone silo stopped in {TimeProvider.System.GetElapsedTime(start)}.");
     }

@@ -21,6 +21,9 @@ internal sealed record BootstrapPlan(BootstrapMode Mode, ImmutableArray<NodeEndp
     /// <summary>For <see cref="BootstrapMode.Platform"/>: gets the list of all nodes. A first register needs <see cref="MaxNodes"/> on it.</summary>
     public Func<NodeList> ReadList { get; init; } = static () => new();
 
+    /// <summary>Whether the first voters are the other members. A tool's node is about to end, so it must never have the only copy.</summary>
+    public bool IsForOthers { get; init; }
+
     /// <summary>For <see cref="BootstrapMode.Manual"/>: a new name for each recovery, so that earlier votes of the acceptor cannot block it.</summary>
     public string? SlotName { get; init; }
 }

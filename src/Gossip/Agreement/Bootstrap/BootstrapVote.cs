@@ -121,11 +121,15 @@ internal sealed class BootstrapVote
         _enough.Update(now, isCounting && _assignment!.Present.Count >= RequiredCount);
     }
 
-    /// <summary>Chooses the first voters among the present bootstrap nodes.</summary>
+    /// <summary>Chooses the first voters among the present bootstrap nodes, or as <see cref="BootstrapPlan.IsForOthers"/> says.</summary>
     public ImmutableArray<AcceptorId> ChooseVoters(IReadOnlyCollection<AgreementPeer> peers)
     {
         var notices = peers.Where(peer => peer.Notice is not null).ToDictionary(peer => peer.Id, peer => peer.Notice!);
-        var candidates = _assignment!.Present.Values.Select(acceptor => notices.TryGetValue(acceptor.Node, out var notice)
+        var acceptors = _setup.Bootstrap.IsForOthers
+            ? peers.Where(static peer => peer is { IsPresent: true, Notice.OffersVote: true })
+                .Select(static peer => new AcceptorId(peer.Id, peer.Notice!.ReplicaId))
+            : _assignment!.Present.Values;
+        var candidates = acceptors.Select(acceptor => notices.TryGetValue(acceptor.Node, out var notice)
             ? new VoterCandidate(acceptor, notice.Zone, IsBootstrapNode: true, notice.IsDurable)
             : new VoterCandidate(acceptor, _setup.Zone, IsBootstrapNode: true, _setup.IsDurable));
         return VoterPolicy.ChooseFirst([.. candidates]) ?? [_setup.Acceptor];

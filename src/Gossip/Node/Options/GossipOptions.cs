@@ -173,6 +173,9 @@ public class GossipOptions
     /// <summary>Whether the data stays in memory. <see cref="TableOptions.DataDirectory"/> keeps its value for the libraries that require one.</summary>
     internal bool IgnoresDataDirectory { get; set; }
 
+    /// <inheritdoc cref="Agreement.BootstrapPlan.IsForOthers"/>
+    internal bool CreatesTableForOthers { get; private set; }
+
     /// <summary>
     /// The preset of protocol intervals and timeouts that suits the network. All nodes of a cluster should use the same profile. Default:
     /// <see cref="GossipProfile.Lan"/>.
@@ -336,6 +339,10 @@ public class GossipOptions
 
     /// <summary>The registered message types. Each .NET type that is sent or handled needs the same number on all nodes.</summary>
     public MessageTypeRegistry MessageTypes { get; } = new();
+
+    /// <summary>Makes the other members the first voters of a table that this node creates. <c>gossip table init</c> calls it; applications do not.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public void CreateTableForOthers() => CreatesTableForOthers = true;
 
     /// <summary>Takes the seeds from Orleans' membership, unless the application has given seeds. For the Orleans provider, and not for applications.</summary>
     /// <param name="silos">Provides the gossip addresses of the other silos.</param>
