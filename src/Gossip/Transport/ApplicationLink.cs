@@ -11,7 +11,7 @@ internal sealed class ApplicationLink(Stream stream, NodeEndpoint remote) : IByt
 {
     public NodeEndpoint RemoteEndpoint => remote;
 
-    /// <summary>An application's stream may carry each write as one message of another protocol.</summary>
+    /// <summary>An application's stream may carry each write as one message of another protocol, such as a WebSocket.</summary>
     public bool ReceivesWholeSegments => true;
 
     public async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
@@ -19,7 +19,7 @@ internal sealed class ApplicationLink(Stream stream, NodeEndpoint remote) : IByt
         using var registration = DisposeOnCancellation(cancellationToken);
         try
         {
-            return await stream.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            return await stream.ReadAsync(buffer[..Math.Min(buffer.Length, IByteLink.MaxSegmentRead)], cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (cancellationToken.IsCancellationRequested)
         {

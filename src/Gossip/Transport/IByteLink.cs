@@ -9,6 +9,12 @@ namespace Gossip.Transport;
 /// </summary>
 internal interface IByteLink : IDisposable
 {
+    /// <summary>
+    /// The most bytes to ask of a WebSocket at once. It returns only with a full buffer or a whole frame, so a longer read on a slow network would look like a
+    /// stall. TLS has the same unit.
+    /// </summary>
+    const int MaxSegmentRead = 16 * 1024;
+
     /// <summary>The endpoint of the other side, for logs. Behind a proxy, this is the proxy's endpoint.</summary>
     NodeEndpoint RemoteEndpoint { get; }
 

@@ -17,7 +17,7 @@ internal sealed class WebSocketLink(WebSocket socket, NodeEndpoint remote) : IBy
     {
         while (true)
         {
-            var received = await socket.ReceiveAsync(buffer, cancellationToken).ConfigureAwait(false);
+            var received = await socket.ReceiveAsync(buffer[..Math.Min(buffer.Length, IByteLink.MaxSegmentRead)], cancellationToken).ConfigureAwait(false);
             switch (received.MessageType)
             {
                 case WebSocketMessageType.Close:
