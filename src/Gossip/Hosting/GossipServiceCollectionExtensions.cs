@@ -220,7 +220,7 @@ public static class GossipServiceCollectionExtensions
 
         KeySource.Log(node, provider.GetService<IConfiguration>());
         provider.GetRequiredService<SiloHost>().Warn(node);
-        provider.GetRequiredService<IgnoredReloadWarning>().Start(node.Logger);
+        provider.GetRequiredService<IgnoredReloadWarning>().Start(node);
         node.Messages.Service.Hosted.Host = provider.GetService<IMessageHost>();
         foreach (var handler in provider.GetServices<ScopedHandler>().DistinctBy(static handler => handler.Identity))
         {

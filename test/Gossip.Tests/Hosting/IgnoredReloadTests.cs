@@ -1,4 +1,6 @@
+using Gossip.Tests.Node;
 using Gossip.Tests.Security;
+using Gossip.Tests.Transport;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -6,8 +8,16 @@ using Xunit;
 
 namespace Gossip.Tests.Hosting;
 
+[Real]
 public sealed class IgnoredReloadTests
 {
+    /// <summary>A setting whose warning shows that the checks of earlier reloads have run.</summary>
+    private const string Marker = "Orleans:Clustering:Metadata";
+
+    private readonly IConfigurationRoot _configuration = new ConfigurationBuilder().AddInMemoryCollection().Build();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
     [Theory]
     [InlineData("Gossip:Tags", "AddTagAsync")]
     [InlineData("Gossip:Tags:0", "AddTagAsync")]
@@ -15,17 +25,55 @@ public sealed class IgnoredReloadTests
     [InlineData("Gossip:Metadata:role", "SetMetadataAsync")]
     public async Task Changed_setting_warns_once_and_names_the_call(string key, string call)
     {
-        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new(key, "web")]).Build();
+        _configuration[key] = "web";
         var log = new LogLines();
-        await using var services = new ServiceCollection().AddSingleton<IConfiguration>(configuration).AddSingleton<ILoggerFactory>(log).AddGossip().BuildServiceProvider();
+        await using var services = Build(log);
         services.GetRequiredService<GossipNode>();
-        configuration.Reload();
-        Assert.Equal(0, log.Count(call));
 
-        configuration[key] = "gpu";
-        configuration.Reload();
-        configuration.Reload();
+        Reload(key, "gpu");
+        await Awaiting.UntilAsync(() => log.Count(call) == 1);
+        Reload(key, "batch");
+        await AwaitChecksAsync(log);
 
-        Assert.Equal(1, log.Count(call));
+        Assert.Equal(2, log.Count("does not read it again"));
+    }
+
+    [Fact]
+    public async Task Program_that_applies_the_change_gets_no_warning()
+    {
+        _configuration["Gossip:Tags"] = "web,api";
+        _configuration["Gossip:Metadata:weight"] = "1";
+        _configuration["Gossip:Metadata:role"] = "main";
+        var log = new LogLines();
+        await using var services = Build(log);
+        var node = services.GetRequiredService<GossipNode>();
+        await node.StartAsync(Token);
+
+        await node.SetMetadataAsync("weight", 5, Token);
+        await node.AddTagAsync("gpu", Token);
+        await node.RemoveTagAsync("web", Token);
+        Reload("Gossip:Metadata:weight", "5");
+        Reload("Gossip:Tags", "api, gpu");
+        await AwaitChecksAsync(log);
+
+        Assert.Equal(1, log.Count("does not read it again"));
+    }
+
+    private ServiceProvider Build(LogLines log) => new ServiceCollection()
+        .AddSingleton<IConfiguration>(_configuration)
+        .AddSingleton<ILoggerFactory>(log)
+        .AddGossip(static options => options.BindAddress = LocalCluster.NewAddress())
+        .BuildServiceProvider();
+
+    private void Reload(string key, string value)
+    {
+        _configuration[key] = value;
+        _configuration.Reload();
+    }
+
+    private Task AwaitChecksAsync(LogLines log)
+    {
+        Reload($"{Marker}:marker", "set");
+        return Awaiting.UntilAsync(() => log.Count(Marker) == 1);
     }
 }
