@@ -7,7 +7,8 @@ internal sealed class RecoveryMark(string directory)
 {
     public const string Problem = "The store was recovered without the data of some voters, so it may lack writes. "
         + "Check that each voter has a Table.DataDirectory, and that its volume is mounted. Bring missing directories back one node at a time, "
-        + "and import what the store lacks from their coordination/superseded-*.backup. Then run `gossip table acknowledge`.";
+        + "and import what the store lacks from their coordination/superseded-*.backup. Then run `gossip table acknowledge`. "
+        + "To prevent this, first give every voter a directory, and then set Table:Founding to Never.";
 
     private const string FileName = "check-recovery";
 
