@@ -88,6 +88,10 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    public Task Failing_links_cost_no_healthy_member_its_lock_and_keep_the_coordinator() => PlayAsync($"outages 1 {LongAttribute.Size(sample: 2, whole: 28)}");
+
+    [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
     public Task Unmounted_volumes_lose_no_write_with_Founding_Never() => PlayAsync($"mounts 1 {LongAttribute.Size(sample: 3, whole: 50)} never");
 
     [Fact]

@@ -11,13 +11,7 @@ internal static class EmptyVoters
     /// <remarks>To tell the empty nodes the voters is no mend. Their empty successor would displace disks that are only late, or not mounted.</remarks>
     public static async Task LoseAllCopiesAsync(Deployment cluster, int returning)
     {
-        cluster.IsIdle = true;
-        var voters = cluster.Instances[..3];
-        voters[returning..].ForEach(static voter => voter.IsWanted = false);
-        await cluster.CrashAsync(voters[2]);
-        await cluster.CrashAndStartAsync([cluster[3]], isReplaced: true);
-        await cluster.World.PassAsync(2);
-        await cluster.CrashAndStartAsync(voters, isReplaced: true);
+        await ReplaceVotersAsync(cluster, returning);
         await cluster.World.PassAsync(150);
 
         var health = await cluster[3].Process.CheckHealthAsync();
@@ -27,6 +21,15 @@ internal static class EmptyVoters
         }
 
         await new Operator(cluster).RepairAsync();
+    }
+
+    /// <summary>Without directories no copy can return, so a worker's calls work again by themselves.</summary>
+    public static async Task LoseMemoriesAsync(Deployment cluster, int returning)
+    {
+        await ReplaceVotersAsync(cluster, returning);
+        await cluster.World.PassAsync(150);
+
+        await cluster[3].Node.Store.IncrementAsync("anew");
     }
 
     /// <summary>After a power cut, the only voter that still has its disk starts last.</summary>
@@ -46,5 +49,16 @@ internal static class EmptyVoters
         {
             throw new ViolationException("writes-stay", "the store is empty, although a voter has kept its disk");
         }
+    }
+
+    private static async Task ReplaceVotersAsync(Deployment cluster, int returning)
+    {
+        cluster.IsIdle = true;
+        var voters = cluster.Instances[..3];
+        voters[returning..].ForEach(static voter => voter.IsWanted = false);
+        await cluster.CrashAsync(voters[2]);
+        await cluster.CrashAndStartAsync([cluster[3]], isReplaced: true);
+        await cluster.World.PassAsync(2);
+        await cluster.CrashAndStartAsync(voters, isReplaced: true);
     }
 }

@@ -36,7 +36,7 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     /// <summary>The quality of all links, or null for fast ones that take fewer events. It can change, but must be set before the first connection.</summary>
     public LinkQuality? Quality { get; set; }
 
-    /// <summary>The machines whose own links differ from <see cref="Quality"/>, in their latency and bandwidth.</summary>
+    /// <summary>The machines whose own links differ from <see cref="Quality"/>.</summary>
     public Dictionary<int, LinkQuality> OwnLinks { get; } = [];
 
     /// <summary>The bytes that all machines have sent over links with a <see cref="Quality"/>, without TCP's retransmissions.</summary>
@@ -134,7 +134,8 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
         ? link.RoundTrip * (0.45 + (random.NextDouble() / 10))
         : TimeSpan.FromTicks(1 + random.NextTicks(LongestDelay.Ticks));
 
-    public bool LosesPacket() => Quality is { } link && random.NextDouble() < link.Loss;
+    public bool LosesPacket(int from, int to) =>
+        Quality is { } link && random.NextDouble() < (OwnLinks.GetValueOrDefault(from) ?? OwnLinks.GetValueOrDefault(to) ?? link).Loss;
 
     /// <summary>Gives a packet its share of both machines' bandwidth. Returns the time until it has passed.</summary>
     public TimeSpan Occupy(int from, int to, int bytes)
@@ -168,7 +169,7 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     public bool Send(int from, NodeEndpoint to, byte[] datagram)
     {
         var queueing = Occupy(from, MachineOf(to), datagram.Length);
-        if (!IsCut(from, MachineOf(to)) && random.NextDouble() >= Loss && !LosesPacket())
+        if (!IsCut(from, MachineOf(to)) && random.NextDouble() >= Loss && !LosesPacket(from, MachineOf(to)))
         {
             time.After(queueing + Delay(from, MachineOf(to)), () => _listening.GetValueOrDefault(MachineOf(to))?.Receive(AddressOf(from), datagram));
         }
@@ -186,7 +187,7 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
             DemandRoute(from.Machine, to);
         }
 
-        while (LosesPacket() || LosesPacket()) // the first packet, or its answer
+        while (LosesPacket(from.Machine, to) || LosesPacket(to, from.Machine)) // the first packet, or its answer
         {
             await Task.Delay(DialRetry, from.Time, cancellationToken);
         }

@@ -92,7 +92,7 @@ internal sealed class TcpSender(NodeNetwork network, int from, int to, Action<by
         var hasFollowers = _window > DuplicateAcks && _unsent.Count >= DuplicateAcks * SegmentBytes;
         if (hasFollowers)
         {
-            if (!network.LosesPacket())
+            if (!network.LosesPacket(from, to))
             {
                 return repair;
             }
@@ -100,7 +100,7 @@ internal sealed class TcpSender(NodeNetwork network, int from, int to, Action<by
             repair = Link.RoundTrip;
         }
 
-        for (var timeout = Timeout; network.LosesPacket(); timeout *= 2)
+        for (var timeout = Timeout; network.LosesPacket(from, to); timeout *= 2)
         {
             repair += timeout;
         }

@@ -9,6 +9,7 @@ internal sealed class NetworkCluster(NodeWorld world)
     private const int Parcel = 200;
 
     private readonly List<GossipLock> _locks = [];
+    private string _key = "";
     private ulong _names;
 
     public List<NodeProcess> Members { get; } = [];
@@ -20,19 +21,35 @@ internal sealed class NetworkCluster(NodeWorld world)
 
     public NodeProcess Coordinator => Members.Where(static member => StoreOf(member).Engine.IsLeading).MaxBy(static member => StoreOf(member).Engine.Proposer.ChosenBallot)!;
 
+    /// <summary>The voters of the lock store, from the coordinator on.</summary>
+    public List<NodeProcess> Voters
+    {
+        get
+        {
+            var coordinator = Coordinator;
+            var voters = StoreOf(coordinator).Voters!.Acceptors.Select(voter => Members.Single(member => member.Node.Id == voter.Node)).ToList();
+            return [.. voters.Concat(voters).SkipWhile(voter => voter != coordinator).Take(voters.Count)];
+        }
+    }
+
+    /// <summary>Finds the member that has decided the latest round, if it still leads. A replaced coordinator may not know that it is.</summary>
+    public NodeProcess? FindNewestCoordinator()
+    {
+        var newest = Members.MaxBy(static member => (StoreOf(member).Engine.Proposer.Chosen?.Position.Revision, StoreOf(member).Engine.Proposer.ChosenBallot))!;
+        return StoreOf(newest).Engine.IsLeading ? newest : null;
+    }
+
+    public bool HoldsLock(NodeProcess member) => _locks[Members.IndexOf(member)].IsHeld;
+
     public async Task StartAsync(int count, int leaseSeconds = 10)
     {
-        var key = Convert.ToBase64String(CreateBytes(32));
+        _key = Convert.ToBase64String(CreateBytes(32));
         foreach (var machine in Enumerable.Range(1, count))
         {
             var member = new NodeProcess(world, machine, world.CreateDisk(), options =>
             {
                 options.Table = new TableOptions { LeaseTime = TimeSpan.FromSeconds(leaseSeconds) };
-                options.EncryptionKeys.Add(key);
-                foreach (var seed in Enumerable.Range(1, 3))
-                {
-                    options.Seeds.Add($"{world.Network.AddressOf(seed)}");
-                }
+                AddKeyAndSeeds(options);
             });
             member.Node.Messages.HandleInline(Parcel, static (_, _) => { });
             Members.Add(member);
@@ -44,6 +61,13 @@ internal sealed class NetworkCluster(NodeWorld world)
             _locks.Add(await member.Node.Locks.AcquireAsync($"{member}"));
         }
     }
+
+    public NodeProcess AddClient(int machine) => new(world, machine, null, options =>
+    {
+        options.Client = true;
+        options.Table = new TableOptions();
+        AddKeyAndSeeds(options);
+    });
 
     /// <summary>Each member makes each kind of small call about four times a second, until the run ends.</summary>
     public void StartSmallCalls()
@@ -79,9 +103,7 @@ internal sealed class NetworkCluster(NodeWorld world)
     /// <summary>Takes the machines of the coordinator and of the voters after it away, without closing a connection.</summary>
     public void LoseVoters(int count)
     {
-        var coordinator = Coordinator;
-        var voters = StoreOf(coordinator).Voters!.Acceptors.Select(voter => Members.Single(member => member.Node.Id == voter.Node)).ToList();
-        foreach (var lost in voters.Concat(voters).SkipWhile(voter => voter != coordinator).Take(count))
+        foreach (var lost in Voters.Take(count))
         {
             lost.Time.Pause();
             world.Network.Retire(lost.Machine);
@@ -117,6 +139,15 @@ internal sealed class NetworkCluster(NodeWorld world)
     }
 
     private static AgreementHost StoreOf(NodeProcess member) => member.Node.CoordinationOrNull!.Host!.Agreement;
+
+    private void AddKeyAndSeeds(GossipOptions options)
+    {
+        options.EncryptionKeys.Add(_key);
+        foreach (var seed in Enumerable.Range(1, 3))
+        {
+            options.Seeds.Add($"{world.Network.AddressOf(seed)}");
+        }
+    }
 
     private async Task LockAsync(NodeProcess member)
     {

@@ -45,6 +45,37 @@ internal static class SickCoordinators
         await cluster.FloodAsync("a wait", callers: 1, seconds: 5, () => world.PassAsync(0.1));
     }
 
+    /// <summary>Each connection that a pause adds to a client is multiplied by thousands of clients.</summary>
+    public static async Task PauseBesideClientAsync(NodeWorld world)
+    {
+        var cluster = await StartAsync(world, members: 3, leaseSeconds: 10);
+        var client = cluster.AddClient(machine: 9);
+        await cluster.FloodAsync("a write and a read", callers: 1, seconds: 3, WorkAsync);
+        var before = CountConnections();
+
+        var paused = cluster.Coordinator;
+        paused.Time.Pause();
+        world.Time.After(TimeSpan.FromSeconds(1.5), paused.Time.Resume);
+        await cluster.FloodAsync("a write and a read", callers: 1, seconds: 8, WorkAsync);
+
+        if (CountConnections() > before)
+        {
+            throw new ViolationException("connections", $"a client has {CountConnections()} connections after a pause, and had {before}");
+        }
+
+        int CountConnections() => world.Network.LinesOf(client.Machine).Count(static line => !line.Near.IsClosed);
+
+        async Task WorkAsync()
+        {
+            await client.Node.Store.GetAsync("anything");
+            await Task.WhenAll(Enumerable.Range(0, 4).Select(async number =>
+            {
+                await world.PassAsync(number * 0.1);
+                await cluster.WriteAsync(client, size: 100);
+            }));
+        }
+    }
+
     private static async Task<NetworkCluster> StartAsync(NodeWorld world, int members, int leaseSeconds)
     {
         world.Network.Quality = new LinkQuality(RoundTripMs: 1, Mbit: 1000);

@@ -1,6 +1,6 @@
 namespace Gossip.World;
 
-/// <summary>A message that takes longer than its resend timer crosses the link only once.</summary>
+/// <summary>A message that takes longer than its resend timer crosses the link only once, and a slow write keeps its place.</summary>
 internal static class SlowTransfers
 {
     private const int Counted = 216;
@@ -10,6 +10,27 @@ internal static class SlowTransfers
 
     public static Task SendInPartsAsync(NodeWorld world) => PlayAsync(world, size: 6_000_000, static (from, to, payload) =>
         from.Messages.SendAsync(Target.Node(to.Id), Counted, payload, new SendOptions { Timeout = TimeSpan.FromSeconds(30) }));
+
+    /// <summary>The delete is small enough for the bypass, and the write before it is not.</summary>
+    public static async Task SaveThenClearAsync(NodeWorld world)
+    {
+        world.Network.Quality = new LinkQuality(RoundTripMs: 2, Mbit: 1000);
+        var cluster = new NetworkCluster(world);
+        await cluster.StartAsync(count: 3);
+        var store = cluster.Voters[1].Node.Store;
+        world.Network.Quality = new LinkQuality(RoundTripMs: 2, Mbit: 2);
+        var bytes = new byte[50_000];
+        new Random(1).NextBytes(bytes);
+
+        for (var round = 0; round < 10; round++)
+        {
+            await Task.WhenAll(store.SetAsync("draft", MessagePayload.FromBytes(bytes)), store.DeleteAsync("draft"));
+            if (await store.GetAsync("draft") is not null)
+            {
+                throw new ViolationException("order", $"in round {round}, a delete has overtaken the earlier write of its node");
+            }
+        }
+    }
 
     private static async Task PlayAsync(NodeWorld world, int size, Func<GossipNode, GossipNode, MessagePayload, ValueTask<SendResult>> send)
     {

@@ -13,7 +13,8 @@ internal sealed class ChangeSender(
     ClientOutbox outbox,
     IClientNetwork? network)
 {
-    public void Send(long now, PendingChange pending, bool takeOver)
+    /// <summary>Sends a change to the presumed coordinator.</summary>
+    public void Send(long now, PendingChange pending)
     {
         if (epoch.Configuration is null || pending.Deadline <= now)
         {
@@ -21,11 +22,16 @@ internal sealed class ChangeSender(
             return;
         }
 
-        SendTo(now, pending, coordinator.ChooseTarget(epoch.Configuration, pending.Target, takeOver), takeOver);
+        SendTo(now, pending, coordinator.GetTarget(epoch.Configuration), takeOver: false);
     }
 
     public void SendTo(long now, PendingChange pending, NodeId target, bool takeOver)
     {
+        if (target != pending.Target)
+        {
+            pending.ClearOverdue();
+        }
+
         pending.Target = target;
         pending.IsSent = true;
         pending.SentAt = now;
@@ -39,13 +45,18 @@ internal sealed class ChangeSender(
         var isUnderWay = pending.HasCopyAt(pending.Target) && network?.AnswersHeartbeats(pending.Target) == true;
         if (!isUnderWay || pending.IsUrgent)
         {
-            SendCopy(now, pending);
+            SendCopy(now, pending, target, takeOver);
         }
     }
 
-    public void SendCopy(long now, PendingChange pending)
+    /// <summary>
+    /// Whether a change may take the bypass. A write must not overtake a larger one that its node has sent earlier, and that cannot take the bypass.
+    /// </summary>
+    public bool MayOvertake(PendingChange pending) => pending.IsUrgent || pending.Body.IsEmpty || !changes.HasLargeChangeUpTo(pending);
+
+    public void SendCopy(long now, PendingChange pending, NodeId to, bool takeOver)
     {
-        pending.AddCopy(now);
+        pending.AddCopy(to, now);
         if (pending.After == Proposal.NoSerial)
         {
             pending.After = reads.Serial.Get(now);
@@ -55,8 +66,11 @@ internal sealed class ChangeSender(
         var remaining = TimeSpan.FromTicks(pending.Deadline - now);
         var registerId = epoch.Register.Epoch > 0 ? epoch.Register.Id : Guid.Empty;
         var known = reads.Known.Value?.Position ?? Position.None;
-        var proposal = new Proposal(change, remaining, pending.TakesOver, known, registerId, pending.After, pending.Questions);
-        outbox.Proposals.Add((pending.Target, proposal));
+        var proposal = new Proposal(change, remaining, takeOver, known, registerId, pending.After, pending.Questions)
+        {
+            KeepsOrder = !MayOvertake(pending),
+        };
+        outbox.Proposals.Add((to, proposal));
     }
 
     public void Pause(long now, PendingChange pending, bool takeOverOnRetry)

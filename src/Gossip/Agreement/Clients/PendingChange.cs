@@ -66,14 +66,20 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
 
     public bool MayRedirect => Redirects < MaxRedirects;
 
-    /// <summary>The last other node that did not answer this change.</summary>
-    public NodeId Silent { get; set; }
+    /// <summary>Since when the change would prefer another target, because its own makes no progress.</summary>
+    public long OverdueSince { get; private set; } = long.MaxValue;
+
+    public bool IsOverdue => OverdueSince != long.MaxValue;
+
+    public void MarkOverdue(long now) => OverdueSince = Math.Min(OverdueSince, now);
+
+    public void ClearOverdue() => OverdueSince = long.MaxValue;
 
     public bool IsWaitingFor(NodeId node) => Target == node && !IsPausing;
 
     public bool HasCopyAt(NodeId node) => _copies.Exists(copy => copy.To == node);
 
-    public void AddCopy(long now) => _copies.Add((Target, now));
+    public void AddCopy(NodeId node, long now) => _copies.Add((node, now));
 
     /// <summary>Forgets the copies for a node that are answered or lost.</summary>
     public void RemoveCopies(NodeId node, long sentBefore = long.MaxValue) => _copies.RemoveAll(copy => copy.To == node && copy.SentAt < sentBefore);

@@ -50,6 +50,28 @@ internal sealed class PendingChanges(NodeInstance self)
 
     public PendingChange? Find(ChangeId id) => id.Session == self ? _changes.GetValueOrDefault(id.Sequence) : null;
 
+    /// <summary>Whether a change and those before it may be too large for the bypass. They may share a packet, so their sizes add up.</summary>
+    public bool HasLargeChangeUpTo(PendingChange last)
+    {
+        const int Limit = SlowLinks.SmallBytes / 2; // the rest is for the packet's other fields
+        if (Bytes <= Limit)
+        {
+            return false;
+        }
+
+        var bytes = 0;
+        foreach (var pending in All)
+        {
+            bytes += pending.Body.Length;
+            if (bytes > Limit || pending == last)
+            {
+                break;
+            }
+        }
+
+        return bytes > Limit;
+    }
+
     public void Add(PendingChange pending)
     {
         _changes.Add(pending.Id.Sequence, pending);

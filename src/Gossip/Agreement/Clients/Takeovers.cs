@@ -1,45 +1,116 @@
 namespace Gossip.Agreement;
 
-/// <summary>Decides for a node's unanswered changes whether they wait, follow another coordinator, or ask a voter to take over. Pure.</summary>
-internal sealed class Takeovers(NodeId self, ClientEpoch epoch, PendingChanges changes, CoordinatorGuess coordinator, ChangeSender sender, ClientTiming timing)
+/// <summary>
+/// Decides for a whole node whether its late changes wait, follow another coordinator, or ask a voter to take over. Pure (no I/O or clocks).
+/// </summary>
+/// <remarks>
+/// A change without progress becomes overdue. All overdue changes then go to one voter that answers the <see cref="VoterPoll"/>. They first wait for
+/// <see cref="ClientTiming.Patience"/> if this node's own links may be the trouble: it hears no majority, has only just heard one again, or sees the
+/// coordinator work for others.
+/// </remarks>
+internal sealed class Takeovers(
+    NodeId self, ClientEpoch epoch, PendingChanges changes, CoordinatorGuess coordinator, ChangeSender sender, VoterPoll poll, ClientTiming timing)
 {
-    /// <summary>Resends the changes that a node has provably not got, and goes on waiting for those that make progress.</summary>
-    public void OnHeartbeatReply(long now, NodeId from, HeartbeatReply reply)
+    private long _nextInquiry;
+
+    public long NextDeadline => poll.IsRunning ? poll.NextDeadline : FindPollTime();
+
+    /// <summary>Polls the voters while a change is late, and decides about the overdue ones.</summary>
+    public void Update(long now)
     {
-        coordinator.OnReachable(from);
-        foreach (var pending in changes.All.Where(pending => pending.IsWaitingFor(from) && pending.Deadline > now))
+        if (epoch.Configuration is not { } voters)
         {
-            var isHeld = reply.Holds(pending.Id);
-            if (!isHeld && !reply.HasOvertaken)
-            {
-                pending.RemoveCopies(from, sentBefore: (long)reply.Tag);
-                if (!pending.HasCopyAt(from))
-                {
-                    sender.SendCopy(now, pending);
-                }
+            return;
+        }
 
-                continue;
-            }
+        var overdue = changes.All.Where(pending => pending.IsOverdue && pending.Deadline > now).ToList();
+        if (overdue.Count > 0 || FindPollTime() <= now)
+        {
+            poll.Run(now, epoch.Register, voters);
+        }
+        else
+        {
+            poll.End(now, voters);
+        }
 
-            var progressAt = isHeld ? now - reply.StalledFor.Ticks : pending.SentAt + SlowLinks.GetAllowance(changes.Bytes);
-            pending.RetryAt = Math.Max(pending.RetryAt, Math.Min(progressAt, now) + pending.AttemptTimeout.Ticks);
+        if (overdue.Count > 0)
+        {
+            Decide(now, overdue, voters);
         }
     }
 
-    /// <summary>Resends the changes that were sent to a node that cannot be reached, to the next voter.</summary>
+    /// <summary>Handles a node that has decided a change. If it is a new coordinator, the overdue changes follow it.</summary>
+    public void OnDecided(long now, NodeId from)
+    {
+        coordinator.OnAnswer(now, from);
+        if (poll.IsRunning)
+        {
+            Follow(now, from);
+        }
+    }
+
+    /// <summary>Resends the changes that a node has provably not got, and goes on waiting for those that make progress.</summary>
+    public void OnHeartbeatReply(long now, NodeId from, HeartbeatReply reply)
+    {
+        var hasReturned = coordinator.OnReachable(from);
+        poll.OnReply(now, from, reply);
+        foreach (var pending in changes.All.Where(pending => pending.IsWaitingFor(from) && pending.Deadline > now))
+        {
+            if (hasReturned)
+            {
+                OnProgress(now, pending, now);
+            }
+
+            if (reply.Holds(pending.Id))
+            {
+                OnProgress(now, pending, now - reply.StalledFor.Ticks);
+            }
+            else if (reply.HasOvertaken)
+            {
+                OnOvertaken(now, pending, reply);
+            }
+            else
+            {
+                ResendIfLost(now, pending, reply);
+            }
+        }
+
+        Update(now);
+    }
+
+    /// <summary>
+    /// Handles a node that cannot be reached, or of which a connection has ended. A healthy node closes connections too. So its changes are overdue only
+    /// when the poll fails to reach it as well.
+    /// </summary>
     public void OnUnreachable(long now, NodeId node)
     {
+        var isConfirmed = coordinator.HasFailed(node) || !poll.CanPoll(node);
         coordinator.OnUnreachable(node, epoch.Configuration);
+        if (changes.All.All(pending => pending.Target != node))
+        {
+            coordinator.Forget(node);
+        }
+
         foreach (var pending in changes.All)
         {
             pending.RemoveCopies(node);
-            if (pending.Target == node && pending.MayRedirect)
+            if (pending.Target != node || pending.IsOverdue || !pending.MayRedirect)
+            {
+                continue;
+            }
+
+            if (isConfirmed)
             {
                 pending.Redirects++;
-                pending.Silent = node;
-                sender.Send(now, pending, takeOver: true);
+                pending.MarkOverdue(now);
+            }
+            else
+            {
+                pending.RetryAt = Math.Min(pending.RetryAt, now + timing.RedialTime.Ticks);
             }
         }
+
+        Update(now);
     }
 
     /// <summary>Resends the changes that a replaced connection to a node may have lost. Their next retry could come after their deadline.</summary>
@@ -51,68 +122,197 @@ internal sealed class Takeovers(NodeId self, ClientEpoch epoch, PendingChanges c
             if (pending.IsWaitingFor(node))
             {
                 coordinator.Node = node;
-                sender.Send(now, pending, takeOver: false);
+                pending.ClearOverdue();
+                sender.Send(now, pending);
             }
         }
     }
 
     public void OnNotLeader(long now, NodeId from, PendingChange pending, NodeId leader)
     {
-        var mayRedirect = !leader.IsNone && pending.MayRedirect;
-        if (mayRedirect && from == self && leader == pending.Silent)
+        if (from != pending.Target)
         {
-            // The coordinator is running, but is probably cut off from this node. This node sees none of its ballots, and so cannot outbid it. Another voter
-            // can, and may reach both.
-            pending.Redirects++;
-            sender.Send(now, pending, takeOver: true);
-        }
-        else if (mayRedirect && leader != from)
-        {
-            pending.Redirects++;
-            coordinator.Node = leader;
-            sender.Send(now, pending, takeOver: false);
-        }
-        else
-        {
-            PauseBeforeTakeover(now, from, pending);
-        }
-    }
-
-    /// <summary>Resends a change after its timeout has expired, or after a pause.</summary>
-    public void Retry(long now, PendingChange pending)
-    {
-        pending.Redirects = 0;
-        if (pending.IsPausing)
-        {
-            sender.Send(now, pending, pending.TakeOverOnRetry);
+            OnInquiryAnswered(now, from, pending, leader);
             return;
         }
 
-        var isSlow = coordinator.IsOnlySlow(now, pending, changes.Count, epoch.Configuration);
+        var mayRedirect = !leader.IsNone && pending.MayRedirect;
+        if (mayRedirect && leader != from)
+        {
+            pending.Redirects++;
+            coordinator.Node = leader;
+            sender.Send(now, pending);
+        }
+        else
+        {
+            sender.Pause(now, pending, takeOverOnRetry: true);
+        }
+    }
+
+    /// <summary>Resends a change after its timeout has expired, or after a pause. Call <see cref="Update"/> afterwards.</summary>
+    public void Retry(long now, PendingChange pending)
+    {
+        pending.Redirects = 0;
+        if (pending is { IsPausing: true, TakeOverOnRetry: false } || coordinator.HasMovedOn(pending))
+        {
+            sender.Send(now, pending);
+            return;
+        }
+
+        var isSlow = !pending.IsPausing && coordinator.IsOnlySlow(now, pending, changes.Count, epoch.Configuration);
         if (isSlow && pending.IsUrgent)
         {
-            sender.Send(now, pending, takeOver: false);
+            sender.Send(now, pending);
             pending.RetryAt = coordinator.AnsweredAt + pending.AttemptTimeout.Ticks; // without a longer timeout, because a lease is running out
             return;
         }
 
-        pending.Backoff = TimeSpan.FromTicks(Math.Min(pending.Backoff.Ticks * 2, timing.TimeoutMax.Ticks));
-        if (!isSlow)
+        if (!pending.IsPausing)
         {
-            coordinator.Forget(pending.Target);
-            if (pending.Target != self)
+            pending.Backoff = TimeSpan.FromTicks(Math.Min(pending.Backoff.Ticks * 2, timing.TimeoutMax.Ticks));
+        }
+
+        if (isSlow)
+        {
+            sender.Send(now, pending);
+        }
+        else
+        {
+            pending.MarkOverdue(now);
+        }
+    }
+
+    /// <summary>Sends an overdue change to its target again, if <see cref="Update"/> has found no better one.</summary>
+    public void Repeat(long now, PendingChange pending) => sender.SendTo(now, pending, pending.Target, takeOver: false);
+
+    /// <summary>The poll begins halfway through a timeout, so that it has seen whether the rounds go on when the timeout expires.</summary>
+    private long FindPollTime()
+    {
+        var time = long.MaxValue;
+        if (changes.Count == 0 || epoch.Configuration?.Acceptors.Any(voter => poll.CanPoll(voter.Node)) != true)
+        {
+            return time;
+        }
+
+        foreach (var pending in changes.All)
+        {
+            if (pending is { IsSent: true, IsPausing: false })
             {
-                pending.Silent = pending.Target;
+                time = Math.Min(time, pending.RetryAt - (coordinator.GetTimeout(pending).Ticks / 2));
             }
         }
 
-        sender.Send(now, pending, pending.TakeOverOnRetry && !isSlow);
+        return time;
     }
 
-    /// <summary>Handles an answer that leads to no coordinator. After a pause, the next voter is asked to take over.</summary>
-    public void PauseBeforeTakeover(long now, NodeId from, PendingChange pending)
+    private void Decide(long now, List<PendingChange> overdue, Configuration voters)
     {
-        coordinator.Forget(from);
-        sender.Pause(now, pending, takeOverOnRetry: true);
+        var silent = overdue[0].Target;
+        var hearsMajority = voters.Acceptors.Count(voter => poll.Hears(now, voter.Node)) >= voters.Majority;
+        var isInDoubt = poll.SeesRounds || !hearsMajority;
+
+        // A node that is cut off from a running coordinator sees none of its ballots, and so cannot outbid it. Another voter can, and may reach both.
+        var mayBeSelf = !isInDoubt && (coordinator.HasFailed(silent) || !poll.Lags(self));
+        if (ChooseVoter(now, voters, silent, mayBeSelf) is not { } voter)
+        {
+            return;
+        }
+
+        var hasSteadyContact = poll.GetContactTime(now, voters) + timing.Patience.Ticks <= now;
+        if (hasSteadyContact && (!isInDoubt || overdue.Exists(pending => pending.OverdueSince + coordinator.GetPatience(pending) <= now)))
+        {
+            AskToTakeOver(now, voter, silent, voters);
+        }
+        else if (poll.SeesRounds && now >= _nextInquiry)
+        {
+            // The rounds may be those of a new coordinator. The voter then decides the change, or names that coordinator.
+            _nextInquiry = now + timing.TakeoverTimeout.Ticks;
+            sender.SendCopy(now, overdue.MinBy(static pending => pending.Body.Length)!, voter, takeOver: false);
+        }
+    }
+
+    /// <summary>Chooses the next voter after the silent one that this node hears. All nodes use that order, so they rarely ask different voters.</summary>
+    private NodeId? ChooseVoter(long now, Configuration voters, NodeId silent, bool mayBeSelf)
+    {
+        var nodes = voters.Acceptors.Select(static voter => voter.Node).ToList();
+        var first = nodes.IndexOf(silent) + 1;
+        foreach (var node in nodes[first..].Concat(nodes[..first]).Where(node => node != self || mayBeSelf))
+        {
+            if (poll.Hears(now, node))
+            {
+                return node;
+            }
+
+            if (poll.IsNew(now) && !coordinator.HasFailed(node))
+            {
+                return null; // its reply may still come
+            }
+        }
+
+        return null;
+    }
+
+    private void AskToTakeOver(long now, NodeId voter, NodeId silent, Configuration voters)
+    {
+        poll.End(now, voters);
+        coordinator.Node = voter;
+        foreach (var pending in changes.All.Where(pending => pending.Deadline > now && (pending.IsOverdue || pending.IsWaitingFor(silent))))
+        {
+            pending.ClearOverdue();
+            sender.SendTo(now, pending, voter, takeOver: true);
+        }
+    }
+
+    private void OnInquiryAnswered(long now, NodeId from, PendingChange pending, NodeId leader)
+    {
+        if (pending.IsOverdue && !leader.IsNone && leader != from && leader != pending.Target)
+        {
+            coordinator.Node = leader;
+            Follow(now, leader);
+        }
+    }
+
+    private void Follow(long now, NodeId leader)
+    {
+        foreach (var pending in changes.All.Where(static pending => pending.IsOverdue))
+        {
+            pending.ClearOverdue();
+            if (pending.Target != leader)
+            {
+                sender.Send(now, pending);
+            }
+        }
+    }
+
+    private static void OnProgress(long now, PendingChange pending, long progressAt)
+    {
+        var dueAt = Math.Min(progressAt, now) + pending.AttemptTimeout.Ticks;
+        pending.RetryAt = Math.Max(pending.RetryAt, dueAt);
+        if (dueAt > now)
+        {
+            pending.ClearOverdue();
+        }
+    }
+
+    /// <summary>Handles a reply by the bypass from a node that lacks the change. The change may be behind large frames, or in a stalled connection.</summary>
+    private void OnOvertaken(long now, PendingChange pending, HeartbeatReply reply)
+    {
+        if (!pending.IsOverdue)
+        {
+            OnProgress(now, pending, pending.SentAt + SlowLinks.GetAllowance(changes.Bytes));
+        }
+        else if (sender.MayOvertake(pending))
+        {
+            ResendIfLost(now, pending, reply);
+        }
+    }
+
+    private void ResendIfLost(long now, PendingChange pending, HeartbeatReply reply)
+    {
+        pending.RemoveCopies(pending.Target, sentBefore: (long)reply.Tag);
+        if (!pending.HasCopyAt(pending.Target))
+        {
+            sender.SendCopy(now, pending, pending.Target, pending.TakesOver);
+        }
     }
 }

@@ -26,6 +26,9 @@ internal sealed partial record Proposal(
     /// <summary>The value of <see cref="After"/> while the client has no recent serial. The proposer answers with one, and does not apply the change.</summary>
     public const long NoSerial = 0;
 
+    /// <summary>Whether the change must not overtake earlier ones on the bypass. It is not encoded.</summary>
+    public bool KeepsOrder { get; init; }
+
     /// <summary>The size of the change and the questions, in bytes.</summary>
     public int Size => Change.Body.Length + (Questions?.SizeHint ?? 0);
 

@@ -14,6 +14,9 @@ internal sealed class ProposerStateMachine(
     Rivals rivals,
     IRegisterMaintenance? maintenance)
 {
+    /// <summary>Twice the longest supported round trip.</summary>
+    private static readonly TimeSpan RecentBid = TimeSpan.FromMilliseconds(600);
+
     /// <summary>The nodes that were reported unreachable since the last prepare began.</summary>
     private readonly HashSet<NodeId> _unreachable = [];
     private bool _isRoundHeld;
@@ -264,7 +267,9 @@ internal sealed class ProposerStateMachine(
             return;
         }
 
-        if (state.Phase == ProposerPhase.Preparing && _unreachable.Contains(rivals.Rival.Id))
+        // A bid that has waited out an outage knows nothing about the rival's links of today.
+        var isRecentBid = state.Phase == ProposerPhase.Preparing && state.Now - state.PhaseBeganAt < RecentBid.Ticks;
+        if (isRecentBid && _unreachable.Contains(rivals.Rival.Id))
         {
             BeginPrepare();
         }

@@ -1,0 +1,190 @@
+namespace Gossip.World;
+
+/// <summary>
+/// An accident strikes some machines, while each member holds a lock and begins four writes a second, without waiting for their answers. The healthy members
+/// keep their locks, and a follower's trouble does not replace a working coordinator.
+/// </summary>
+internal sealed class OutageStory(NodeWorld world)
+{
+    /// <summary>The time after an accident in which connections back off and members return.</summary>
+    private const double AftermathSeconds = 12;
+
+    private static readonly LinkQuality Good = new(RoundTripMs: 2, Mbit: 1000);
+
+    private readonly NetworkCluster _cluster = new(world);
+    private readonly HashSet<NodeProcess> _struck = [];
+    private NodeProcess? _coordinator;
+    private int _changes;
+    private int _failedWrites;
+    private TimeSpan _slowestWrite;
+
+    public static IReadOnlyDictionary<string, Accident> Accidents { get; } = new Dictionary<string, Accident>
+    {
+        ["flap"] = new(static story => story.FlapAsync(reportsNoRoute: false), MaxChanges: 0),
+        ["unplug"] = new(static story => story.FlapAsync(reportsNoRoute: true), MaxChanges: 0),
+        ["deaf"] = new(static story => story.DeafenAsync(), MaxChanges: 0),
+
+        // A follower that hears another voter, but for seconds not the coordinator, cannot tell that from a cut link.
+        ["grey"] = new(static story => story.LosePacketsAsync(), MaxChanges: 4),
+        ["partial"] = new(static story => story.CutOneLinkAsync(), MaxChanges: 3),
+        ["zone"] = new(static story => story.CutZoneAsync(), MaxChanges: 3, Members: 9),
+
+        // The connections of the coordinator may be the last to resume.
+        ["bursts"] = new(static story => story.LoseAllPacketsAsync(), MaxChanges: 6),
+    };
+
+    public Task PlayAsync() => PlayAsync(Accidents.Keys.ElementAt((int)(world.Seed % (ulong)Accidents.Count)));
+
+    public async Task PlayAsync(string name)
+    {
+        var accident = Accidents[name];
+        world.Network.Quality = Good;
+        world.Network.BacksOff = true;
+        await _cluster.StartAsync(accident.Members);
+        var isStarved = world.Pick(false, true);
+        _cluster.Members.ForEach(member => world.Watch(KeepWritingAsync(member)));
+        _cluster.Members.Where(_ => isStarved).ToList().ForEach(member => world.Watch(StarveAsync(member)));
+        await world.PassAsync(world.Between(2, 5));
+        _coordinator = _cluster.Coordinator;
+        world.Happened += CountChange;
+
+        await accident.Strike(this);
+        await world.PassAsync(AftermathSeconds);
+
+        world.Result = $"{name} on {(isStarved ? "slow" : "quick")} machines: {_changes} changes of coordinator, "
+            + $"{_failedWrites} writes of healthy members failed, the slowest took {_slowestWrite.TotalSeconds:F1} s";
+        if (_cluster.Members.Find(member => !_struck.Contains(member) && !_cluster.HoldsLock(member)) is { } robbed)
+        {
+            throw new ViolationException("locks-stay", $"the healthy {robbed} has lost its lock ({world.Result})");
+        }
+
+        if (_changes > accident.MaxChanges)
+        {
+            throw new ViolationException("coordinator-stays", world.Result);
+        }
+    }
+
+    private Task FlapAsync(bool reportsNoRoute)
+    {
+        world.Network.ReportsNoRoute = reportsNoRoute;
+        var follower = StrikeFollower();
+        return PulseAsync([.. LinksOf([follower])], down: (2, 4), up: (1, 3));
+    }
+
+    private Task DeafenAsync()
+    {
+        var follower = StrikeFollower();
+        return CutAsync([.. LinksOf([follower]).Where(link => link.To == follower.Machine)], seconds: 15);
+    }
+
+    private async Task LosePacketsAsync()
+    {
+        world.Network.OwnLinks[StrikeFollower().Machine] = Good with { Loss = 0.3 };
+        await world.PassAsync(25);
+        world.Network.OwnLinks.Clear();
+    }
+
+    /// <summary>Both ends count as healthy, because the third voter reaches them.</summary>
+    private Task CutOneLinkAsync()
+    {
+        var follower = world.Pick(_cluster.Voters[1..]);
+        return CutAsync([(_coordinator!.Machine, follower.Machine), (follower.Machine, _coordinator.Machine)], seconds: 25);
+    }
+
+    /// <summary>Cuts off the coordinator, a second one of five voters, and a further member.</summary>
+    private Task CutZoneAsync()
+    {
+        var voters = _cluster.Voters;
+        _struck.UnionWith([voters[0], world.Pick(voters[1..]), _cluster.Members.Except(voters).First()]);
+        return CutAsync([.. LinksOf([.. _struck])], seconds: 20);
+    }
+
+    private Task LoseAllPacketsAsync() =>
+        PulseAsync([.. _cluster.Members.SelectMany(member => LinksOf([member])).Distinct()], down: (0.5, 3), up: (2, 5));
+
+    private NodeProcess StrikeFollower()
+    {
+        var follower = world.Pick(_cluster.Voters[1..]);
+        _struck.Add(follower);
+        return follower;
+    }
+
+    private IEnumerable<(int From, int To)> LinksOf(List<NodeProcess> part) =>
+        from inside in part
+        from outside in _cluster.Members.Except(part)
+        from link in new[] { (inside.Machine, outside.Machine), (outside.Machine, inside.Machine) }
+        select link;
+
+    private async Task PulseAsync(List<(int From, int To)> links, (double Least, double Most) down, (double Least, double Most) up)
+    {
+        for (var pulse = 0; pulse < 6; pulse++)
+        {
+            await CutAsync(links, world.Between(down.Least, down.Most));
+            await world.PassAsync(world.Between(up.Least, up.Most));
+        }
+    }
+
+    private async Task CutAsync(List<(int From, int To)> links, double seconds)
+    {
+        world.Note($"these links are cut: {string.Join(' ', links)}");
+        links.ForEach(link => world.Network.Cut(link.From, link.To));
+        await world.PassAsync(seconds);
+        world.Note("the links work again");
+        world.Network.Heal();
+    }
+
+    /// <summary>Lets a process run for only a third of the time, as on a machine with far more work than processors.</summary>
+    private async Task StarveAsync(NodeProcess member)
+    {
+        while (!world.IsOver)
+        {
+            member.Time.Pause();
+            await world.PassAsync(world.Between(0.02, 0.14));
+            member.Time.Resume();
+            await world.PassAsync(world.Between(0.02, 0.06));
+        }
+    }
+
+    private async Task KeepWritingAsync(NodeProcess member)
+    {
+        while (!world.IsOver)
+        {
+            await world.PassAsync(world.Between(0.2, 0.3));
+            await member.Time.Running;
+            world.Watch(WriteAsync(member));
+        }
+    }
+
+    private async Task WriteAsync(NodeProcess member)
+    {
+        var began = world.Time.Now;
+        var hasFailed = false;
+        try
+        {
+            await _cluster.WriteAsync(member, size: 100);
+        }
+        catch (GossipException)
+        {
+            hasFailed = true;
+        }
+
+        if (!_struck.Contains(member))
+        {
+            _failedWrites += hasFailed ? 1 : 0;
+            _slowestWrite = new[] { _slowestWrite, world.Time.Now - began }.Max();
+        }
+    }
+
+    private void CountChange()
+    {
+        if (_cluster.FindNewestCoordinator() is { } newest && newest != _coordinator)
+        {
+            world.Note($"{newest} is the coordinator");
+            _coordinator = newest;
+            _changes++;
+        }
+    }
+
+    /// <summary>What happens, how often the coordinator may change because of it, and the size of the cluster.</summary>
+    internal sealed record Accident(Func<OutageStory, Task> Strike, int MaxChanges, int Members = 3);
+}
