@@ -297,9 +297,9 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     private StreamConnection DialApart(in NodeEndpoint peer, ConnectionUse use)
     {
         var opening = options.Dialer(peer);
-        if (use == ConnectionUse.Private)
+        if (use is ConnectionUse.Private or ConnectionUse.Bypass)
         {
-            opening.Mark();
+            opening.Mark(); // the small segments also let a bypass cross a path that drops full packets
         }
 
         var connection = new StreamConnection(++_lastId, peer, opening, this) { Use = use, Peer = default };

@@ -198,7 +198,8 @@ internal static partial class GossipLog
         96,
         LogLevel.Information,
         "The connection to {Address} was replaced, because it stayed silent while a new one worked. "
-        + "If this recurs, check for packet loss, and that NAT and firewalls remember idle connections for more than {Seconds} s.")]
+        + "If this recurs every few seconds, the path MTU is likely too small, so that large packets vanish. "
+        + "Otherwise check for packet loss, and that NAT and firewalls remember idle connections for more than {Seconds} s.")]
     public static partial void ConnectionReplaced(ILogger logger, string address, int seconds);
 
     [LoggerMessage(
