@@ -30,7 +30,10 @@ public sealed class SlowUplinkTests
         new Random(1).NextBytes(bytes);
 
         var patient = new SendOptions { Timeout = TimeSpan.FromSeconds(40) };
-        var result = await client.Messages.SendAsync(Target.Node(member.Node.Id), WebNode.Greeting, MessagePayload.FromBytes(bytes), patient, WebNode.Cancel);
+        var sending = client.Messages.SendAsync(Target.Node(member.Node.Id), WebNode.Greeting, MessagePayload.FromBytes(bytes), patient, WebNode.Cancel).AsTask();
+        await Awaiting.UntilAsync(() => sending.IsCompleted || client.View.Find(member.Node.Id) is null);
+        Assert.NotNull(client.View.Find(member.Node.Id)); // a call right after the upload needs the member
+        var result = await sending;
 
         Assert.Equal(0, log.Count("was replaced"));
         Assert.True(result.Succeeded, string.Join(", ", result.Targets));

@@ -307,6 +307,7 @@ internal sealed class PacketHandler(
             return; // the ping is for another node that used to have this address
         }
 
+        contact.OnPing(from.Id);
         var isClientPing = ClientContact.IsPoll(ping) || ping.Features != NodeFeatures.None;
         if (sender is null && source.IsStream && isClientPing)
         {

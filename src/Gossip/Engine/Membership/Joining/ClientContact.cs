@@ -87,6 +87,15 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
         return true;
     }
 
+    /// <summary>Handles a ping. While the polls wait behind a slow upload, the contact's pings show that it runs, and that the upload arrives.</summary>
+    public void OnPing(NodeId from)
+    {
+        if (from == _contact)
+        {
+            _unanswered = 0;
+        }
+    }
+
     /// <summary>
     /// Handles a connection that could not be opened or that broke. If it was the connection to the contact, switches to another member at once.
     /// </summary>
@@ -102,7 +111,9 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
     /// <summary>Gets the contact, or chooses another one if it has failed. If all members have failed, forgets them and returns null.</summary>
     private Member? GetOrChooseContact()
     {
-        if (_unanswered < MaxUnanswered && context.Table.TryFind(_contact, out var contact) && contact.IsPresent)
+        // An answer may wait behind a slow download.
+        var isPresent = context.Table.TryFind(_contact, out var contact) && contact.IsPresent;
+        if (isPresent && (_unanswered < MaxUnanswered || context.Options.IsReceivingFrom(contact!.Endpoint)))
         {
             return contact;
         }
