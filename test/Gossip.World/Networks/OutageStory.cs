@@ -1,7 +1,7 @@
 namespace Gossip.World;
 
 /// <summary>
-/// An accident strikes some machines, while each member holds a lock and begins four writes a second, without waiting for their answers. The healthy members
+/// An accident strikes some machines, while each member holds a lock and begins four calls of each kind a second, without waiting for their answers. The healthy members
 /// keep their locks, and a follower's trouble does not replace a working coordinator.
 /// </summary>
 internal sealed class OutageStory(NodeWorld world)
@@ -12,11 +12,14 @@ internal sealed class OutageStory(NodeWorld world)
     private static readonly LinkQuality Good = new(RoundTripMs: 2, Mbit: 1000);
 
     private readonly NetworkCluster _cluster = new(world);
+
+    /// <summary>Drawn first, so that a seed has the same outages in each version of the library.</summary>
+    private readonly (double Down, double Up)[] _pulses = [.. Enumerable.Range(0, 6).Select(_ => (world.Random.NextDouble(), world.Random.NextDouble()))];
     private readonly HashSet<NodeProcess> _struck = [];
+    private readonly SortedDictionary<string, int> _failures = new(StringComparer.Ordinal);
     private NodeProcess? _coordinator;
     private int _changes;
-    private int _failedWrites;
-    private TimeSpan _slowestWrite;
+    private TimeSpan _slowestCall;
 
     public static IReadOnlyDictionary<string, Accident> Accidents { get; } = new Dictionary<string, Accident>
     {
@@ -40,9 +43,9 @@ internal sealed class OutageStory(NodeWorld world)
         var accident = Accidents[name];
         world.Network.Quality = Good;
         world.Network.BacksOff = true;
-        await _cluster.StartAsync(accident.Members);
         var isStarved = world.Pick(false, true);
-        _cluster.Members.ForEach(member => world.Watch(KeepWritingAsync(member)));
+        await _cluster.StartAsync(accident.Members);
+        _cluster.Members.ForEach(member => world.Watch(KeepCallingAsync(member)));
         _cluster.Members.Where(_ => isStarved).ToList().ForEach(member => world.Watch(StarveAsync(member)));
         await world.PassAsync(world.Between(2, 5));
         _coordinator = _cluster.Coordinator;
@@ -52,7 +55,8 @@ internal sealed class OutageStory(NodeWorld world)
         await world.PassAsync(AftermathSeconds);
 
         world.Result = $"{name} on {(isStarved ? "slow" : "quick")} machines: {_changes} changes of coordinator, "
-            + $"{_failedWrites} writes of healthy members failed, the slowest took {_slowestWrite.TotalSeconds:F1} s";
+            + $"healthy members waited up to {_slowestCall.TotalSeconds:F1} s"
+            + string.Concat(_failures.Select(static calls => $", {calls.Value} {calls.Key} failed"));
         if (_cluster.Members.Find(member => !_struck.Contains(member) && !_cluster.HoldsLock(member)) is { } robbed)
         {
             throw new ViolationException("locks-stay", $"the healthy {robbed} has lost its lock ({world.Result})");
@@ -117,10 +121,10 @@ internal sealed class OutageStory(NodeWorld world)
 
     private async Task PulseAsync(List<(int From, int To)> links, (double Least, double Most) down, (double Least, double Most) up)
     {
-        for (var pulse = 0; pulse < 6; pulse++)
+        foreach (var (downShare, upShare) in _pulses)
         {
-            await CutAsync(links, world.Between(down.Least, down.Most));
-            await world.PassAsync(world.Between(up.Least, up.Most));
+            await CutAsync(links, double.Lerp(down.Least, down.Most, downShare));
+            await world.PassAsync(double.Lerp(up.Least, up.Most, upShare));
         }
     }
 
@@ -145,33 +149,34 @@ internal sealed class OutageStory(NodeWorld world)
         }
     }
 
-    private async Task KeepWritingAsync(NodeProcess member)
+    private async Task KeepCallingAsync(NodeProcess member)
     {
         while (!world.IsOver)
         {
             await world.PassAsync(world.Between(0.2, 0.3));
             await member.Time.Running;
-            world.Watch(WriteAsync(member));
+            world.Watch(CallAsync(member, "writes", () => _cluster.WriteAsync(member, size: 100)));
+            world.Watch(CallAsync(member, "reads", () => member.Node.Store.GetAsync("anything")));
+            world.Watch(CallAsync(member, "table reads", () => member.Node.Table.ReadAllAsync()));
         }
     }
 
-    private async Task WriteAsync(NodeProcess member)
+    private async Task CallAsync(NodeProcess member, string kind, Func<Task> call)
     {
         var began = world.Time.Now;
-        var hasFailed = false;
         try
         {
-            await _cluster.WriteAsync(member, size: 100);
+            await call();
         }
         catch (GossipException)
         {
-            hasFailed = true;
+            var calls = $"{kind} of {(_struck.Contains(member) ? "struck" : "healthy")} members";
+            _failures[calls] = _failures.GetValueOrDefault(calls) + 1;
         }
 
         if (!_struck.Contains(member))
         {
-            _failedWrites += hasFailed ? 1 : 0;
-            _slowestWrite = new[] { _slowestWrite, world.Time.Now - began }.Max();
+            _slowestCall = new[] { _slowestCall, world.Time.Now - began }.Max();
         }
     }
 
