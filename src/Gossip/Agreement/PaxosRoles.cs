@@ -54,11 +54,11 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
         }
     }
 
-    public void OnUnreachable(long now, NodeId node)
+    public void OnUnreachable(long now, NodeId node, bool hasOnlyClosed)
     {
         context.Proposer.OnUnreachable(now, node);
         context.Proposer.OnLinkEmpty(now, node);
-        context.Client.OnUnreachable(now, node);
+        context.Client.OnUnreachable(now, node, hasOnlyClosed);
     }
 
     public void OnConnectionReplaced(long now, NodeId node)

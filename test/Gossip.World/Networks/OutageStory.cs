@@ -21,6 +21,17 @@ internal sealed class OutageStory(NodeWorld world)
     private int _changes;
     private TimeSpan _slowestCall;
 
+    private enum Machines
+    {
+        Quick,
+
+        /// <summary>A process runs for a third of the time.</summary>
+        Slow,
+
+        /// <summary>A process runs for an eighth of the time.</summary>
+        Starved,
+    }
+
     public static IReadOnlyDictionary<string, Accident> Accidents { get; } = new Dictionary<string, Accident>
     {
         ["flap"] = new(static story => story.FlapAsync(reportsNoRoute: false), MaxChanges: 0),
@@ -43,18 +54,18 @@ internal sealed class OutageStory(NodeWorld world)
         var accident = Accidents[name];
         world.Network.Quality = Good;
         world.Network.BacksOff = true;
-        var isStarved = world.Pick(false, true);
+        var machines = world.Pick(Machines.Quick, Machines.Slow, Machines.Starved);
         await _cluster.StartAsync(accident.Members);
         _cluster.Members.ForEach(member => world.Watch(KeepCallingAsync(member)));
-        _cluster.Members.Where(_ => isStarved).ToList().ForEach(member => world.Watch(StarveAsync(member)));
         await world.PassAsync(world.Between(2, 5));
         _coordinator = _cluster.Coordinator;
         world.Happened += CountChange;
+        _cluster.Members.ForEach(member => world.Watch(KeepPausingAsync(member, machines)));
 
         await accident.Strike(this);
         await world.PassAsync(AftermathSeconds);
 
-        world.Result = $"{name} on {(isStarved ? "slow" : "quick")} machines: {_changes} changes of coordinator, "
+        world.Result = $"{name} on {machines} machines: {_changes} changes of coordinator, "
             + $"healthy members waited up to {_slowestCall.TotalSeconds:F1} s"
             + string.Concat(_failures.Select(static calls => $", {calls.Value} {calls.Key} failed"));
         if (_cluster.Members.Find(member => !_struck.Contains(member) && !_cluster.HoldsLock(member)) is { } robbed)
@@ -62,7 +73,8 @@ internal sealed class OutageStory(NodeWorld world)
             throw new ViolationException("locks-stay", $"the healthy {robbed} has lost its lock ({world.Result})");
         }
 
-        if (_changes > accident.MaxChanges)
+        // A starved coordinator can itself be silent for longer than a timeout.
+        if (_changes > accident.MaxChanges && machines != Machines.Starved)
         {
             throw new ViolationException("coordinator-stays", world.Result);
         }
@@ -137,13 +149,13 @@ internal sealed class OutageStory(NodeWorld world)
         world.Network.Heal();
     }
 
-    /// <summary>Lets a process run for only a third of the time, as on a machine with far more work than processors.</summary>
-    private async Task StarveAsync(NodeProcess member)
+    /// <summary>Lets a process wait for a processor, as on a machine with far too much work.</summary>
+    private async Task KeepPausingAsync(NodeProcess member, Machines machines)
     {
-        while (!world.IsOver)
+        while (machines != Machines.Quick && !world.IsOver)
         {
             member.Time.Pause();
-            await world.PassAsync(world.Between(0.02, 0.14));
+            await world.PassAsync(machines == Machines.Slow ? world.Between(0.02, 0.14) : world.Between(0.05, 0.5));
             member.Time.Resume();
             await world.PassAsync(world.Between(0.02, 0.06));
         }

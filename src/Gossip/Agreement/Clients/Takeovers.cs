@@ -82,9 +82,9 @@ internal sealed class Takeovers(
     /// Handles a node that cannot be reached, or of which a connection has ended. A healthy node closes connections too. So its changes are overdue only
     /// when the poll fails to reach it as well.
     /// </summary>
-    public void OnUnreachable(long now, NodeId node)
+    public void OnUnreachable(long now, NodeId node, bool hasOnlyClosed)
     {
-        var isConfirmed = coordinator.HasFailed(node) || !poll.CanPoll(node);
+        var isConfirmed = (coordinator.HasFailed(node) && !hasOnlyClosed) || !poll.CanPoll(node);
         coordinator.OnUnreachable(node, epoch.Configuration);
         if (changes.All.All(pending => pending.Target != node))
         {
