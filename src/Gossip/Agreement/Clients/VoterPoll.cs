@@ -42,8 +42,7 @@ internal sealed class VoterPoll(ClientTiming timing, ClientOutbox outbox, IClien
         NextDeadline = now + timing.Timeout.Ticks;
         foreach (var voter in voters.Acceptors.Where(voter => CanPoll(voter.Node)))
         {
-            var isStalled = GetSilence(now, voter.Node) >= 2 * timing.Timeout.Ticks;
-            outbox.Requests.Add(new Heartbeat { To = voter, Register = register, Tag = (ulong)now, IsLinkStalled = isStalled });
+            outbox.Requests.Add(new Heartbeat { To = voter, Register = register, Tag = (ulong)now });
         }
     }
 
@@ -110,7 +109,5 @@ internal sealed class VoterPoll(ClientTiming timing, ClientOutbox outbox, IClien
         .Take(voters.Majority)
         .LastOrDefault(now);
 
-    private bool IsSilent(long now, NodeId voter) => GetSilence(now, voter) >= timing.TakeoverTimeout.Ticks;
-
-    private long GetSilence(long now, NodeId voter) => now - (_replies.TryGetValue(voter, out var reply) ? reply.At : _beganAt);
+    private bool IsSilent(long now, NodeId voter) => now - (_replies.TryGetValue(voter, out var reply) ? reply.At : _beganAt) >= timing.TakeoverTimeout.Ticks;
 }
