@@ -73,8 +73,14 @@ internal sealed class OutageStory(NodeWorld world)
             throw new ViolationException("locks-stay", $"the healthy {robbed} has lost its lock ({world.Result})");
         }
 
-        // A starved coordinator can itself be silent for longer than a timeout.
-        if (_changes > accident.MaxChanges && machines != Machines.Starved)
+        // The rounds of a slow coordinator are a reason of their own to replace it, and a starved one is silent for longer than a timeout.
+        var allowed = machines switch
+        {
+            Machines.Quick => accident.MaxChanges,
+            Machines.Slow => accident.MaxChanges + 2,
+            _ => int.MaxValue,
+        };
+        if (_changes > allowed)
         {
             throw new ViolationException("coordinator-stays", world.Result);
         }

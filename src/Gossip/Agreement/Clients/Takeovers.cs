@@ -6,7 +6,7 @@ namespace Gossip.Agreement;
 /// <remarks>
 /// A change without progress becomes overdue. All overdue changes then go to one voter that answers the <see cref="VoterPoll"/>. They first wait for
 /// <see cref="ClientTiming.Patience"/> if this node's own links may be the trouble: it hears no majority, has only just heard one again, or sees the
-/// coordinator work for others.
+/// coordinator work for others. They also wait for a coordinator that still answers, because overloaded voters gain nothing from a takeover.
 /// </remarks>
 internal sealed class Takeovers(
     NodeId self, ClientEpoch epoch, PendingChanges changes, CoordinatorGuess coordinator, ChangeSender sender, VoterPoll poll, ClientTiming timing)
@@ -209,7 +209,8 @@ internal sealed class Takeovers(
     {
         var silent = overdue[0].Target;
         var hearsMajority = voters.Acceptors.Count(voter => poll.Hears(now, voter.Node)) >= voters.Majority;
-        var isInDoubt = poll.SeesRounds || !hearsMajority;
+        var isTargetAtWork = poll.CanPoll(silent) && poll.Hears(now, silent) && overdue[0].HasCopyAt(silent);
+        var isInDoubt = poll.SeesRounds || !hearsMajority || isTargetAtWork;
 
         // A node that is cut off from a running coordinator sees none of its ballots, and so cannot outbid it. Another voter can, and may reach both.
         var mayBeSelf = !isInDoubt && (coordinator.HasFailed(silent) || !poll.Lags(self));
