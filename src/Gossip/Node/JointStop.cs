@@ -1,5 +1,5 @@
-using Gossip.Agreement;
 using Gossip.Primitives;
+using Gossip.Registers;
 using Gossip.Runtime;
 
 namespace Gossip.Node;
@@ -10,7 +10,7 @@ namespace Gossip.Node;
 /// </summary>
 internal sealed class JointStop(INodeContext node)
 {
-    private const string Key = "stop";
+    private const string Key = LoneStop.Key;
     private const string Working = "working";
     private const string Done = "done";
     private const long Never = long.MinValue;
@@ -21,27 +21,12 @@ internal sealed class JointStop(INodeContext node)
     /// <summary>A few rounds of gossip. A node that leaves tells only the members that stay, so the waiting ones need this announcement.</summary>
     private static readonly TimeSpan SpreadTime = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Long enough for the view to show a voter that has just returned.</summary>
-    private static readonly TimeSpan LoneTimeout = TimeSpan.FromMilliseconds(500);
-
     private readonly Lock _gate = new();
     private Task? _announcement;
     private long _begunAt;
     private long _hostDeadline = Never;
 
     public static bool IsDone(ClusterMember member) => StateOf(member) == Done;
-
-    /// <summary>Shortens the calls of a node that stops after a majority of the voters has left. Each would hold up the stop, and then fail.</summary>
-    public static TimeSpan LimitTimeout(TimeSpan timeout, ClusterView view, Configuration? voters)
-    {
-        if (voters is null || timeout <= LoneTimeout || StateOf(view.Local) is null)
-        {
-            return timeout;
-        }
-
-        var remaining = voters.Acceptors.Count(voter => view.Find(voter.Node) is { State: not MemberState.Left });
-        return remaining < voters.Majority ? LoneTimeout : timeout;
-    }
 
     /// <summary>Announces the stop when the host gets its signal, because the host's services and grains may write long before the node stops.</summary>
     public void OnHostStopping()

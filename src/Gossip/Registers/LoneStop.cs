@@ -1,0 +1,24 @@
+using Gossip.Agreement;
+
+namespace Gossip.Registers;
+
+/// <summary>Shortens the calls of a node that stops after a majority of the voters has left. Each would hold up the stop, and then fail.</summary>
+internal static class LoneStop
+{
+    /// <summary>The system metadata by which a node with a minimum of voters announces that it stops.</summary>
+    public const string Key = "stop";
+
+    /// <summary>Long enough for the view to show a voter that has just returned.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
+
+    public static TimeSpan LimitTimeout(TimeSpan timeout, ClusterView view, Configuration? voters)
+    {
+        if (voters is null || timeout <= Timeout || !view.Local.SystemMetadata.ContainsKey(Key))
+        {
+            return timeout;
+        }
+
+        var remaining = voters.Acceptors.Count(voter => view.Find(voter.Node) is { State: not MemberState.Left });
+        return remaining < voters.Majority ? Timeout : timeout;
+    }
+}
