@@ -72,6 +72,10 @@ internal class StubContext : INodeContext, INodeHooks
 
     public virtual void Defer(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
+    public void RequestViewFrom(NodeInstance member)
+    {
+    }
+
     public virtual Task AnnounceAsync(string key, MetadataValue? value, CancellationToken cancellationToken) => Task.CompletedTask;
 
     public virtual ValueTask<bool> TryBroadcastAsync(ReadOnlyMemory<byte> envelope, CancellationToken cancellationToken) => ValueTask.FromResult(true);

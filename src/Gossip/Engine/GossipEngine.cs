@@ -268,6 +268,16 @@ internal sealed class GossipEngine
         }
     }
 
+    /// <summary>Starts a view exchange with a member at once.</summary>
+    public void RequestViewFrom(in Moment now, NodeInstance instance)
+    {
+        _context.Now = now;
+        if (Table.FindInstance(instance) is { IsPresent: true } member)
+        {
+            _antiEntropy.StartExchange(member.Endpoint);
+        }
+    }
+
     /// <summary>
     /// Asks the node at <paramref name="endpoint"/> to let this node join. An event with the same <paramref name="token"/> reports the outcome.
     /// </summary>

@@ -75,6 +75,9 @@ internal interface INodeContext
     /// </summary>
     Task AnnounceAsync(string key, MetadataValue? value, CancellationToken cancellationToken);
 
+    /// <summary>Asks a member for the members and metadata that this node lacks. They arrive later, in <see cref="Views"/>.</summary>
+    void RequestViewFrom(NodeInstance member);
+
     /// <summary>
     /// Spreads bytes to all members by gossip, which may keep a reference to the memory. They arrive in <see cref="INodeService.OnBroadcast"/>. Returns false,
     /// without sending, on a client, or if the bytes are too many for a rumour and the node keeps no broadcasts.

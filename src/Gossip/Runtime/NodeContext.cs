@@ -128,6 +128,8 @@ internal sealed class NodeContext : INodeContext
     public Task AnnounceAsync(string key, MetadataValue? value, CancellationToken cancellationToken) =>
         Runtime.ChangeMetadataAsync([new MetadataEdit(MetadataKind.System, key, value)], cancellationToken);
 
+    public void RequestViewFrom(NodeInstance member) => Runtime.Pump.Tell((engine, now) => engine.RequestViewFrom(now, member));
+
     public async ValueTask<bool> TryBroadcastAsync(ReadOnlyMemory<byte> envelope, CancellationToken cancellationToken)
     {
         while (SpreadsMetadata) // a client does not gossip, and sends to each member instead

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Gossip.Runtime;
 using Gossip.Wire;
 
@@ -16,6 +17,9 @@ internal delegate Task NoticeSender(NodeInstance to, SiloNotice notice, Cancella
 /// </summary>
 internal sealed class SiloNotices(INodeContext node, SiloRoster roster, ISubscriptionExchange subscriptions, NoticeSender send)
 {
+    /// <summary>The silos whose tags this client has requested. Each member forwards a notice, and one request is enough.</summary>
+    private readonly ConcurrentDictionary<NodeInstance, bool> _requested = new();
+
     public Task GiveAsync(bool isStopping, CancellationToken cancellationToken)
     {
         var notice = new SiloNotice(node.Self, isStopping, isStopping ? 0 : subscriptions.OwnVersion);
@@ -27,15 +31,38 @@ internal sealed class SiloNotices(INodeContext node, SiloRoster roster, ISubscri
     }
 
     /// <summary>Applies another silo's notice. Completes when this node and its clients route messages accordingly.</summary>
-    public async Task TakeAsync(SiloNotice notice, CancellationToken cancellationToken)
+    public async Task TakeAsync(SiloNotice notice, NodeInstance sender, CancellationToken cancellationToken)
     {
-        await node.Views.WaitForAsync(view => notice.IsStopping || HasTagsOf(view, notice.Silo), cancellationToken).ConfigureAwait(false);
+        if (!notice.IsStopping && !HasTagsOf(node.View, notice.Silo))
+        {
+            await WaitForTagsAsync(notice.Silo, sender, cancellationToken).ConfigureAwait(false);
+        }
+
         roster.TakeNotice(notice);
         await Task.WhenAll(SendToClientsAsync(notice, cancellationToken), subscriptions.LearnAsync(notice.Silo, notice.Subscriptions)).ConfigureAwait(false);
     }
 
     private static bool HasTagsOf(ClusterView view, NodeInstance silo) =>
         view.Find(silo.Id) is { IsPresent: true, AwaitsMetadata: false } member && member.Instance == silo;
+
+    /// <summary>A client would get the tags only with its next poll. It asks the sender, which forwards a notice only when it has them.</summary>
+    private async Task WaitForTagsAsync(NodeInstance silo, NodeInstance sender, CancellationToken cancellationToken)
+    {
+        var isClient = !node.SpreadsMetadata;
+        if (isClient && HasTagsOf(node.View, sender) && _requested.TryAdd(silo, true))
+        {
+            node.RequestViewFrom(sender);
+        }
+
+        try
+        {
+            await node.Views.WaitForAsync(view => HasTagsOf(view, silo), cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            _requested.TryRemove(silo, out _);
+        }
+    }
 
     /// <summary>Each member tells all its clients. A client's contact alone is not enough: it may be stopping, and a new client has none yet.</summary>
     /// <remarks>A client that has vanished would hold up each notice until its timeout.</remarks>

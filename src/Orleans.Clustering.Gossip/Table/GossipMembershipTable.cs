@@ -74,7 +74,7 @@ internal partial class GossipMembershipTable(
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
         if (silo.Silo is not null)
         {
-            await _turn.TakeAsync(Table, cancellationToken).ConfigureAwait(false);
+            await _turn.TakeAsync(Table, silo.Node.View, cancellationToken).ConfigureAwait(false);
         }
 
         var (table, isCached) = await _shutdownFallback.ReadAsync(
@@ -226,7 +226,7 @@ internal partial class GossipMembershipTable(
     }
 
     private ValueTask EndTurnAsync(MembershipEntry entry, bool succeeded) =>
-        entry.SiloAddress.Equals(silo.Silo) ? _turn.EndAsync(hasJoined: succeeded && entry.Status == SiloStatus.Active) : ValueTask.CompletedTask;
+        entry.SiloAddress.Equals(silo.Silo) ? _turn.EndAsync(entry.Status, succeeded) : ValueTask.CompletedTask;
 
     private string DescribeInitializationFailure(TableUnavailableException? lastError)
     {

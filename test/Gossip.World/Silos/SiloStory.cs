@@ -57,6 +57,31 @@ internal sealed class SiloStory(NodeWorld world, string? bug)
         await partition;
     }
 
+    /// <summary>New silos give their notices between two polls of the clients. The clients must answer at once, and know the new silo's tag.</summary>
+    public async Task StartBesideClientsAsync()
+    {
+        await StartSiloAsync();
+        await StartSiloAsync();
+        List<PlayedSilo> clients = [];
+        for (var round = 0; round < 4; round++)
+        {
+            clients.Add(await StartAsync(isClient: true, seeds: [1, 2]));
+            await world.PassAsync(world.Between(2, 3));
+            var silo = await StartAsync(isClient: false, seeds: [1, 2]);
+            var began = world.Time.Now;
+            await silo.Node.Messages.HostLink.BeginServingAsync(CancellationToken.None);
+            if (world.Time.Now - began > TimeSpan.FromSeconds(0.1))
+            {
+                throw new ViolationException("prompt", $"clients hold up the start of {silo} for {world.Time.Now - began}");
+            }
+
+            if (clients.Find(client => client.Node.View.Find(silo.Node.Id)?.HasTag(PlayedSilo.Tag) != true) is { } unaware)
+            {
+                throw new ViolationException("succeeded", $"{unaware} has answered the notice of {silo} without knowing its tag");
+            }
+        }
+    }
+
     private async Task<PlayedSilo> StartAsync(bool isClient, IEnumerable<int> seeds)
     {
         var silo = new PlayedSilo(world, _all.Count + 1, isClient, seeds);

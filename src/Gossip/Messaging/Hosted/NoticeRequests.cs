@@ -11,7 +11,7 @@ internal sealed class NoticeRequests(INodeContext node, MessagingService messagi
 
     private const int RequestType = 42;
 
-    /// <summary>Enough for a client's next poll. A silent node must not hold up a start or a stop for longer.</summary>
+    /// <summary>Enough for the next poll of a client up to version 0.10. A silent node must not hold up a start or a stop for longer.</summary>
     private static readonly RequestOptions Options = new() { Timeout = TimeSpan.FromSeconds(2), FailsFast = true };
 
     public Task SendAsync(NodeInstance to, SiloNotice notice, CancellationToken cancellationToken)
@@ -30,7 +30,7 @@ internal sealed class NoticeRequests(INodeContext node, MessagingService messagi
             throw new AnswerException(Answer.Refused("malformed notice of a silo"));
         }
 
-        await notices.TakeAsync(notice, cancellationToken).ConfigureAwait(false);
+        await notices.TakeAsync(notice, context.Sender, cancellationToken).ConfigureAwait(false);
         return MessagePayload.Empty;
     }
 
