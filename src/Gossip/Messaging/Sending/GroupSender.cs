@@ -7,6 +7,8 @@ namespace Gossip.Messaging;
 /// <summary>Sends a checked message to a target that selects members, such as a tag. It applies the <see cref="GroupRule"/> before and after.</summary>
 internal sealed class GroupSender(INodeContext host, SiloRoster silos, MessageSender sender, BestEffortSender bestEffort, OwnDelivery own)
 {
+    private readonly EmptyResults _emptyResults = new();
+
     private Func<SendResult, SendResult> FailureFilter => field ??= WithoutIgnoredFailures;
 
     public ValueTask<SendResult> SendAsync(
@@ -21,7 +23,7 @@ internal sealed class GroupSender(INodeContext host, SiloRoster silos, MessageSe
 
         if (recipients.IsEmpty)
         {
-            return new(sender.SkipsSender(target, type) ? SendResult.WithoutSender : SendResult.Empty);
+            return new(sender.SkipsSender(target, type) ? SendResult.WithoutSender : _emptyResults.For(target, sender.RoutingFor(type)));
         }
 
         return target.IsAll && recipients is not [{ IsLocal: true }]

@@ -23,8 +23,8 @@ internal static class HandledRule
 
         if (result.IsEmpty)
         {
-            return "The message was not sent, because no node matches its target. Check the tags, and that each silo runs with silo.AddGossip() "
-                + "or silo.UseGossipClustering().";
+            var cause = EmptyResults.Explain(result) ?? "Check the tags, and that each silo runs with silo.AddGossip() or silo.UseGossipClustering().";
+            return $"The message was not sent, because no node matches its target. {cause}";
         }
 
         if (result.Targets.Any(MayLack))

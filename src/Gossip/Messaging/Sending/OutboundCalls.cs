@@ -93,9 +93,13 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
             return chosen;
         }
 
-        throw new MemberUnreachableException(_sender.SkipsSender(target, type)
-            ? $"No other member matches the target of the request: {SendResult.OnlySender}."
-            : "No other member matches the target of the request. Check the members' tags and states.");
+        if (_sender.SkipsSender(target, type))
+        {
+            throw new MemberUnreachableException($"No other member matches the target of the request: {SendResult.OnlySender}.");
+        }
+
+        var cause = target.WantedTags?.Explain(_sender.RoutingFor(type)) ?? "Check the members' tags and states.";
+        throw new MemberUnreachableException($"No other member matches the target of the request. {cause}");
     }
 
     public async IAsyncEnumerable<GatheredReply<TReply>> GatherAsync<TReply>(

@@ -23,6 +23,8 @@ internal sealed class OneOf(Target among, Func<ulong, int, int> choose) : Target
 
     internal override bool MayIncludeSender => among.MayIncludeSender;
 
+    internal override WantedTags? WantedTags => among.WantedTags;
+
     internal override ImmutableArray<Recipient> Resolve(INodeContext host, RoutingSnapshot routing, RecipientCache cache) =>
         Choose(among.Resolve(host, routing, cache));
 

@@ -13,6 +13,8 @@ internal sealed class SiloGroup(string? tag) : Target.Members
 
     internal override bool MayIncludeSender => true;
 
+    internal override WantedTags? WantedTags => _tag is null ? null : new(_tag, IsForSilos: true);
+
     // The routing state cannot decide this, because an Orleans client that is a member has one too.
     public override bool Includes(ClusterMember member) => SiloMetadata.AddressOf(member) is not null && (_tag is null || member.HasTag(_tag));
 

@@ -89,7 +89,7 @@ public abstract class Target
     {
         ArgumentNullException.ThrowIfNull(tags);
         var any = tags.ToImmutableArray();
-        return new Filtered(member => any.Any(member.HasTag));
+        return new Filtered(member => any.Any(member.HasTag), () => string.Join(" or ", any));
     }
 
     /// <summary>Leaves out the sender, and selects all other present members whose tags satisfy an expression.</summary>
@@ -104,7 +104,7 @@ public abstract class Target
     public static Target Matching(TagExpression expression)
     {
         ArgumentNullException.ThrowIfNull(expression);
-        return new Filtered(expression.Matches);
+        return new Filtered(expression.Matches, expression.ToString);
     }
 
     /// <summary>Leaves out the sender, and selects all other present members whose metadata satisfies all filters.</summary>
@@ -202,6 +202,9 @@ public abstract class Target
     /// <summary>Whether the target stands for all members that meet a condition, and not for certain ones.</summary>
     internal bool IsGroup => this is Members;
 
+    /// <summary>The tags by which the target selects, or null if it has none.</summary>
+    internal virtual WantedTags? WantedTags => null;
+
     /// <summary>
     /// Gets the recipients of a message: members, and any connected clients that the target lists by id. A target that depends only on the view keeps the
     /// result in the cache.
@@ -290,6 +293,8 @@ public abstract class Target
     {
         internal override bool MayIncludeSender => true;
 
+        internal override WantedTags? WantedTags => tag is null ? null : new(tag);
+
         // The owners must be those that the node's own view names.
         internal override IEnumerable<Recipient> Select(RoutingSnapshot routing) =>
             routing.ByGossip.View.GetOwners(tag).Find(key, count).Select(static owner => new Recipient(owner));
@@ -359,6 +364,8 @@ public abstract class Target
 
         internal override bool MayIncludeSender => true;
 
+        internal override WantedTags? WantedTags => others.WantedTags;
+
         public override bool Includes(ClusterMember member) => others.Includes(member);
 
         // A client is in its own view, and may have the members' tags because it shares their configuration.
@@ -370,11 +377,15 @@ public abstract class Target
     {
         public override object Key => tag; // programs often create this target anew for each message
 
+        internal override WantedTags? WantedTags => new(tag);
+
         public override bool Includes(ClusterMember member) => member.HasTag(tag);
     }
 
-    private sealed class Filtered(Func<ClusterMember, bool> condition) : Members
+    private sealed class Filtered(Func<ClusterMember, bool> condition, Func<string>? describeTags = null) : Members
     {
+        internal override WantedTags? WantedTags => describeTags is null ? null : new(describeTags());
+
         public override bool Includes(ClusterMember member) => condition(member);
     }
 
