@@ -21,19 +21,56 @@ internal sealed class SiloAddressRule(GivenEndpoints given, ISiloMachine machine
             return new(AddressSource.Development, IPAddress.Loopback);
         }
 
-        var followsRule = AddressRule.AppliesTo(node);
-        if (followsRule && node.AdvertiseNetwork is not null && Offer(AddressSource.Network, ByRule(node)) is { } inNetwork)
+        if (AddressRule.AppliesTo(node) && node.AdvertiseNetwork is not null && Offer(AddressSource.Network, ByRule(node)) is { } inNetwork)
         {
             return inNetwork;
         }
 
-        if (given.Address is not null || given.ListensAtOneAddress)
+        if (IsNamed || given.ListensAtOneAddress)
         {
             return new(AddressSource.Application);
         }
 
-        var offered = followsRule ? Offer(AddressSource.Interfaces, ByRule(node)) : Offer(AddressSource.Node, FindNodeAddress(node));
-        return offered ?? new(machine.FindOrleansDefault(AddressFamily.InterNetwork) is null ? AddressSource.NoNetwork : AddressSource.Orleans);
+        // ConfigureEndpoints with only ports has set Orleans' default.
+        if (given.Address is { } configured)
+        {
+            var replacement = IsUnusable(configured, node) ? OfferNodeAddress(node, replacesDefault: true) : null;
+            return replacement ?? new(AddressSource.Application);
+        }
+
+        var usual = machine.FindOrleansDefault(AddressFamily.InterNetwork);
+        var offered = OfferNodeAddress(node, replacesDefault: usual is null || IsUnusable(usual, node));
+        return offered ?? new(usual is null ? AddressSource.NoNetwork : AddressSource.Orleans);
+    }
+
+    /// <summary>Gets the first IPv4 address if Orleans would take a link-local one. Otherwise null.</summary>
+    public static IPAddress? FindInPlaceOfLinkLocal(ISiloMachine machine)
+    {
+        if (machine.FindOrleansDefault(AddressFamily.InterNetwork) is not { } usual || MachineAddresses.IsReachable(usual))
+        {
+            return null;
+        }
+
+        return machine.Addresses.Interfaces.FirstOrDefault(static each => each.Address.AddressFamily == AddressFamily.InterNetwork)?.Address;
+    }
+
+    /// <summary>A link-local address works only in a cluster whose seeds are on that link, or on this machine.</summary>
+    private static bool IsUnusable(IPAddress orleansDefault, GossipOptions node)
+    {
+        var localSeeds = AddressRule.NumericSeedsOf(node).Count(static seed => !MachineAddresses.IsReachable(seed));
+        var isClusterLocal = localSeeds > 0 && localSeeds == node.Seeds.Count;
+        return !MachineAddresses.IsReachable(orleansDefault) && !isClusterLocal;
+    }
+
+    private AddressChoice? OfferNodeAddress(GossipOptions node, bool replacesDefault)
+    {
+        if (!AddressRule.AppliesTo(node))
+        {
+            return Offer(AddressSource.Node, FindNodeAddress(node));
+        }
+
+        var fallback = replacesDefault ? new AddressRule(node, machine.Addresses, []).FirstInterface : null;
+        return Offer(AddressSource.Interfaces, ByRule(node) ?? fallback?.Address);
     }
 
     private AddressChoice? Offer(AddressSource source, IPAddress? address) => address is not null && given.ListenAt(address) ? new(source, address) : null;

@@ -83,7 +83,8 @@ internal sealed class SiloEndpoints(
 
         if (pod.IsHost)
         {
-            return new(AddressSource.Pod, options.AdvertisedIPAddress is null ? KubernetesPod.SiloAddress : null);
+            var address = KubernetesPod.SiloAddress ?? SiloAddressRule.FindInPlaceOfLinkLocal(machine);
+            return new(AddressSource.Pod, options.AdvertisedIPAddress is null ? address : null);
         }
 
         var rule = new SiloAddressRule(GivenEndpoints.Read(options, setups), machine);

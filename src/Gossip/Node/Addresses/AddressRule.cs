@@ -29,7 +29,7 @@ internal sealed class AddressRule(GossipOptions options, MachineAddresses machin
         }
     }
 
-    /// <summary>The interface that Orleans takes by itself.</summary>
+    /// <summary>The interface that Orleans takes by itself, unless a link-local address is lower.</summary>
     private InterfaceAddress? LowestInterface => machine.Interfaces.Where(static each => each.Address.AddressFamily == AddressFamily.InterNetwork)
         .MinBy(static each => Convert.ToHexString(each.Address.GetAddressBytes()), StringComparer.Ordinal);
 

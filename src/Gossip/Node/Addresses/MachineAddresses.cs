@@ -44,10 +44,11 @@ internal sealed record MachineAddresses(IReadOnlyList<InterfaceAddress> Interfac
 
     public InterfaceAddress? Find(IPAddress? address) => Interfaces.FirstOrDefault(each => each.Address.Equals(address));
 
-    private static bool IsReachable(IPAddress ip) =>
+    /// <summary>Whether an address is neither loopback nor link-local (RFC 3927).</summary>
+    public static bool IsReachable(IPAddress ip) =>
         !IPAddress.IsLoopback(ip)
         && !ip.IsIPv6LinkLocal
-        && !(ip.AddressFamily == AddressFamily.InterNetwork && ip.GetAddressBytes() is [169, 254, ..]); // link-local (RFC 3927)
+        && !(ip.AddressFamily == AddressFamily.InterNetwork && ip.GetAddressBytes() is [169, 254, ..]);
 
     /// <summary>Connecting a UDP socket only looks the route up. No packet is sent.</summary>
     private static IPAddress? FindSource(IPAddress target)

@@ -3,16 +3,19 @@ extern alias provider;
 using System.Net;
 using System.Net.Sockets;
 using Gossip;
+using InterfaceAddress = provider::Gossip.Node.InterfaceAddress;
+using MachineAddresses = provider::Gossip.Node.MachineAddresses;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>A machine with made-up interfaces. Orleans would take the address of the last one.</summary>
+/// <summary>A machine with made-up interfaces. Orleans would take the last address of a family. A node ignores link-local ones, and those of <c>lo</c>.</summary>
 internal sealed class PlayedMachine(params (string Address, string Name)[] interfaces) : ISiloMachine
 {
-    public provider::Gossip.Node.MachineAddresses Addresses { get; } =
-        new([.. interfaces.Select(static each => new provider::Gossip.Node.InterfaceAddress(IPAddress.Parse(each.Address), 24, each.Name))], static _ => null);
+    private readonly InterfaceAddress[] _all = [.. interfaces.Select(static each => new InterfaceAddress(IPAddress.Parse(each.Address), 24, each.Name))];
 
-    public IPAddress? FindOrleansDefault(AddressFamily family) => interfaces.Length == 0 ? null : IPAddress.Parse(interfaces[^1].Address);
+    public MachineAddresses Addresses => new([.. _all.Where(static each => each.Name != "lo" && MachineAddresses.IsReachable(each.Address))], static _ => null);
+
+    public IPAddress? FindOrleansDefault(AddressFamily family) => _all.LastOrDefault(each => each.Address.AddressFamily == family)?.Address;
 
     public IReadOnlyList<IPAddress> FindSeeds(GossipOptions node) => [];
 

@@ -14,6 +14,7 @@ public sealed class SiloAddressRuleTests
     private const string Public = "203.0.113.11";
     private const string Bridge = "172.17.0.1";
     private const string Ipv6 = "fd00:9::11";
+    private const string LinkLocal = "169.254.9.11";
 
     private static readonly TableMode Ours = new(IsOurs: true, IsBeside: false, ReplacesAnother: false, IsImplied: false);
     private static readonly PlayedMachine Machine = new((Public, "eth0"), (Ipv6, "eth0"), (Bridge, "docker0"));
@@ -72,6 +73,41 @@ public sealed class SiloAddressRuleTests
 
         Assert.Equal(expected, given.IsFromConfigureEndpoints);
     }
+
+    [Theory]
+    [InlineData(Public, "0.0.0.0:11511", false)]
+    [InlineData(Public, "0.0.0.0:11511", true)]
+    [InlineData(Public, $"{Public}:11511", true)]
+    [InlineData(Ipv6, "[::]:11511", false)]
+    public void Orleans_gets_the_address_of_its_node_in_place_of_a_link_local_one(string own, string bind, bool namesPorts)
+    {
+        var given = namesPorts ? new(IPAddress.Parse(LinkLocal), [], IsFromConfigureEndpoints: true) : Nothing;
+        var rule = new SiloAddressRule(given, new PlayedMachine((own, "eth0"), (LinkLocal, "eth1")));
+
+        Assert.Equal(own, rule.Choose(new GossipOptions { BindAddress = bind }).Address?.ToString());
+    }
+
+    [Fact]
+    public void Orleans_gets_the_address_of_its_node_on_a_machine_without_IPv4() =>
+        Assert.Equal(Ipv6, new SiloAddressRule(Nothing, new PlayedMachine((Ipv6, "eth0"))).Choose(OnAllAddresses(network: null)).Address?.ToString());
+
+    [Theory]
+    [InlineData(LinkLocal, "eth1", "169.254.9.12")]
+    [InlineData(LinkLocal, "eth1", "127.0.0.1")]
+    [InlineData("10.0.0.11", "eth1", "silo")]
+    [InlineData("10.0.0.11", "lo", "silo")] // an address that the machine announces to routers
+    public void Default_of_Orleans_that_can_work_stays(string usual, string name, string seed)
+    {
+        var rule = new SiloAddressRule(Nothing, new PlayedMachine((Public, "eth0"), (usual, name)));
+
+        Assert.Equal(new(AddressSource.Orleans), rule.Choose(new GossipOptions { BindAddress = "0.0.0.0:11511", Seeds = { seed } }));
+    }
+
+    [Theory]
+    [InlineData(LinkLocal, Public)]
+    [InlineData(Bridge, null)]
+    public void Pod_without_its_variable_avoids_only_a_link_local_address(string usual, string? expected) =>
+        Assert.Equal(expected, SiloAddressRule.FindInPlaceOfLinkLocal(new PlayedMachine((Ipv6, "eth0"), (Public, "eth0"), (usual, "eth1")))?.ToString());
 
     [Fact]
     public void Move_from_the_bridge_is_logged_with_both_addresses()
