@@ -61,7 +61,10 @@ internal sealed class NodeRuntime : IAsyncDisposable
             ExplainKeyMismatch = (endpoint, token) => inquiry.ExplainAsync(endpoint, setup.Engine.Timing.JoinTimeout, time, token),
         };
         var isUrgent = setup.Engine.IsClient || setup.AllNodes is not null; // a new table waits until all listed nodes have met
-        Seeds = new SeedRetry(Joiner, views, setup.SeedSources, time, logger, isUrgent ? SeedRetry.ClientMaxDelay : SeedRetry.MemberMaxDelay);
+        Seeds = new SeedRetry(Joiner, views, setup.SeedSources, time, logger, isUrgent ? SeedRetry.ClientMaxDelay : SeedRetry.MemberMaxDelay)
+        {
+            WarnsOnlyAfterGrace = setup.WarnsOfSeedsOnlyAfterGrace,
+        };
     }
 
     public NodeIdentity Identity { get; }

@@ -33,4 +33,7 @@ internal sealed record RuntimeSetup(
 {
     /// <summary>The seeds, if they list all nodes.</summary>
     public CompleteSeeds? AllNodes { get; init; }
+
+    /// <inheritdoc cref="SeedRetry.WarnsOnlyAfterGrace"/>
+    public bool WarnsOfSeedsOnlyAfterGrace { get; init; }
 }

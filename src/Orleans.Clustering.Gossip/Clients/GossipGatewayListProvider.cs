@@ -16,7 +16,7 @@ internal partial class GossipGatewayListProvider(
     GossipNode node,
     ClientNode client,
     AddressWatch addresses,
-    IOptions<GossipClusteringOptions> options,
+    ClientStartup startup,
     IOptions<GatewayOptions> gateways,
     ILogger<GossipGatewayListProvider> logger) : IGatewayListProvider
 {
@@ -38,19 +38,7 @@ internal partial class GossipGatewayListProvider(
 
     public Task<IList<Uri>> GetGateways() => GetGatewaysAsync(CancellationToken.None);
 
-    public virtual async Task InitializeGatewayListProviderAsync(CancellationToken cancellationToken)
-    {
-        await client.StartAsync(cancellationToken).ConfigureAwait(false);
-        if (options.Value.ClientSeedsMustResolve && node.View.Members.Length == 1)
-        {
-            // If this throws, Orleans retries as often as its retry filter allows. A host name that does not resolve yet may resolve by then.
-            var joinResults = await node.JoinAsync(options.Value.Seeds, cancellationToken).ConfigureAwait(false);
-            if (joinResults.Count > 0 && joinResults.All(static seed => seed.Failure == JoinFailure.Unresolvable))
-            {
-                throw joinResults[0].Error!;
-            }
-        }
-    }
+    public virtual Task InitializeGatewayListProviderAsync(CancellationToken cancellationToken) => startup.AttemptAsync(cancellationToken);
 
     public virtual async Task<IList<Uri>> GetGatewaysAsync(CancellationToken cancellationToken)
     {

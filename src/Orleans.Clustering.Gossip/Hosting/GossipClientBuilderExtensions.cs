@@ -30,7 +30,7 @@ public static class GossipClientBuilderExtensions
         services.AddGossipNode(
             static (provider, cancellationToken) => provider.GetRequiredService<ClientNode>().StartAsync(cancellationToken),
             static (provider, cancellationToken) => provider.GetRequiredService<GossipNode>().StopAsync(cancellationToken));
-        services.AddSingleton<ClientNode>().AddSingleton<ClientMembership>().AddSingleton<MembershipCopies>();
+        services.AddSingleton<ClientNode>().AddSingleton<ClientStartup>().AddSingleton<ClientMembership>().AddSingleton<MembershipCopies>();
         services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(static provider => provider.GetRequiredService<ClientNode>());
         services.AddOptions<GossipClusteringOptions>().PostConfigure<IEnumerable<GossipApplicationPart>, TableMode>(ChooseRole);
         services.AddSingleton<IConfigurationValidator, ClusteringOptionsValidator>();

@@ -90,6 +90,7 @@ internal sealed partial class TableFinder(
     /// <summary>Gets no rows if the read fails, because a cluster on our table may have lost that database long ago.</summary>
     private async Task<MembershipEntry[]> ReadOtherAsync(Task<IMembershipTable> opening)
     {
+        using var wait = new StartupWait(logger, "its clustering provider", static () => "Check that the provider's database is reachable.");
         try
         {
             var table = await opening.WaitAsync(SplitGuard.ReadTimeout, TimeProvider.System, silo.Stopping).ConfigureAwait(false);
@@ -107,6 +108,8 @@ internal sealed partial class TableFinder(
     private async Task<MembershipEntry[]> ReadOursAsync(bool wasOtherUsed)
     {
         var started = TimeProvider.System.GetTimestamp();
+        var reason = StartupWait.VotersAdvice;
+        using var wait = new StartupWait(logger, "the membership table", () => reason);
         while (true)
         {
             try
@@ -116,6 +119,7 @@ internal sealed partial class TableFinder(
             }
             catch (TableUnavailableException e)
             {
+                reason = e.Message;
                 var waited = TimeProvider.System.GetElapsedTime(started);
                 var status = await silo.Node.GetTableStatusAsync(silo.Stopping).ConfigureAwait(false);
                 if (waited >= ListenTime && !MayListSilos(status, wasOtherUsed))

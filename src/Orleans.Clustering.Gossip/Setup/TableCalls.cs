@@ -9,6 +9,7 @@ internal sealed class TableCalls(IServiceCollection services)
 {
     private ServiceDescriptor? _ours;
     private bool _isRequested;
+    private bool _isOursResolved;
 
     /// <inheritdoc cref="TableMode.IsImplied"/>
     public bool IsImplied { get; set; }
@@ -22,6 +23,7 @@ internal sealed class TableCalls(IServiceCollection services)
         services.AddSingleton(calls);
         services.AddSingleton(_ => calls.Resolve());
         services.AddSingleton<TableInUse>();
+        services.AddSingleton<IConfigurationValidator, ReplacedClusteringWarning>();
     }
 
     /// <summary>Registers the provider of this package, once.</summary>
@@ -33,8 +35,25 @@ internal sealed class TableCalls(IServiceCollection services)
         _isRequested |= isRequested;
         if (_ours is null)
         {
-            services.AddSingleton<TOurs>().Add(_ours = ServiceDescriptor.Singleton<TService>(static provider => provider.GetRequiredService<TOurs>()));
+            _ours = ServiceDescriptor.Singleton<TService>(provider =>
+            {
+                _isOursResolved = true;
+                return provider.GetRequiredService<TOurs>();
+            });
+            services.AddSingleton<TOurs>().Add(_ours);
         }
+    }
+
+    /// <summary>Gets the provider that Orleans uses although the application has asked for ours, or null. A decorator of ours does not count.</summary>
+    public object? FindReplacement(IServiceProvider provider)
+    {
+        if (!_isRequested || provider.GetRequiredService<TableMode>().IsOurs)
+        {
+            return null;
+        }
+
+        var used = provider.GetService(_ours!.ServiceType);
+        return _isOursResolved ? null : used;
     }
 
     /// <summary>Orleans uses the provider that was registered last.</summary>

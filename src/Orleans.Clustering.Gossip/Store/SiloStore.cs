@@ -1,6 +1,7 @@
 using System.Globalization;
 using Gossip;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Orleans.Clustering.Gossip;
@@ -19,6 +20,7 @@ internal sealed class SiloStore(IServiceProvider services)
             + "call AddGossip() on the silo, which keeps its clustering provider.");
 
     private volatile bool _isLarge;
+    private volatile string _lastProblem = StartupWait.VotersAdvice;
 
     public GossipStore Entries => _silo.Node.Store;
 
@@ -51,8 +53,11 @@ internal sealed class SiloStore(IServiceProvider services)
     /// start before that majority exists.
     /// </summary>
     /// <exception cref="GossipClusteringException">The store could not be read in time.</exception>
-    public Task WaitUntilReadableAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
-        ReadWhenAvailableAsync(token => Entries.GetAsync(KeyPrefix, token), timeout, cancellationToken);
+    public async Task WaitUntilReadableAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var wait = new StartupWait(services.GetRequiredService<ILogger<SiloStore>>(), "the store", () => _lastProblem);
+        await ReadWhenAvailableAsync(token => Entries.GetAsync(KeyPrefix, token), timeout, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Repeats a read until the store answers.</summary>
     /// <exception cref="GossipClusteringException">The store could not be read in time.</exception>
@@ -73,6 +78,7 @@ internal sealed class SiloStore(IServiceProvider services)
                 catch (CoordinationUnavailableException e)
                 {
                     lastError = e;
+                    _lastProblem = e.Message;
                 }
 
                 await Task.Delay(RetryPause, TimeProvider.System, deadline.Token).ConfigureAwait(false); // some reads fail immediately

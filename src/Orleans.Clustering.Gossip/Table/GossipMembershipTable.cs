@@ -56,9 +56,12 @@ internal partial class GossipMembershipTable(
         try
         {
             await silo.StartAsync(deadline.Token).ConfigureAwait(false);
-            while (!await TryOpenAsync(error => lastError = error, deadline.Token).ConfigureAwait(false))
+            using (new StartupWait(logger, "the membership table", () => lastError?.Message ?? StartupWait.VotersAdvice))
             {
-                deadline.Token.ThrowIfCancellationRequested();
+                while (!await TryOpenAsync(error => lastError = error, deadline.Token).ConfigureAwait(false))
+                {
+                    deadline.Token.ThrowIfCancellationRequested();
+                }
             }
 
             await silo.WaitUntilAddressIsFreeAsync(deadline.Token).ConfigureAwait(false);

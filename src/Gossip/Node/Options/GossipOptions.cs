@@ -337,7 +337,7 @@ public class GossipOptions
     internal bool ObeysNodeList => !Client && Table is { Votes: true }
         && (SeedsListAllNodes || SeedProviders.Any(static provider => provider is ICompleteSeedProvider or ServiceSeeds { IsComplete: true }));
 
-    /// <summary>The registered message types. Each .NET type that is sent or handled needs the same number on all nodes.</summary>
+    /// <summary>The message types and their codecs. Registration is optional: use it to give a type a fixed number or another codec.</summary>
     public MessageTypeRegistry MessageTypes { get; } = new();
 
     /// <summary>Makes the other members the first voters of a table that this node creates. <c>gossip table init</c> calls it; applications do not.</summary>

@@ -138,7 +138,10 @@ internal static partial class GossipLog
     [LoggerMessage(45, LogLevel.Information, "The node now writes protocol version {Version}, the highest that all members read. This node reads {Versions}.")]
     public static partial void VersionChanged(ILogger logger, byte version, ProtocolVersions versions);
 
-    [LoggerMessage(47, LogLevel.Information, "Seed {Address} does not answer ({Failure}), which is normal while its node restarts. This node keeps trying.")]
+    [LoggerMessage(
+        47,
+        LogLevel.Information,
+        "Seed {Address} is not responding ({Failure}). That is normal while its node restarts or has not started yet. This node keeps trying.")]
     public static partial void SeedAbsent(ILogger logger, string address, JoinFailure failure);
 
     [LoggerMessage(48, LogLevel.Information, "{Count} more seeds failed for the same reason ({Failure}). The first ones are named above.")]

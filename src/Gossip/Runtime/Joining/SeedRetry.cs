@@ -32,6 +32,9 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     /// </summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan StartupGrace = TimeSpan.FromSeconds(10);
+
+    private readonly long _createdAt = time.GetTicks();
     private readonly Lock _gate = new();
     private readonly Dictionary<string, bool> _seeds = []; // value: whether the seed is a guessed default port
     private readonly HashSet<string> _loggedAbsent = []; // seeds whose failure was logged
@@ -40,6 +43,9 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
 
     // The node that accepted a join at each endpoint. The view may list that node at another address.
     private readonly ConcurrentDictionary<NodeEndpoint, NodeId> _nodesByEndpoint = new();
+
+    /// <summary>Whether absent seeds are normal in the first seconds. Silos start together, so the first one always finds none.</summary>
+    public bool WarnsOnlyAfterGrace { get; init; }
 
     public int Count => All.Count;
 
@@ -159,9 +165,10 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
 
         var isAlone = !results.Any(static result => result.Succeeded)
             && !views.Current.Members.Any(static member => !member.IsLocal && member.State != MemberState.Dead);
+        var isInGrace = WarnsOnlyAfterGrace && time.Since(_createdAt) < StartupGrace;
         foreach (var failure in results.Where(IsReportableFailure).GroupBy(static result => result.Failure))
         {
-            var isNormal = !isAlone
+            var isNormal = (!isAlone || isInGrace)
                 && failure.Key is JoinFailure.Unreachable or JoinFailure.TimedOut or JoinFailure.Unresolvable or JoinFailure.NotReady or JoinFailure.Stopped;
             var failed = failure.Where(result => !isNormal || IsFirstAbsence(result.Address)).ToArray();
             foreach (var result in failed.Take(MaxFailuresLogged))

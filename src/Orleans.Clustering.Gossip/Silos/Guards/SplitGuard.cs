@@ -34,6 +34,8 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
     public async Task CheckReplacedAsync(SiloAddress self, CancellationToken cancellationToken)
     {
         List<string> living = [];
+        using var wait = new StartupWait(
+            logger, "the clustering provider that UseGossipClustering() replaces", static () => "If its database is gone, remove that provider.");
         try
         {
             foreach (var table in services.GetServices<IMembershipTable>().Where(static table => table is not GossipMembershipTable))

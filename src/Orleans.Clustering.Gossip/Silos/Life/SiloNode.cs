@@ -113,6 +113,8 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
 
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeoutSource.CancelAfter(_options.InitializationTimeout * AddressWaitFraction);
+        using var wait = new StartupWait(
+            _logger, $"another silo at {Silo!.Endpoint} to stop", static () => "If that silo should keep running, give this silo another address.");
         try
         {
             await foreach (var _ in Node.WatchAsync(timeoutSource.Token).ConfigureAwait(false))
@@ -126,7 +128,7 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new GossipClusteringException(
-                $"Another silo runs at this silo's address, {Silo!.Endpoint}. Its gossip node is at {FindOtherSiloAtSameAddress()?.Address}. "
+                $"Another silo runs at this silo's address, {Silo.Endpoint}. Its gossip node is at {FindOtherSiloAtSameAddress()?.Address}. "
                 + "Give each silo its own address, with ConfigureEndpoints(advertisedIP, siloPort, gatewayPort) or in section Orleans:Endpoints. "
                 + $"If all machines have that address, as on Docker's bridge, name none, and let {nameof(GossipOptions.AdvertiseNetwork)} choose the network "
                 + "that they share.");
@@ -169,14 +171,18 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
             LogUsedEarly();
         }
 
-        await Node.StartAsync(Stopping).ConfigureAwait(false);
+        using (new StartupWait(_logger, "its gossip node to start", static () => "Check that the seeds, DNS and the data directory's disk respond."))
+        {
+            await Node.StartAsync(Stopping).ConfigureAwait(false);
+        }
+
         if (setup?.IsCutOffFrom(Node.View.Local.Address) == true)
         {
             await Node.StopAsync(Stopping).ConfigureAwait(false);
             throw new GossipClusteringException(
                 $"This silo would advertise {setup.Silo}, which no other machine reaches, while its gossip node is at {Node.View.Local.Address}. "
-                + "The machine had no IPv4 address when Orleans chose one. If it has only IPv6, name the silo's address in "
-                + "Orleans:Endpoints:AdvertisedIPAddress. Otherwise start the silo after the network is up, with systemd after network-online.target.");
+                + "The machine had no IPv4 address when Orleans chose one. Start the silo after the network is up, with systemd after network-online.target. "
+                + "With only IPv6, let Orleans listen on [::], and set Orleans:Endpoints:AdvertisedIPAddress.");
         }
     }
 

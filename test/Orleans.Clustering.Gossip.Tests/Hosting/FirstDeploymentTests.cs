@@ -1,0 +1,214 @@
+using System.Net;
+using Gossip;
+using Gossip.Tests.Discovery.Dns;
+using Gossip.Tests.Node;
+using Gossip.Tests.Transport;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Orleans.Configuration;
+using Samples;
+using Xunit;
+
+namespace Orleans.Clustering.Gossip.Tests;
+
+/// <summary>The mistakes and surroundings of a team's first day, with real hosts.</summary>
+[Real]
+public sealed class FirstDeploymentTests : IAsyncDisposable
+{
+    private const int NoSuchName = 3;
+
+    private readonly string _id = LocalCluster.NewName();
+    private readonly List<IHost> _hosts = [];
+    private readonly Warnings _warnings = new(category: "Gossip");
+    private readonly FakeDns _dns;
+    private volatile bool _nameResolves;
+
+    public FirstDeploymentTests() => _dns = new FakeDns((query, _) => [Answer(query)]);
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Client_waits_until_the_name_of_the_silos_resolves()
+    {
+        var address = LocalCluster.NewAddress();
+        await NewSilo(address, [address]).StartAsync(Token);
+        using var retries = new Warnings();
+        var client = NewClient(address, client => client.Services.AddSingleton<IClientConnectionRetryFilter>(new WatchedFilter(client.Services, retries)));
+
+        var starting = client.StartAsync(Token);
+        await Awaiting.UntilAsync(() => starting.IsCompleted || retries.Lines.Contains(nameof(SiloUnavailableException)));
+        Assert.Contains(_warnings.Lines, static line => line.Contains("silo.example", StringComparison.Ordinal));
+        _nameResolves = true;
+        await starting;
+
+        Assert.Single(await client.Get<IGrainFactory>().GetGrain<IManagementGrain>(0).GetHosts(onlyActive: true, Token));
+    }
+
+    [Theory]
+    [InlineData(typeof(SiloUnavailableException))]
+    [InlineData(typeof(SeedUnresolvableException))]
+    public async Task Retry_filter_gets_the_exception_that_it_expects_and_the_last_has_the_cause(Type expected)
+    {
+        var asked = 0;
+        var client = NewClient("127.0.0.1:1", client => client.UseConnectionRetryFilter((error, _) => Task.FromResult(error.GetType() == expected && ++asked < 3)));
+
+        var error = await Assert.ThrowsAsync(expected, () => client.StartAsync(Token));
+
+        Assert.Equal(3, asked);
+        Assert.IsType<SeedUnresolvableException>(error is SiloUnavailableException ? error.InnerException : error);
+    }
+
+    [Fact]
+    public async Task Client_whose_certificate_is_missing_for_a_while_gets_a_failure_that_Orleans_retries()
+    {
+        var isMounted = true;
+        var client = NewClient("127.0.0.1:1", client => client
+            .UseConnectionRetryFilter(static (_, _) => Task.FromResult(false))
+            .AddGossip(options => options.Tls = new TlsOptions
+            {
+                AuthoritiesSelector = () => isMounted ? [TestAuthority.Common.Root] : throw new FileNotFoundException("Not mounted."),
+            }));
+        _ = client.Get<IClusterClient>();
+        isMounted = false;
+
+        var error = await Assert.ThrowsAsync<SiloUnavailableException>(() => client.StartAsync(Token));
+
+        Assert.IsType<GossipOptionsException>(error.InnerException);
+        Assert.Contains(_warnings.Lines, static line => line.Contains("Not mounted.", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Silo_that_waits_for_its_peers_warns_after_a_while_and_names_them()
+    {
+        string[] seeds = [LocalCluster.NewAddress(), LocalCluster.NewAddress(), LocalCluster.NewAddress()];
+        var first = NewSilo(seeds[0], seeds).StartAsync(Token);
+
+        await Awaiting.UntilAsync(() => _warnings.Lines.Any(IsWait));
+        var warning = _warnings.Lines.First(IsWait);
+        await Task.WhenAll(first, NewSilo(seeds[1], seeds).StartAsync(Token), NewSilo(seeds[2], seeds).StartAsync(Token));
+
+        Assert.All([seeds[1], seeds[2], "start"], part => Assert.Contains(part, warning, StringComparison.OrdinalIgnoreCase));
+
+        static bool IsWait(string line) => line.Contains("waiting 10 s for the membership table", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Ordinary_startup_logs_no_warning()
+    {
+        string[] seeds = [LocalCluster.NewAddress(), LocalCluster.NewAddress(), LocalCluster.NewAddress()];
+        var silos = Array.ConvertAll(seeds, seed => NewSilo(seed, seeds));
+        _nameResolves = true;
+        Array.ForEach(silos, static silo => silo.Get<Silo>()); // takes seconds on a busy machine, during which the first silo would wait
+
+        var first = silos[0].StartAsync(Token);
+        await Awaiting.UntilAsync(() => silos[0].Get<GossipNode>().State == GossipNodeState.Running);
+        await Task.WhenAll(first, silos[1].StartAsync(Token), silos[2].StartAsync(Token));
+        await NewClient(seeds[0]).StartAsync(Token);
+
+        Assert.Equal("", string.Join('\n', _warnings.Lines));
+    }
+
+    [Fact]
+    public async Task Provider_that_replaces_ours_causes_a_warning_on_silos_and_clients()
+    {
+        var address = LocalCluster.NewAddress();
+        var gateway = FreePorts.FindConsecutive(1);
+
+        await NewSilo(address, [], silo => silo.UseLocalhostClustering(FreePorts.FindConsecutive(1), gateway)).StartAsync(Token);
+        Assert.Single(_warnings.Lines, IsAboutReplacement);
+        await NewClient(address, client => client.UseLocalhostClustering(gateway)).StartAsync(Token);
+
+        Assert.Equal(2, _warnings.Lines.Count(IsAboutReplacement));
+    }
+
+    [Fact]
+    public async Task Decorator_of_our_table_causes_no_warning()
+    {
+        await NewSilo(LocalCluster.NewAddress(), [], static silo =>
+        {
+            var ours = silo.Services.Last(static service => service.ServiceType == typeof(IMembershipTable));
+            silo.Services.AddSingleton(provider => (IMembershipTable)ours.ImplementationFactory!(provider));
+        }).StartAsync(Token);
+
+        Assert.DoesNotContain(_warnings.Lines, IsAboutReplacement);
+    }
+
+    [Fact]
+    public async Task Table_of_an_in_process_test_cluster_causes_no_warning()
+    {
+        var builder = new TestingHost.InProcessTestClusterBuilder(initialSilosCount: 1);
+        builder.Options.ConfigureFileLogging = false;
+        builder.ConfigureSilo((_, silo) => silo.UseGossipClustering(static options => options.BindAddress = LocalCluster.AnyPort).Services.AddSingleton<ILoggerProvider>(_warnings));
+        await using var cluster = builder.Build();
+
+        await cluster.DeployAsync(Token);
+
+        Assert.DoesNotContain(_warnings.Lines, IsAboutReplacement);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var host in Enumerable.Reverse(_hosts))
+        {
+            await using var disposal = (IAsyncDisposable)host;
+            if (host.Get<IHostApplicationLifetime>().ApplicationStarted.IsCancellationRequested)
+            {
+                await host.StopAsync(Token);
+            }
+        }
+
+        await _dns.DisposeAsync();
+        _warnings.Dispose();
+    }
+
+    private static bool IsAboutReplacement(string line) => line.Contains("registered after UseGossipClustering()", StringComparison.Ordinal);
+
+    private byte[] Answer(byte[] query) => _nameResolves
+        ? DnsBytes.Reply(query, answers: DnsBytes.Asked(query).Type == DnsBytes.A ? [DnsBytes.Address("silo.example", "127.0.0.1")] : [])
+        : DnsBytes.Reply(query, code: NoSuchName);
+
+    private IHost NewSilo(string address, string[] seeds, Action<ISiloBuilder>? configure = null) => NewHost(builder => builder.UseOrleans(silo =>
+    {
+        silo.UseSmallCache().UseGossipClustering(options =>
+        {
+            options.BindAddress = address;
+            options.SilenceTimeout = Awaiting.Silence;
+            Array.ForEach(seeds, options.Seeds.Add);
+        });
+        configure?.Invoke(silo);
+    }));
+
+    private IHost NewClient(string silo, Action<IClientBuilder>? configure = null) => NewHost(builder => builder.UseOrleansClient(client =>
+    {
+        client.UseGossipClustering(options =>
+        {
+            options.Seeds.Add($"silo.example:{IPEndPoint.Parse(silo).Port}");
+            options.DnsServers.Add($"{_dns.Endpoint}");
+        });
+        configure?.Invoke(client);
+    }));
+
+    private IHost NewHost(Action<HostApplicationBuilder> configure)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddFilter("Orleans", LogLevel.Warning).AddProvider(new TestLog()).AddProvider(_warnings);
+        configure(builder);
+        builder.Services.Configure<ClusterOptions>(options => options.ClusterId = _id);
+        _hosts.Add(builder.Build());
+        return _hosts[^1];
+    }
+
+    /// <summary>Orleans' default filter, which notes the type of each failure.</summary>
+    private sealed class WatchedFilter(IServiceCollection services, Warnings failures) : IClientConnectionRetryFilter
+    {
+        private readonly IClientConnectionRetryFilter _default = (IClientConnectionRetryFilter)Activator.CreateInstance(
+            services.Single(static service => service.ServiceType == typeof(IClientConnectionRetryFilter)).ImplementationType!)!;
+
+        public Task<bool> ShouldRetryConnectionAttempt(Exception exception, CancellationToken cancellationToken)
+        {
+            failures.Lines.Enqueue(exception.GetType().Name);
+            return _default.ShouldRetryConnectionAttempt(exception, cancellationToken);
+        }
+    }
+}
