@@ -24,6 +24,28 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         Assert.Contains("worker received: hello", await project.RunAsync(), StringComparison.Ordinal);
     }
 
+    /// <summary>The folder that stands for the public feed has our packages, and the local one has none.</summary>
+    [Fact]
+    public async Task Source_mapping_of_the_Readme_takes_our_packages_from_no_other_feed()
+    {
+        await workshop.WithPackagesAsync();
+        var token = TestContext.Current.CancellationToken;
+        var folder = workshop.NewFolder();
+        var config = Path.Combine(folder, "nuget.config");
+        var mapping = (await File.ReadAllTextAsync(Path.Combine(Build.Checkout, "README.md"), token)).Split("```xml")[1].Split("```")[0];
+        await workshop.SdkAsync(folder, "new", "console", "--name", "App", "--output", ".", "--no-restore");
+        await workshop.SdkAsync(folder, "new", "nugetconfig");
+        await workshop.SdkAsync(folder, "nuget", "update", "source", "nuget", "--source", workshop.Packages, "--configfile", config);
+        await workshop.SdkAsync(folder, "nuget", "add", "source", workshop.NewFolder(), "--name", "gossip", "--configfile", config);
+        var text = await File.ReadAllTextAsync(config, token);
+        await File.WriteAllTextAsync(config, text.Replace("</configuration>", $"{mapping}</configuration>", StringComparison.Ordinal), token);
+        await workshop.SdkAsync(folder, "add", "package", "Orleans.Gossip", "--version", workshop.Version, "--no-restore");
+
+        var (_, output) = await workshop.TrySdkAsync(folder, "restore", "--packages", "cache");
+
+        Assert.Matches(@"NU1101.*Orleans\.Gossip\b", output);
+    }
+
     /// <summary>Each run finds the data of the one before.</summary>
     [Fact]
     public async Task Package_in_a_new_worker_runs_a_silo_on_the_oldest_and_the_newest_Orleans()
@@ -124,7 +146,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     {
         await workshop.WithPackagesAsync();
         var folder = workshop.NewFolder();
-        await workshop.SdkAsync(folder, "tool", "install", "Orleans.Gossip.Tool", "--version", workshop.Version, "--tool-path", "tools");
+        await workshop.SdkAsync(folder, "tool", "install", "Orleans.Gossip.Tool", "--source", workshop.Packages, "--tool-path", "tools");
         Assert.Contains("gossip members --watch", await Workshop.RunAsync(folder, Path.Combine(folder, "tools", "gossip"), "members", "--help"), StringComparison.Ordinal);
         Assert.Equal(workshop.Version, (await Workshop.RunAsync(folder, Path.Combine(folder, "tools", "gossip"), "--version")).Split('+')[0].Trim());
     }
