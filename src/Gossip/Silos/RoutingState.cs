@@ -33,6 +33,9 @@ internal readonly struct RoutingState(SiloState? state, bool isCordoned)
     /// <summary>Whether a message to a group succeeds although it has not reached the member's handler.</summary>
     public bool IgnoresFailure => state == SiloState.Stopping;
 
+    /// <summary>Whether gossip has declared the silo dead, and only a client's copy of Orleans' membership, which is seconds old, still lists it.</summary>
+    public bool IsPresumedDead { get; init; }
+
     public bool IsCordoned => isCordoned;
 
     public bool IsGone => state == SiloState.Gone;

@@ -123,7 +123,10 @@ internal sealed class SiloRoster(INodeContext node)
         {
             if (SiloSignals.Read(member, _notices.GetValueOrDefault(member.Instance)) is { } announced)
             {
-                silos[member.Id] = new RoutingState(SiloRule.Decide(announced, FindInOrleans(member)), SiloMetadata.IsCordoned(member));
+                silos[member.Id] = new RoutingState(SiloRule.Decide(announced, FindInOrleans(member)), SiloMetadata.IsCordoned(member))
+                {
+                    IsPresumedDead = member.State == MemberState.Dead && SiloMetadata.AddressOf(byGossip.View.Local) is null,
+                };
                 RecordIfNewerThanCopy(member, silos[member.Id]);
             }
         }

@@ -66,7 +66,7 @@ internal sealed class TopicRoute
     public PublishResult ResultOf(SendResult sent) => sent switch
     {
         { IsEmpty: true } => PublishResult.Empty,
-        { Succeeded: false } => Convert(sent),
+        { Succeeded: false } => Convert(_silos is null ? sent : GroupRule.WithoutEarlierDeaths(sent, Others, _silos.Routing)),
         { Targets: [{ Outcome: SendOutcome.Handled }, ..] } => _handled ??= Convert(sent),
         _ => _sent ??= Convert(sent),
     };

@@ -44,6 +44,7 @@ internal static class Scripts
         ["silo-without-connections"] = On(new(2, Seeds: 1) { HasSiloPorts = true }, static cluster => new DeliveryAlarms(cluster).PlayAsync()),
         ["unlisted-silo-in-partition"] = static world => new SiloStory(world, bug: null).IsolateUnlistedSiloAsync(),
         ["silo-starts-beside-clients"] = static world => new SiloStory(world, bug: null).StartBesideClientsAsync(),
+        ["client-copy-lists-dead-silo"] = static world => new SiloStory(world, bug: null).SendWithLateCopyAsync(),
         ["client-vanished"] = On(new(3, Seeds: 3), VanishedClient.PlayAsync),
         ["client-backlog"] = OverloadStory.PlayClientBacklogAsync,
         ["past-clients"] = On(new(1, Seeds: 1), Visits.PlayAsync),

@@ -82,6 +82,32 @@ internal sealed class SiloStory(NodeWorld world, string? bug)
         }
     }
 
+    /// <summary>Orleans and gossip have both declared a silo dead, but a client's copy of Orleans' table still lists it.</summary>
+    public async Task SendWithLateCopyAsync()
+    {
+        await StartSiloAsync();
+        await StartSiloAsync();
+        await StartSiloAsync();
+        var client = await StartAsync(isClient: true, seeds: [1, 2]);
+        await world.PassAsync(3);
+        var crashed = _all[2];
+        var id = crashed.Node.Id;
+        _cutOff = [client.Process.Machine];
+        Users.Harm(crashed, Recovery, isCrash: true);
+        _faults.Crash(crashed.Process);
+        crashed.State = MessageHostState.Dead;
+        await world.PassAsync(Recovery + 1);
+        if (client.Node.View.Find(id) is not { State: MemberState.Dead })
+        {
+            throw new ViolationException("progress", $"{client} has not heard of the crash");
+        }
+
+        world.Watch(Users.RunAsync(client));
+        await world.PassAsync(0.4); // with the copy's period, this stays below the limit of the rule "prompt"
+        _cutOff = [];
+        await world.PassAsync(5);
+    }
+
     private async Task<PlayedSilo> StartAsync(bool isClient, IEnumerable<int> seeds)
     {
         var silo = new PlayedSilo(world, _all.Count + 1, isClient, seeds);

@@ -36,6 +36,17 @@ internal static class GroupRule
         _ => state.IgnoresFailure,
     };
 
+    /// <summary>Whether gossip had declared a recipient dead before the send, and Orleans has confirmed that since. A later send would skip it.</summary>
+    public static bool WasDeadBefore(NodeInstance target, ImmutableArray<Target.Recipient> recipients, RoutingSnapshot routing) =>
+        routing.StateOf(target).IsGone && recipients.Any(recipient => recipient.Instance == target && recipient.RoutingState.IsPresumedDead);
+
+    /// <summary>Leaves the silos that <see cref="WasDeadBefore"/> out of a result, if another recipient has handled the message.</summary>
+    public static SendResult WithoutEarlierDeaths(SendResult result, ImmutableArray<Target.Recipient> recipients, RoutingSnapshot routing)
+    {
+        var counted = result.Targets.RemoveAll(each => each.Outcome == SendOutcome.Left && WasDeadBefore(each.Target, recipients, routing));
+        return counted.Length < result.Targets.Length && counted.Any(static each => each.Succeeded) ? new(counted) : result;
+    }
+
     /// <summary>Leaves the ignored failures out of a failed result, unless nothing else would remain.</summary>
     public static SendResult WithoutIgnoredFailures(SendResult result, RoutingSnapshot routing)
     {

@@ -26,9 +26,13 @@ internal sealed class GroupSender(INodeContext host, SiloRoster silos, MessageSe
             return new(sender.SkipsSender(target, type) ? SendResult.WithoutSender : _emptyResults.For(target, sender.RoutingFor(type)));
         }
 
-        return target.IsAll && recipients is not [{ IsLocal: true }]
-            ? BroadcastAsync(recipients, type, payload, options, cancellationToken)
-            : sender.SendToRecipientsAsync(recipients.AsSpan(), type, payload, options, FilterFor(target, type), ref measurement, cancellationToken);
+        if (target.IsAll && recipients is not [{ IsLocal: true }])
+        {
+            return BroadcastAsync(recipients, type, payload, options, cancellationToken);
+        }
+
+        var filter = FilterFor(target, type, recipients);
+        return sender.SendToRecipientsAsync(recipients.AsSpan(), type, payload, options, filter, ref measurement, cancellationToken);
     }
 
     private void SendWithoutWaiting(ImmutableArray<Target.Recipient> recipients, int type, in MessagePayload payload, SendOptions options)
@@ -39,8 +43,19 @@ internal sealed class GroupSender(INodeContext host, SiloRoster silos, MessageSe
         }
     }
 
-    private Func<SendResult, SendResult> FilterFor(Target target, int type) =>
-        target.IsGroup && MessageTypeNumber.IsApplication(type) ? FailureFilter : MessageSender.Unchanged;
+    private Func<SendResult, SendResult> FilterFor(Target target, int type, ImmutableArray<Target.Recipient> recipients)
+    {
+        if (!target.IsGroup || !MessageTypeNumber.IsApplication(type))
+        {
+            return MessageSender.Unchanged;
+        }
+
+        return recipients.Any(static recipient => recipient.RoutingState.IsPresumedDead) ? CreateDeathFilter(recipients) : FailureFilter;
+    }
+
+    /// <summary>A method of its own, so that other sends allocate no closure.</summary>
+    private Func<SendResult, SendResult> CreateDeathFilter(ImmutableArray<Target.Recipient> recipients) =>
+        result => WithoutIgnoredFailures(GroupRule.WithoutEarlierDeaths(result, recipients, silos.Routing));
 
     private SendResult WithoutIgnoredFailures(SendResult result)
     {
@@ -62,7 +77,7 @@ internal sealed class GroupSender(INodeContext host, SiloRoster silos, MessageSe
             ? sender.SendToRecipientsAsync(to.AsSpan(), type, payload, options, token)
             : SpreadAsync(to, type, payload, options, token);
         var result = await sending.ConfigureAwait(false);
-        var filter = FilterFor(Target.All, type);
+        var filter = FilterFor(Target.All, type, to);
         if (host.Hooks.Wants(typeof(BroadcastSent)))
         {
             var others = result.Targets.RemoveAll(each => each.Target.Id == host.Self.Id);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Gossip.Runtime;
 
@@ -126,7 +127,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
             await foreach (var completed in Task.WhenEach(requests).WithCancellation(cancellationToken).ConfigureAwait(false))
             {
                 var reply = await completed.ConfigureAwait(false);
-                var isIgnored = target.IsGroup && IsForSilos(type) && IsIgnoredFailure(reply.Target, reply.Error);
+                var isIgnored = target.IsGroup && IsForSilos(type) && IsIgnoredFailure(reply.Target, reply.Error, recipients);
                 if (isIgnored)
                 {
                     ignored++;
@@ -183,9 +184,17 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
 
     private bool IsForSilos(int type) => MessageTypeNumber.IsApplication(type) && messaging.Silos.Routing.HasSilos;
 
-    private bool IsIgnoredFailure(NodeInstance target, GossipException? error) =>
-        error is RequestRefusedException or MemberUnreachableException or RequestTimeoutException
-        && GroupRule.IsIgnoredFailure(messaging.Silos.Routing.StateOf(target), SendOutcome.Refused, ReasonOf(error));
+    private bool IsIgnoredFailure(NodeInstance target, GossipException? error, ImmutableArray<Target.Recipient> recipients)
+    {
+        var routing = messaging.Silos.Routing;
+        if (error is MemberUnreachableException && GroupRule.WasDeadBefore(target, recipients, routing))
+        {
+            return true;
+        }
+
+        return error is RequestRefusedException or MemberUnreachableException or RequestTimeoutException
+            && GroupRule.IsIgnoredFailure(routing.StateOf(target), SendOutcome.Refused, ReasonOf(error));
+    }
 
     private static FailureReason ReasonOf(GossipException error) => error is RequestRefusedException refused ? refused.Reason : FailureReason.Other;
 }
