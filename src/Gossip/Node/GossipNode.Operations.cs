@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Wire;
@@ -8,6 +9,10 @@ namespace Gossip;
 public sealed partial class GossipNode
 {
     private volatile bool _isHostAskedToStop;
+
+    /// <summary>The names of the other cluster in the latest refused join, or null. Orleans.Gossip.Testcontainers takes its client's ids from them.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public (string ClusterName, string ServiceId)? OtherCluster => RuntimeOrNull?.OtherNames is { } names ? (names.ClusterName, names.ServiceId) : null;
 
     /// <summary>Signals the node's host to stop. Null for a node without a host.</summary>
     internal Action? StopHost { get; init; }

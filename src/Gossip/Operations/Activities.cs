@@ -42,6 +42,7 @@ internal sealed class Activities(NodeContext node, MessagingService messages, Go
             RoundTrip = runtime.Probes.RoundTrip,
             Time = node.TimeProvider.GetUtcNow(),
             Profile = profile,
+            SiloDigest = messages.Silos.Digest(),
         };
     }
 }

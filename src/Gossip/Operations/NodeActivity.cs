@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
 using Gossip.Wire;
 
 namespace Gossip;
@@ -66,6 +68,18 @@ public sealed partial record NodeActivity
     /// <summary>Whether the node knows a table or a lock store, or has the damaged files of one. False before 0.11.</summary>
     [Field(16)]
     public bool KnowsTable { get; init; }
+
+    /// <summary>
+    /// A hash of the active silos and their tags, as the node knows them. It is 0 while Orleans and gossip disagree on that node, and null before 0.11.
+    /// Orleans.Gossip.Testcontainers compares it between nodes.
+    /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [JsonIgnore]
+    public ulong? SiloDigest { get; internal init; }
+
+    /// <summary>One more than the digest, because an absent field reads as 0.</summary>
+    [Field(17)]
+    private ulong SiloDigestNumber { get => SiloDigest + 1 ?? 0; init => SiloDigest = value == 0 ? null : value - 1; }
 
     [Field(7, IsOptional = true)]
     private NodeId ProbedId { get => Probed ?? default; init => Probed = value.IsNone ? null : value; }

@@ -81,6 +81,9 @@ internal sealed class NodeRuntime : IAsyncDisposable
     /// <summary>Called with the address and the names of a node of another cluster, after a refused join. Set before <see cref="StartAsync"/>.</summary>
     public Action<NodeEndpoint, ClusterNames>? OtherNamesSeen { get; set; }
 
+    /// <summary>The latest names that <see cref="OtherNamesSeen"/> has got, or null.</summary>
+    public ClusterNames? OtherNames { get; private set; }
+
     /// <summary>Whether the data directory, if there is one, is still this process's. Set before <see cref="StartAsync"/>.</summary>
     public Func<bool> ConfirmDirectory { get; set; } = static () => true;
 
@@ -298,7 +301,11 @@ internal sealed class NodeRuntime : IAsyncDisposable
         }
     }
 
-    private void OnOtherNames(NodeEndpoint peer, ClusterNames names) => OtherNamesSeen?.Invoke(peer, names);
+    private void OnOtherNames(NodeEndpoint peer, ClusterNames names)
+    {
+        OtherNames = names;
+        OtherNamesSeen?.Invoke(peer, names);
+    }
 
     private void OnEngineEvent(EngineEvent engineEvent)
     {

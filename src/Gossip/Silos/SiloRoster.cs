@@ -81,6 +81,9 @@ internal sealed class SiloRoster(INodeContext node)
         _membershipFailure = null;
     }
 
+    /// <inheritdoc cref="SettledSilos.Digest"/>
+    public ulong Digest() => SettledSilos.Digest(node.View, Volatile.Read(ref _membership));
+
     public void TakeMembershipFailure(string cause) => _membershipFailure = cause;
 
     public void TakeNotice(SiloNotice notice)

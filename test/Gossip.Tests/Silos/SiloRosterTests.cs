@@ -78,6 +78,41 @@ public sealed class SiloRosterTests
         Assert.Equal([Client.Id], See());
     }
 
+    [Fact]
+    public void Digest_is_zero_while_Orleans_and_gossip_disagree_and_follows_the_tags()
+    {
+        TakeCopy();
+
+        Assert.Equal(0UL, DigestOf());
+        Assert.Equal(0UL, DigestOf(A, B));
+        Assert.Equal(0UL, DigestOf(A with { State = MemberState.Suspect }));
+        Assert.Equal(0x32C1EE6B02B7E995UL, DigestOf(A)); // nodes of all versions must compute the same number
+        Assert.Equal(DigestOf(A), DigestOf(A, B with { State = MemberState.Dead }));
+        Assert.NotEqual(DigestOf(A), DigestOf(A with { Tags = ["web"] }));
+
+        ulong DigestOf(params ClusterMember[] silos)
+        {
+            See(silos);
+            return _roster.Digest();
+        }
+    }
+
+    [Theory]
+    [InlineData(MemberState.Dead, MessageHostState.Dead, true)]
+    [InlineData(MemberState.Dead, MessageHostState.Active, false)]
+    [InlineData(MemberState.Alive, MessageHostState.Dead, false)]
+    public void Failure_is_left_out_only_if_Orleans_confirms_a_death_from_before_the_send(MemberState atSend, MessageHostState later, bool succeeds)
+    {
+        TakeCopy();
+        See(A with { State = atSend }, B);
+        var recipient = Target.Recipient.Of(_roster.Routing, A.Id);
+        See(A with { State = MemberState.Dead }, B);
+        _roster.TakeMembership(new Dictionary<string, MessageHostState> { ["a"] = later });
+        var result = new SendResult(new TargetResult(A.Instance, SendOutcome.Left, null), new TargetResult(B.Instance, SendOutcome.Handled, null));
+
+        Assert.Equal(succeeds, global::Gossip.Messaging.GroupRule.WithoutEarlierDeaths(result, [recipient], _roster.Routing).Succeeded);
+    }
+
     private static ClusterMember Silo(char name) => new(TestNodes.Instance(name).Id)
     {
         Metadata = new(new Dictionary<string, MetadataValue> { ["orleans.silo"] = $"{name}" }),

@@ -71,7 +71,7 @@ public class WireDocumentTests
         var reply = MessagePayload.Empty.WithReplyType(MessageTypeNumber.FromName("price")).WithReplyHeaders(new Dictionary<string, string> { ["k"] = "v" });
         var (node, time, random) = (NodeId.Read([.. Enumerable.Repeat((byte)1, NodeId.Size)]), DateTimeOffset.UnixEpoch, new RandomValues(seed: 1));
         var key = new RingKey(new byte[32], GossipCipher.ChaCha20Poly1305);
-        var activity = new NodeActivity { AwaitsTable = true, KnowsTable = true, TrustsEmptyDirectories = true, HasUnacknowledgedRecovery = true, IsSlowFlushSingle = true, SlowFlush = TimeSpan.FromSeconds(1), MessagesSent = 1, MessagesReceived = 1, HandlerErrors = 1, MessagesWaiting = 1, HandlersRunning = 1, HealthScore = 1 };
+        var activity = new NodeActivity { SiloDigest = 1, AwaitsTable = true, KnowsTable = true, TrustsEmptyDirectories = true, HasUnacknowledgedRecovery = true, IsSlowFlushSingle = true, SlowFlush = TimeSpan.FromSeconds(1), MessagesSent = 1, MessagesReceived = 1, HandlerErrors = 1, MessagesWaiting = 1, HandlersRunning = 1, HealthScore = 1 };
         return
         [
             .. from format in DeclaredFormat.All from _ in Enumerable.Range(0, 200) select (format.Key, format.Value.Encode(random)),
