@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Gossip.Containers.Tests.Images;
 using Gossip.Tests;
 using Gossip.Tests.Wire;
@@ -23,13 +22,10 @@ public sealed class ShopSampleTests(NodeImage image)
         var here = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
         var tests = Path.Combine(RepositoryFile.Folder, "samples", "OrleansShop", "Shop.Tests", "bin", here.Parent!.Name, here.Name, "Shop.Tests.dll");
 
-        // The engine of .ci/engine publishes ports in a network namespace of its own.
-        string[] enter = Environment.GetEnvironmentVariable("GOSSIP_ENGINE_NETWORK") is { Length: > 0 } network ? ["nsenter", $"--net={network}"] : [];
-        string[] command = [.. enter, "dotnet", tests, "-noColor", "-showLiveOutput", "-preEnumerateTheories", "-trait", $"Table={table}"];
-        var start = new ProcessStartInfo(command[0], command[1..])
-        {
-            Environment = { ["ASPNET_RUNTIME"] = NodeImage.Machine, ["REDIS_IMAGE"] = NodeImage.Machine, ["TESTCONTAINERS_RYUK_DISABLED"] = "true" },
-        };
+        var start = UserCommand.Dotnet(tests, "-noColor", "-showLiveOutput", "-preEnumerateTheories", "-trait", $"Table={table}");
+        start.Environment.Remove("ContainerBaseImage");
+        start.Environment["ASPNET_RUNTIME"] = NodeImage.Machine;
+        start.Environment["REDIS_IMAGE"] = NodeImage.Machine;
         var (exitCode, output, errors) = await TestProcess.RunAsync(start, patience: TimeSpan.FromMinutes(8));
 
         Assert.True(exitCode == 0, output + errors);

@@ -1,17 +1,23 @@
-using DotNet.Testcontainers.Builders;
-using Gossip.Containers.Tests.Clusters;
 using Gossip.Containers.Tests.Images;
+using Gossip.Containers.Tests.Silos;
+using Gossip.Testcontainers;
 using Gossip.Tests;
 using Gossip.Tests.Transport;
 using Xunit;
 
 namespace Gossip.Containers.Tests;
 
-/// <summary>Each test starts three Orleans silos in containers. The first and the third have the tag "even", and the second has "odd".</summary>
+/// <summary>Each test starts three Orleans silos in containers. ana and cy have the tag "even", and ben has "odd".</summary>
 /// <remarks>The cluster has settled when each running silo lists exactly the running silos as active. No call is retried.</remarks>
-[Real]
-public sealed class SiloTests(NodeImage image) : ContainerTest(image)
+[Long]
+public sealed class SiloTests(NodeImage image) : IAsyncDisposable
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    private SiloCluster? _cluster;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
     [Fact]
     [Full]
     public async Task Silos_discover_each_other_with_their_tags_and_metadata()
@@ -19,12 +25,11 @@ public sealed class SiloTests(NodeImage image) : ContainerTest(image)
         var cluster = await StartSilosAsync();
 
         // Bound: once the cluster has settled, the first look at each silo shows all three. A name is an entry of the metadata.
-        foreach (var silo in cluster.Nodes)
+        foreach (var silo in cluster.Silos)
         {
-            var report = await silo.TryReportAsync(Token);
-            Assert.NotNull(report);
+            var report = await silo.ReportAsync();
             var members = report.Members.Select(static member => $"{member.Name}: {string.Join(' ', member.Tags)}");
-            Assert.Equal(["node-0: even", "node-1: odd", "node-2: even"], members.Order(StringComparer.Ordinal));
+            Assert.Equal(["ana: even", "ben: odd", "cy: even"], members.Order(StringComparer.Ordinal));
         }
     }
 
@@ -35,10 +40,10 @@ public sealed class SiloTests(NodeImage image) : ContainerTest(image)
         var cluster = await StartSilosAsync();
 
         // Bound: no target fails, and no other silo receives the message.
-        foreach (var sender in cluster.Nodes)
+        foreach (var sender in cluster.Silos)
         {
-            Assert.Equal(0, await cluster.AssertReachesAsync(sender, "even", cluster.Nodes[0], cluster.Nodes[2]));
-            Assert.Equal(0, await cluster.AssertReachesAsync(sender, "odd", cluster.Nodes[1]));
+            Assert.Equal(0, await cluster.AssertReachesAsync(sender.Name, "even", "ana", "cy"));
+            Assert.Equal(0, await cluster.AssertReachesAsync(sender.Name, "odd", "ben"));
         }
     }
 
@@ -49,13 +54,13 @@ public sealed class SiloTests(NodeImage image) : ContainerTest(image)
         await cluster.AssertAllCallsSucceedAsync();
 
         List<GrainCalls> restarts = [];
-        foreach (var silo in cluster.Nodes)
+        foreach (var silo in cluster.Silos)
         {
-            restarts.Add(await GrainCalls.DuringAsync([.. cluster.Nodes.Except([silo])], async () =>
+            restarts.Add(await GrainCalls.DuringAsync([.. cluster.Silos.Except([silo])], async () =>
             {
                 await silo.StopAsync(Token);
                 await silo.StartAsync(Token);
-                await cluster.SettleAsync();
+                await cluster.WaitUntilServingAsync();
             }));
             await cluster.AssertAllCallsSucceedAsync();
         }
@@ -72,44 +77,41 @@ public sealed class SiloTests(NodeImage image) : ContainerTest(image)
         var cluster = await StartSilosAsync();
         await cluster.AssertAllCallsSucceedAsync();
 
-        await cluster.Nodes[0].KillAsync(Token);
+        await cluster["ana"].KillAsync(Token);
 
         // Bound: a message that is sent at once still reaches the other tagged silo. No call fails once the cluster has settled.
-        await cluster.AssertReachesAsync(cluster.Nodes[1], "even", cluster.Nodes[2]);
-        await cluster.SettleAsync();
+        await cluster.AssertReachesAsync("ben", "even", "cy");
+        await cluster.WaitUntilServingAsync();
         await cluster.AssertAllCallsSucceedAsync();
 
         // Gossip has detected the crash before Orleans' own probes.
-        var logs = await Task.WhenAll(cluster.Running.Select(static silo => silo.ReadLogAsync(Token)));
-        Assert.Contains(logs, static log => log.Contains("Its process has ended.", StringComparison.Ordinal));
+        var logs = await Task.WhenAll(cluster.Running().Select(static silo => silo.Container.GetLogsAsync(ct: Token)));
+        Assert.Contains(logs, static log => log.Stdout.Contains("Its process has ended.", StringComparison.Ordinal));
 
-        await cluster.Nodes[0].StartAsync(Token);
-        await cluster.SettleAsync();
+        await cluster["ana"].StartAsync(Token);
+        await cluster.WaitUntilServingAsync();
         await cluster.AssertAllCallsSucceedAsync();
     }
 
     [Fact]
     public async Task Majority_survives_a_partition_and_the_isolated_silo_exits()
     {
-        var obstacle = await PacketFilter.FindObstacleAsync();
-        Skipping.Unless(obstacle is null, $"Packets cannot be dropped here: {obstacle}");
         var cluster = await StartSilosAsync();
         await cluster.AssertAllCallsSucceedAsync();
-        NodeContainer[] majority = [cluster.Nodes[0], cluster.Nodes[1]];
-        var isolated = cluster.Nodes[2];
 
-        await PacketFilter.CutAsync([isolated], majority);
+        await using (await cluster.PartitionAsync(["cy"], Token))
+        {
+            // Bound: each side reaches its own tagged silo. No call of the majority fails once it has settled.
+            await Task.WhenAll(cluster.AssertReachesAsync("ben", "even", "ana"), cluster.AssertReachesAsync("cy", "even", "cy"));
+            await cluster.WaitUntilSettledAsync(Token);
+            await cluster.AssertClientReachesAsync("ana");
+            await SiloChecks.AssertGrainsAnswerAsync(cluster["ana"], cluster["ben"]);
+            await cluster.AssertReachesAsync("ben", "even", "ana");
+        }
 
-        // Bound: each side reaches its own tagged silo. No call of the majority fails once it has settled.
-        await Task.WhenAll(cluster.AssertReachesAsync(majority[1], "even", majority[0]), cluster.AssertReachesAsync(isolated, "even", isolated));
-        await SiloChecks.SettleAsync(majority);
-        await SiloChecks.AssertGrainsAnswerAsync(majority);
-        await cluster.AssertReachesAsync(majority[1], "even", majority[0]);
-
-        await PacketFilter.HealAsync(cluster.Nodes);
-        await isolated.AwaitExitAsync(Token);
-        await isolated.StartAsync(Token);
-        await cluster.SettleAsync();
+        await cluster["cy"].Container.GetExitCodeAsync(Token).WaitAsync(Patience, Token);
+        await cluster["cy"].StartAsync(Token);
+        await cluster.WaitUntilServingAsync();
         await cluster.AssertAllCallsSucceedAsync();
     }
 
@@ -117,31 +119,43 @@ public sealed class SiloTests(NodeImage image) : ContainerTest(image)
     [Full]
     public async Task Reminders_survive_a_restart_of_all_containers()
     {
-        var cluster = await StartSilosAsync(static container => container
-            .WithEnvironment("Reminders", "true")
-            .WithEnvironment("Gossip__Table__DataDirectory", "/tmp/gossip")); // a stopped container keeps its files
+        var cluster = await StartSilosAsync(hasReminders: true);
         string[] alarms = [.. Enumerable.Range(1, 10).Select(static number => $"alarm-{number}")];
-        await Task.WhenAll(alarms.Select(alarm => cluster.Nodes[0].RemindAsync(alarm, Token)));
+        await Task.WhenAll(alarms.Select(alarm => cluster["ana"].RemindAsync(alarm)));
 
-        await Task.WhenAll(cluster.Nodes.Select(static silo => silo.StopAsync(Token)));
-        await Task.WhenAll(cluster.Nodes.Select(static silo => silo.StartAsync(Token)));
-        await cluster.SettleAsync();
+        await Task.WhenAll(cluster.Silos.Select(static silo => silo.StopAsync(Token)));
+        await Task.WhenAll(cluster.Silos.Select(static silo => silo.StartAsync(Token)));
+        await cluster.WaitUntilServingAsync();
 
         // Bound: no reminder is lost. Each fires in a new process, although no call has activated its grain.
-        await Awaiting.UntilAsync(async () => (await cluster.ReadReceivedAsync()).IsSupersetOf(alarms), ContainerCluster.Patience);
+        await Awaiting.UntilAsync(async () => (await cluster.ReadReceivedAsync()).IsSupersetOf(alarms), Patience);
     }
 
-    private async Task<ContainerCluster> StartSilosAsync(Func<ContainerBuilder, ContainerBuilder>? configure = null)
+    public async ValueTask DisposeAsync()
     {
-        var cluster = await StartAsync(3, container => (configure?.Invoke(container) ?? container)
-            .WithEnvironment("Silo", "true")
-            .WithEnvironment("Gossip__ClusterName", "containers")
-            .WithEnvironment("Orleans__ClusterId", "containers")
-            .WithEnvironment("Orleans__ServiceId", "containers"));
-        await cluster.SettleAsync();
+        await using var cluster = _cluster;
+        if (cluster is not null && TestContext.Current.TestState?.Result == TestResult.Failed)
+        {
+            var folder = Directory.CreateDirectory(Path.Combine(ProcessLog.Folder, cluster.Network.Name)).FullName;
+            foreach (var silo in cluster.Silos)
+            {
+                var (output, errors) = await silo.Container.GetLogsAsync();
+                await File.WriteAllTextAsync(Path.Combine(folder, $"{silo}.log"), output + errors);
+            }
 
-        // The cluster tolerates a failure only when all three silos are voters.
-        await ContainerCluster.AwaitAsync(cluster.Nodes, static report => report.Table is { Acceptors: 3, HasSeat: true, Diagnosis: "" });
+            TestContext.Current.SendDiagnosticMessage($"The silos' logs are in {folder}");
+        }
+    }
+
+    private async Task<SiloCluster> StartSilosAsync(bool hasReminders = false)
+    {
+        var cluster = image.ThreeSilos()
+            .WithDataDirectories(hasReminders)
+            .ConfigureContainers(container => container.WithEnvironment("Reminders", $"{hasReminders}"))
+            .Build();
+        await cluster.StartAsync(Token);
+        _cluster = cluster;
+        await cluster.WaitUntilServingAsync();
         return cluster;
     }
 }

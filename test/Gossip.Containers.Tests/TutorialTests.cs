@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using System.Xml.Linq;
 using Gossip.Containers.Tests.Images;
@@ -22,12 +21,18 @@ public sealed class TutorialTests(NodeImage image) : IDisposable
     public async Task Test_of_the_tutorial_passes()
     {
         Skipping.Unless(image.Obstacle is null, $"Containers cannot be run here: {image.Obstacle}");
-        var shopImage = await BuildShopAsync();
-        await CreateTestsAsync(shopImage);
+        await BuildShopAsync();
+        await CreateTestsAsync();
 
         var output = await DotnetAsync("test", "Shop.Tests", "--disable-build-servers");
 
         Assert.Matches(@"Passed: +1,", output);
+
+        // Testcontainers tries every engine that it can find, and none has this version of the API.
+        var withoutEngine = UserCommand.Dotnet("test", Path.Combine(_folder, "Shop.Tests"), "--no-build");
+        withoutEngine.Environment["DOCKER_API_VERSION"] = "99.0";
+        var (_, failure, _) = await TestProcess.RunAsync(withoutEngine, patience: TimeSpan.FromMinutes(2));
+        Assert.Contains("No Docker engine responds", failure, StringComparison.Ordinal);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -43,8 +48,8 @@ public sealed class TutorialTests(NodeImage image) : IDisposable
         Assert.Equal([tested], versions.Distinct(StringComparer.Ordinal));
     }
 
-    /// <summary>Builds the shop's image, and returns its name.</summary>
-    private async Task<string> BuildShopAsync()
+    /// <summary>Creates the shop, and builds its image as step 6 does.</summary>
+    private async Task BuildShopAsync()
     {
         var shop = Path.Combine(_folder, "Shop");
         await DotnetAsync("new", "worker", "-o", "Shop", "--no-restore");
@@ -63,35 +68,26 @@ public sealed class TutorialTests(NodeImage image) : IDisposable
             await File.WriteAllTextAsync(Path.Combine(shop, name), LastBlock($"csharp\n// {name}"));
         }
 
-        // The library is not built again, because other tests use its files meanwhile.
-        var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
         await DotnetAsync("restore", "Shop", "--no-dependencies", "--disable-build-servers");
         AssertOneOrleans(shop);
-        await DotnetAsync("publish", "Shop", "-o", "Shop/bin/publish", "-c", configuration, "--no-restore", "-p:BuildProjectReferences=false", "--disable-build-servers");
+        await DotnetAsync("publish", "Shop", "-o", "Shop/bin/publish", "--no-restore", "--disable-build-servers");
 
         var shopImage = image.Engine.Image("gossip-tutorial").WithDockerfileDirectory(shop).WithBuildArgument("DOTNET_RUNTIME", NodeImage.Machine).Build();
         await shopImage.CreateAsync(TestContext.Current.CancellationToken);
-        return shopImage.FullName;
     }
 
-    private async Task CreateTestsAsync(string shopImage)
+    private async Task CreateTestsAsync()
     {
-        var packages = XDocument.Parse(RepositoryFile.Read("Directory.Packages.props")).Descendants("PackageVersion");
-        var testcontainers = packages.Single(static package => package.Attribute("Include")?.Value == "Testcontainers");
         await DotnetAsync("new", "xunit", "-o", "Shop.Tests", "--no-restore");
-        await DotnetAsync("add", "Shop.Tests", "package", "Testcontainers", "--version", testcontainers.Attribute("Version")!.Value, "--no-restore");
+        await DotnetAsync("add", "Shop.Tests", "reference", "Shop", Path.Combine(RepositoryFile.Folder, "src", "Gossip.Testcontainers"));
         File.Delete(Path.Combine(_folder, "Shop.Tests", "UnitTest1.cs"));
-
-        // The developer may have an image "shop" of their own.
-        var code = LastBlock("csharp\n// ShopTests.cs").Replace("\"shop\"", $"\"{shopImage}\"", StringComparison.Ordinal);
-        await File.WriteAllTextAsync(Path.Combine(_folder, "Shop.Tests", "ShopTests.cs"), code);
+        await File.WriteAllTextAsync(Path.Combine(_folder, "Shop.Tests", "ShopTests.cs"), LastBlock("csharp\n// ShopTests.cs"));
     }
 
     private async Task<string> DotnetAsync(params string[] arguments)
     {
-        var start = new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = _folder };
-        start.Environment["DOTNET_CLI_UI_LANGUAGE"] = "en";
-        start.Environment["TESTCONTAINERS_RYUK_DISABLED"] = "true"; // its image needs a registry
+        var start = UserCommand.Dotnet(arguments);
+        start.WorkingDirectory = _folder;
         var (exitCode, output, errors) = await TestProcess.RunAsync(start, patience: TimeSpan.FromMinutes(8));
 
         Assert.True(exitCode == 0, output + errors);

@@ -75,21 +75,11 @@ public partial class DocumentationTests
     [Fact]
     public void Readme_example_compiles_with_the_other_way_in()
     {
-        var code = Example().Matches(RepositoryFile.Read("README.md"))[2].Groups["code"].Value;
+        var code = Example().Matches(RepositoryFile.Read("README.md"))[3].Groups["code"].Value;
         var beside = code.Replace("// silo.", "silo.", StringComparison.Ordinal);
 
         Assert.NotEqual(code, beside);
         Assert.Empty(Errors(Compiler.Usings("worker", hasOrleans: true), Compiler.Parse(beside)));
-    }
-
-    /// <summary>That example needs the helpers of the container tests, so it is compiled there.</summary>
-    [Fact]
-    public void Readme_quotes_lines_of_the_container_tests()
-    {
-        var quote = RepositoryFile.Read("README.md").ReplaceLineEndings("\n").Split("```cs\n")[1].Split("\n```")[0];
-        var source = RepositoryFile.Read("test", "Gossip.Containers.Tests", "SiloTests.cs");
-
-        Assert.Matches("(?s)" + string.Join(".*", quote.Split('\n').Select(Regex.Escape)), source);
     }
 
     /// <summary>The host of .NET Aspire is a project of its own, whose packages only its sample has.</summary>

@@ -1,85 +1,76 @@
-using System.Security.Cryptography;
 using DotNet.Testcontainers.Builders;
-using DotNet.Testcontainers.Configurations;
 using DotNet.Testcontainers.Containers;
-using DotNet.Testcontainers.Networks;
+using Gossip.Testcontainers;
 using Xunit;
 
 namespace Shop.Tests;
 
-/// <summary>The containers of compose.yaml, with the settings of gossip.env or redis.env.</summary>
-internal sealed class ShopCluster(ShopImages images, string table) : IAsyncDisposable
+/// <summary>The silos and the web client of compose.yaml, built from their projects.</summary>
+/// <param name="table">The setting <c>Shop:Table</c>.</param>
+internal sealed class ShopCluster(string table) : IAsyncDisposable
 {
     private const ushort HttpPort = 8080;
-    private const string Loopback = "127.0.0.1";
 
-    private readonly INetwork _network = new NetworkBuilder().Build();
-    private readonly string _key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
-    private readonly Dictionary<string, IContainer> _containers = [];
+    /// <summary>Without the variable, the SDK chooses the base image.</summary>
+    private static readonly string? Runtime = Environment.GetEnvironmentVariable("ASPNET_RUNTIME");
 
-    // The shop has no authentication, so its ports are published only on loopback.
-    static ShopCluster() => TestcontainersSettings.DockerHostOverride = Loopback;
+    private IContainer? _web;
+
+    public SiloCluster Silos => field ??= DescribeSilos().Build();
 
     public HttpClient Web { get; } = new();
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        await _network.CreateAsync(cancellationToken);
-        if (table == "redis")
+        if (table == "Redis")
         {
-            var redis = new ContainerBuilder(ShopImages.Redis)
-                .WithCommand("redis-server", "--protected-mode", "no")
-                .WithWaitStrategy(Wait.ForUnixContainer().UntilMessageIsLogged("Ready to accept connections"));
-            await Add("redis", redis).StartAsync(cancellationToken);
+            await Silos.AddContainerAsync("redis", Environment.GetEnvironmentVariable("REDIS_IMAGE") ?? "redis:7", ConfigureRedis, cancellationToken);
         }
 
-        // They start together, because they wait for each other.
-        var web = AddProgram("web", new ContainerBuilder(images.Web).WithEntrypoint("dotnet", "Shop.Web.dll"));
-        IContainer[] programs = [AddSilo("ana", "catalog"), AddSilo("ben", "catalog,packing"), AddSilo("cy", "packing"), web];
-        await Task.WhenAll(programs.Select(program => program.StartAsync(cancellationToken)));
-        Web.BaseAddress = new UriBuilder("http", web.Hostname, web.GetMappedPublicPort(HttpPort)).Uri;
+        var webImage = await Silos.BuildImageAsync("../Shop.Web", Runtime, cancellationToken);
+        await Silos.StartAsync(cancellationToken);
+        _web = await Silos.AddContainerAsync("web", webImage, ConfigureWeb, cancellationToken);
+        Web.BaseAddress = new UriBuilder("http", _web.Hostname, _web.GetMappedPublicPort(HttpPort)).Uri;
     }
-
-    public Task KillAsync(string silo, CancellationToken cancellationToken) => _containers[silo].StopAsync(cancellationToken);
-
-    public Task RestartAsync(string silo, CancellationToken cancellationToken) => _containers[silo].StartAsync(cancellationToken);
 
     public async ValueTask DisposeAsync()
     {
         Web.Dispose();
-        await Task.WhenAll(_containers.Select(pair => RemoveAsync(pair.Key, pair.Value)));
-        await _network.DisposeAsync();
-    }
-
-    private static async Task RemoveAsync(string name, IContainer container)
-    {
-        await using (container)
+        await using var silos = Silos;
+        if (_web is not null)
         {
-            if (container.State != TestcontainersStates.Undefined)
-            {
-                var (output, errors) = await container.GetLogsAsync();
-                TestContext.Current.TestOutputHelper?.WriteLine($"The log of {name}:\n{output}{errors}");
-            }
+            await PrintLogAsync("web", _web);
+            await Task.WhenAll(silos.Silos.Select(silo => PrintLogAsync(silo.Name, silo.Container)));
         }
     }
 
-    private IContainer AddSilo(string name, string tags) => AddProgram(name, new ContainerBuilder(images.Silo)
-        .WithEntrypoint("dotnet", "Shop.Silo.dll")
-        .WithCommand($"--Gossip:NodeId={name}", $"--Gossip:Tags={tags}")
-        .WithCreateParameterModifier(container => container.StopSignal = "SIGKILL")); // makes a stop a crash
+    private static async Task PrintLogAsync(string name, IContainer container)
+    {
+        var (output, errors) = await container.GetLogsAsync();
+        TestContext.Current.TestOutputHelper?.WriteLine($"The log of {name}:\n{output}{errors}");
+    }
 
-    private IContainer AddProgram(string name, ContainerBuilder builder) => Add(name, builder
-        .WithEnvironment(ReadSettings())
-        .WithEnvironment("Gossip__EncryptionKeys__0", _key)
+    private static ContainerBuilder ConfigureRedis(ContainerBuilder container) => container
+        .WithCommand("redis-server", "--protected-mode", "no")
+        .WithWaitStrategy(Wait.ForUnixContainer().UntilMessageIsLogged("Ready to accept connections"));
+
+    private SiloClusterBuilder DescribeSilos()
+    {
+        var silos = SiloClusterBuilder.FromProject("../Shop.Silo", Runtime)
+            .WithSilo("ana", tags: ["catalog"])
+            .WithSilo("ben", tags: ["catalog", "packing"])
+            .WithSilo("cy", tags: ["packing"])
+            .ConfigureContainers(ChooseTable);
+        return table == "Redis" ? silos.WithExternalMembershipTable() : silos;
+    }
+
+    private ContainerBuilder ConfigureWeb(ContainerBuilder container) => ChooseTable(container)
+        .WithEnvironment("Urls", $"http://+:{HttpPort}")
         .WithPortBinding(HttpPort, assignRandomHostPort: true)
-        .WithCreateParameterModifier(container => container.HostConfig!.PortBindings!.Values.Single()[0].HostIP = Loopback)
         .WithWaitStrategy(Wait.ForUnixContainer().UntilHttpRequestIsSucceeded(request => request.ForPort(HttpPort).ForPath("/ready")
-            .ForResponseMessageMatching(async response => await response.Content.ReadAsStringAsync() == "Healthy"))));
+            .ForResponseMessageMatching(async response => await response.Content.ReadAsStringAsync() == "Healthy")));
 
-    private IContainer Add(string name, ContainerBuilder builder) => _containers[name] = builder.WithNetwork(_network).WithNetworkAliases(name).Build();
-
-    private Dictionary<string, string> ReadSettings() => File.ReadLines(Path.Combine(ShopImages.SolutionFolder, $"{table}.env"))
-        .Where(line => line.Length > 0 && !line.StartsWith('#'))
-        .Select(line => line.Split('=', 2))
-        .ToDictionary(pair => pair[0], pair => pair[1]);
+    private ContainerBuilder ChooseTable(ContainerBuilder container) => container
+        .WithEnvironment("Shop__Table", table)
+        .WithEnvironment("ConnectionStrings__Redis", "redis:6379");
 }

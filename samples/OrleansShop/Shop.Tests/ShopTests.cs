@@ -7,20 +7,21 @@ using Xunit;
 namespace Shop.Tests;
 
 /// <summary>Uses the shop through its web client. A cluster takes seconds to start, so the steps of the test share one.</summary>
-public sealed class ShopTests(ShopImages images) : IClassFixture<ShopImages>, IDisposable
+public sealed class ShopTests : IDisposable
 {
     /// <summary>Only keeps a failing test from hanging.</summary>
-    private readonly CancellationTokenSource _deadline = new(TimeSpan.FromMinutes(4));
+    private readonly CancellationTokenSource _deadline = new();
 
     private CancellationToken Token => _deadline.Token;
 
     [Theory]
-    [InlineData("gossip", Traits = ["Table", "gossip"])]
-    [InlineData("redis", Traits = ["Table", "redis"])]
+    [InlineData("Gossip", Traits = ["Table", "gossip"])]
+    [InlineData("Redis", Traits = ["Table", "redis"])]
     public async Task Shop_refreshes_prices_steers_orders_and_survives_a_drain_and_a_crash(string table)
     {
-        await using var shop = new ShopCluster(images, table);
-        await shop.StartAsync(Token);
+        await using var shop = new ShopCluster(table);
+        await shop.StartAsync(TestContext.Current.CancellationToken);
+        _deadline.CancelAfter(TimeSpan.FromMinutes(4));
         await WaitForSilosAsync(shop, silos => silos.Count(silo => silo.Backlog == 0) == 3);
 
         await NewPriceReachesEachSiloAsync(shop);
@@ -72,11 +73,12 @@ public sealed class ShopTests(ShopImages images) : IClassFixture<ShopImages>, ID
 
     private async Task CrashedSiloReturnsWithThePricesAsync(ShopCluster shop)
     {
-        await shop.KillAsync("ben", Token);
+        await shop.Silos["ben"].KillAsync(Token);
         await WaitForSilosAsync(shop, silos => silos.Select(silo => silo.Name).SequenceEqual(["ana", "cy"]));
         Assert.Equal(new Receipt("cy", 3), await OrderAsync(shop, "tea", 1));
 
-        await shop.RestartAsync("ben", Token);
+        await shop.Silos["ben"].StartAsync(Token);
+        await shop.Silos.WaitUntilSettledAsync(Token);
         await WaitForSilosAsync(shop, silos => silos.Count(silo => silo.Backlog is not null) == 3);
         Assert.Equal([new("ana", 3), new("ben", 3), new("cy", 3)], await GetAsync<Quote>(shop, "/prices/tea"));
 

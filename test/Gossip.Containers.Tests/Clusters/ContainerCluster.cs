@@ -10,7 +10,7 @@ using Xunit;
 
 namespace Gossip.Containers.Tests.Clusters;
 
-/// <summary>Nodes in containers on a network of their own. They find each other by one name of it, behind which all of them stand.</summary>
+/// <summary>Nodes without Orleans, in containers on a network of their own. They find each other by one name of it, behind which all of them stand.</summary>
 internal sealed class ContainerCluster : IAsyncDisposable
 {
     /// <summary>The tag of every other node, from the first on.</summary>
@@ -112,18 +112,13 @@ internal sealed class ContainerCluster : IAsyncDisposable
     /// <summary>The names of the members that a node sees as alive.</summary>
     public static IEnumerable<string> Alive(NodeReport report) => report.Members.Where(static member => member.State == "Alive").Select(static member => member.Name).Order(StringComparer.Ordinal);
 
-    /// <summary>Waits until the report of each of some nodes is as wanted.</summary>
-    public static Task AwaitAsync(IReadOnlyList<NodeContainer> nodes, Predicate<NodeReport> condition, [CallerArgumentExpression(nameof(condition))] string text = "") =>
-        AwaitAsync(nodes, static (node, token) => node.TryReportAsync(token), condition, text);
-
-    /// <summary>Waits until the answer of each node meets the condition. A timeout fails with the last reports.</summary>
-    public static async Task AwaitAsync<T>(IReadOnlyList<NodeContainer> nodes, Func<NodeContainer, CancellationToken, Task<T?>> ask, Predicate<T> condition, [CallerArgumentExpression(nameof(condition))] string text = "")
-        where T : class
+    /// <summary>Waits until the report of each node meets the condition. A timeout fails with the last reports.</summary>
+    public static async Task AwaitAsync(IReadOnlyList<NodeContainer> nodes, Predicate<NodeReport> condition, [CallerArgumentExpression(nameof(condition))] string text = "")
     {
         using var patience = new CancellationTokenSource(Patience);
         while (!patience.IsCancellationRequested)
         {
-            var answers = await Task.WhenAll(nodes.Select(node => ask(node, Token)));
+            var answers = await Task.WhenAll(nodes.Select(static node => node.TryReportAsync(Token)));
             if (Array.TrueForAll(answers, answer => answer is not null && condition(answer)))
             {
                 return;

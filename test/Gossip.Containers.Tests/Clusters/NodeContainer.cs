@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using DotNet.Testcontainers.Builders;
@@ -71,10 +70,6 @@ internal sealed class NodeContainer : IDisposable
 
     public Task StopAsync(CancellationToken cancellationToken) => EndAsync(Container.StopAsync(cancellationToken));
 
-    /// <summary>Waits until its process ends by itself.</summary>
-    public Task AwaitExitAsync(CancellationToken cancellationToken) =>
-        EndAsync(Container.GetExitCodeAsync(cancellationToken).WaitAsync(ContainerCluster.Patience, cancellationToken));
-
     public Task KillAsync(CancellationToken cancellationToken) => EndAsync(_engine.SignalAsync(Container, "KILL", cancellationToken));
 
     /// <summary>Stops its process with a signal. The engine's own pause fails with "unable to freeze" when the machine is busy.</summary>
@@ -95,31 +90,11 @@ internal sealed class NodeContainer : IDisposable
     public Task<NodeReport?> TryReportAsync(CancellationToken cancellationToken) =>
         TryAskAsync(token => _http.GetFromJsonAsync<NodeReport>("/status", token), cancellationToken);
 
-    /// <summary>The silos that a silo knows; null when it does not answer.</summary>
-    public Task<SiloReport[]?> TrySilosAsync(CancellationToken cancellationToken) =>
-        TryAskAsync(token => _http.GetFromJsonAsync<SiloReport[]>("/silos", token), cancellationToken);
-
-    /// <summary>Has a silo call a grain, for which activation answered; null when none did.</summary>
-    public Task<string?> TryCallAsync(long key, CancellationToken cancellationToken) => TryAskAsync(
-        async token =>
-        {
-            using var answer = await _http.PostAsync(new Uri(string.Create(CultureInfo.InvariantCulture, $"/call?key={key}"), UriKind.Relative), null, token);
-            return answer.IsSuccessStatusCode ? (await answer.Content.ReadFromJsonAsync<CallReport>(token))!.Activation : null;
-        },
-        cancellationToken);
-
     public async Task<SendReport[]> SendAsync(string tag, string text, CancellationToken cancellationToken)
     {
         using var answer = await _http.PostAsync(new Uri($"/send?tag={tag}&text={text}", UriKind.Relative), null, cancellationToken);
         await DemandSuccessAsync(answer, cancellationToken);
         return (await answer.Content.ReadFromJsonAsync<SendReport[]>(cancellationToken))!;
-    }
-
-    /// <summary>Has a grain register a reminder. Each tick adds the name to what its silo has received.</summary>
-    public async Task RemindAsync(string name, CancellationToken cancellationToken)
-    {
-        using var answer = await _http.PostAsync(new Uri($"/remind?name={name}", UriKind.Relative), null, cancellationToken);
-        await DemandSuccessAsync(answer, cancellationToken);
     }
 
     /// <summary>Starts or stops the use of the table. All calls that it began are then answered.</summary>

@@ -22,6 +22,9 @@ public sealed class NodeImage : IAsyncLifetime
     /// <summary>The name of this run's <see cref="MachineImage"/>.</summary>
     internal static string Machine => $"{MachineName}:{Run}";
 
+    /// <summary>The name of this run's image of the program.</summary>
+    internal static string FullName => $"{Name}:{Run}";
+
     /// <summary>Why nothing can be tried here; null when it can.</summary>
     public string? Obstacle { get; private set; }
 

@@ -3,10 +3,6 @@ using Orleans.Concurrency;
 
 namespace Node;
 
-/// <summary>A message between silos. It needs no registration.</summary>
-[GenerateSerializer, Alias("note")]
-internal sealed record SiloNote(string Text);
-
 internal interface ISenderGrain : IGrainWithIntegerKey
 {
     Task<SendResult> SendAsync(string tag, string text);

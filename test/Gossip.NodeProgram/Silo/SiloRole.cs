@@ -19,6 +19,11 @@ internal static class SiloRole
         {
             silo.UseGossipClustering(options => options.ReportDeaths = true);
             silo.AddGossipHandler<SiloNote, SiloNoteHandler>();
+            if (builder.Configuration["IdInCode"] is { } id)
+            {
+                silo.Configure<Orleans.Configuration.ClusterOptions>(options => options.ClusterId = id);
+            }
+
             if (builder.Configuration.GetValue<bool>("Reminders"))
             {
                 silo.UseGossipReminders();
@@ -47,15 +52,8 @@ internal static class SiloRole
     private static bool IsWanted(IConfiguration configuration) => configuration.GetValue<bool>("Silo");
 }
 
-/// <summary>A grain that reports which activation answered the call.</summary>
-public interface IPlaceGrain : IGrainWithIntegerKey
-{
-    /// <summary>Gets the silo's address, and an id that is unique to the activation.</summary>
-    Task<string> WhereAsync();
-}
-
 /// <inheritdoc cref="IPlaceGrain"/>
-public sealed class PlaceGrain(ILocalSiloDetails silo) : Grain, IPlaceGrain
+internal sealed class PlaceGrain(ILocalSiloDetails silo) : Grain, IPlaceGrain
 {
     private readonly Guid _activation = Guid.NewGuid();
 

@@ -1,6 +1,7 @@
+using Gossip.Testcontainers;
 using Xunit;
 
-namespace Gossip.Containers.Tests.Clusters;
+namespace Gossip.Containers.Tests.Silos;
 
 /// <summary>The outcomes of the grain calls that were made during an action. No call is retried.</summary>
 internal sealed record GrainCalls(int Answered, int Failed)
@@ -12,7 +13,7 @@ internal sealed record GrainCalls(int Answered, int Failed)
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Calls random grains through some silos until an action has finished.</summary>
-    public static async Task<GrainCalls> DuringAsync(NodeContainer[] silos, Func<Task> action)
+    public static async Task<GrainCalls> DuringAsync(SiloContainer[] silos, Func<Task> action)
     {
         var acting = action();
         var callers = await Task.WhenAll(Enumerable.Range(0, Callers).Select(caller => CallAsync(silos[caller % silos.Length], acting)));
@@ -23,14 +24,13 @@ internal sealed record GrainCalls(int Answered, int Failed)
         return calls;
     }
 
-    private static async Task<GrainCalls> CallAsync(NodeContainer silo, Task until)
+    private static async Task<GrainCalls> CallAsync(SiloContainer silo, Task until)
     {
-        var token = TestContext.Current.CancellationToken;
         List<string?> answers = [];
         while (!until.IsCompleted)
         {
-            answers.Add(await silo.TryCallAsync(Random.Shared.Next(Grains), token));
-            await Task.Delay(Pause, token);
+            answers.Add(await silo.TryCallAsync(Random.Shared.Next(Grains)));
+            await Task.Delay(Pause, TestContext.Current.CancellationToken);
         }
 
         var failed = answers.Count(static answer => answer is null);

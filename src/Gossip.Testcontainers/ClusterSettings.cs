@@ -1,0 +1,114 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using DotNet.Testcontainers.Builders;
+using Orleans.Configuration;
+
+namespace Gossip.Testcontainers;
+
+internal sealed record SiloSettings(string Name, ImmutableArray<string> Tags, Func<ContainerBuilder, ContainerBuilder>? Configure)
+{
+    private const int MaxHostNameLength = 63;
+
+    public static SiloSettings Create(string name, IEnumerable<string>? tags, Func<ContainerBuilder, ContainerBuilder>? configure, IEnumerable<string> taken)
+    {
+        CheckName(name, taken);
+        return new SiloSettings(name, [.. tags ?? []], configure);
+    }
+
+    public static void CheckName(string name, IEnumerable<string> taken)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        if (name.Length > MaxHostNameLength || !name.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_'))
+        {
+            throw new ArgumentException($"'{name}' cannot be a container's host name. Use up to 63 ASCII letters, digits and hyphens.", nameof(name));
+        }
+
+        if (taken.Append(ClusterSettings.SeedName).Contains(name, StringComparer.OrdinalIgnoreCase))
+        {
+            throw new ArgumentException($"The cluster already uses the name '{name}'. Choose another one.", nameof(name));
+        }
+    }
+}
+
+/// <summary>What the builder has collected, and the environment variables that follow from it.</summary>
+/// <param name="Image">The silos' image. With a project, its base image, or null for the default.</param>
+/// <param name="Project">The full path of the silos' project file, or null.</param>
+internal sealed record ClusterSettings(string? Image, string? Project)
+{
+    /// <summary>The network alias of all silos. Unlike the name of one silo, it resolves while any silo runs.</summary>
+    public const string SeedName = "gossip-seeds";
+
+    public const string DataVolume = "/gossip";
+    public const string DataFolder = "data";
+
+    public ImmutableList<SiloSettings> Silos { get; init; } = [];
+
+    public Func<ContainerBuilder, ContainerBuilder> ConfigureContainer { get; init; } = static container => container;
+
+    public Action<IClientBuilder>? ConfigureClient { get; init; }
+
+    public bool HasDataDirectories { get; init; } = true;
+
+    public bool HasExternalTable { get; init; }
+
+    public int GossipPort { get; init; } = GossipAddress.DefaultPort;
+
+    public int GatewayPort { get; init; } = EndpointOptions.DEFAULT_GATEWAY_PORT;
+
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(3);
+
+    public string Id { get; init; } = "";
+
+    public string Key { get; init; } = "";
+
+    /// <summary>Gets the settings of silos and clients. Some only undo production settings that the image's appsettings.json may have.</summary>
+    public Dictionary<string, string> CommonEnvironment()
+    {
+        var environment = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["Orleans__ClusterId"] = Id,
+            ["Orleans__ServiceId"] = Id,
+            ["Gossip__EncryptionKeys"] = "",
+            ["Gossip__EncryptionKeys__0"] = Key,
+            ["Gossip__BindAddress"] = $"0.0.0.0:{Text(GossipPort)}",
+            ["Gossip__AdvertiseNetwork"] = "0.0.0.0/0",
+        };
+        if (!HasExternalTable)
+        {
+            environment["Gossip__Seeds"] = $"{SeedName}:{Text(GossipPort)}";
+            environment["Gossip__SeedsMustResolve"] = "false";
+            environment["Gossip__SeedsListAllNodes"] = "false";
+        }
+
+        return environment;
+    }
+
+    public Dictionary<string, string> EnvironmentOf(SiloSettings silo)
+    {
+        var environment = CommonEnvironment();
+        environment["Orleans__Name"] = silo.Name;
+        environment["Orleans__Endpoints__GatewayPort"] = Text(GatewayPort);
+        environment["Gossip__NodeId"] = silo.Name;
+        if (!silo.Tags.IsEmpty)
+        {
+            environment["Gossip__Tags"] = string.Join(',', silo.Tags);
+        }
+
+        if (!HasExternalTable)
+        {
+            environment["Gossip__Table__Founding"] = nameof(TableFounding.Seeds);
+            environment["Gossip__Table__InitialNodes"] = Text(Silos.Count);
+            environment["Gossip__Table__Expect"] = "0";
+            environment["Gossip__Table__ExpectOf"] = "0";
+        }
+
+        if (HasDataDirectories)
+        {
+            environment["Gossip__Table__DataDirectory"] = $"{DataVolume}/{DataFolder}";
+        }
+
+        return environment;
+    }
+
+    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,222 @@
+using System.Collections.Immutable;
+using DotNet.Testcontainers.Builders;
+using DotNet.Testcontainers.Containers;
+using DotNet.Testcontainers.Networks;
+
+namespace Gossip.Testcontainers;
+
+/// <summary>Orleans silos in containers, with a client in the test's process. Create it with a <see cref="SiloClusterBuilder"/>.</summary>
+public sealed class SiloCluster : IAsyncDisposable
+{
+    private ImmutableList<SiloContainer> _silos;
+    private TestClient? _client;
+    private NetworkPartition? _partition;
+    private string? _image;
+
+    internal SiloCluster(ClusterSettings settings)
+    {
+        Settings = settings;
+        Engine = new DockerEngine(settings.Id);
+        _silos = settings.Silos.ConvertAll(silo => new SiloContainer(this, silo));
+    }
+
+    /// <summary>All silos, including stopped ones, in the order in which they were added.</summary>
+    public IReadOnlyList<SiloContainer> Silos => _silos;
+
+    /// <summary>The Orleans client, for grain calls. It is available after <see cref="StartAsync"/>.</summary>
+    public IClusterClient Client => StartedClient.Orleans;
+
+    /// <summary>The client's gossip node, for the silos' tags and metadata, topics and the store.</summary>
+    public GossipNode Node => StartedClient.Node;
+
+    /// <summary>Sends messages and requests from the client, for example to <c>Target.Silos("web")</c>.</summary>
+    public IGossipMessaging Messages => Node.Messages;
+
+    /// <summary>The containers' network.</summary>
+    public INetwork Network => Engine.Network;
+
+    internal ClusterSettings Settings { get; }
+
+    internal DockerEngine Engine { get; }
+
+    internal bool IsDisposed { get; private set; }
+
+    private TestClient StartedClient => _client ?? throw NotStarted();
+
+    private IEnumerable<string> Names => _silos.Select(static silo => silo.Name);
+
+    /// <summary>Gets a silo by its name.</summary>
+    /// <exception cref="KeyNotFoundException">No silo has that name.</exception>
+    public SiloContainer this[string name] => _silos.Find(silo => silo.Name == name)
+        ?? throw new KeyNotFoundException($"The cluster has no silo '{name}'. Its silos are {string.Join(", ", Names)}.");
+
+    /// <summary>
+    /// Starts the silos and the client. Returns when all silos are active, and the membership table and the store have their voters. With three silos or
+    /// more, any one may then fail. If the startup fails, the cluster is disposed.
+    /// </summary>
+    /// <exception cref="SiloClusterException">The project does not build, a silo has exited, or the timeout has passed.</exception>
+    public async Task StartAsync(CancellationToken cancellationToken = default)
+    {
+        ObjectDisposedException.ThrowIf(IsDisposed, this);
+        if (_client is not null)
+        {
+            throw new InvalidOperationException("The cluster was already started. To restart a silo, call StartAsync on that silo.");
+        }
+
+        try
+        {
+            _client = new TestClient(this);
+            _image = Settings.Project is null
+                ? Settings.Image!
+                : await BuildImageAsync(Settings.Project, Settings.Image, cancellationToken).ConfigureAwait(false);
+            await RunStepAsync("start the silos", token => RunSilosAsync(_image, token), cancellationToken).ConfigureAwait(false);
+            await WaitUntilSettledAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch
+        {
+            await DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Waits until the client and each running silo list exactly the running silos as active, both in Orleans and in gossip. Paused and isolated silos do not
+    /// count as running. If all silos run, it also waits for all voters.
+    /// </summary>
+    /// <exception cref="SiloClusterException">A silo has exited during its startup, or the timeout has passed.</exception>
+    public Task WaitUntilSettledAsync(CancellationToken cancellationToken = default)
+    {
+        var check = new SettleCheck(this, StartedClient);
+        return RunStepAsync("settle the cluster", check.WaitAsync, () => check.Problem, cancellationToken);
+    }
+
+    /// <summary>Starts one more silo, with the arguments of <see cref="SiloClusterBuilder.WithSilo"/>. It does not wait until the silo is active.</summary>
+    /// <inheritdoc cref="SiloContainer.StartAsync" path="/exception"/>
+    public async Task<SiloContainer> AddSiloAsync(
+        string name,
+        IEnumerable<string>? tags = null,
+        Func<ContainerBuilder, ContainerBuilder>? configure = null,
+        CancellationToken cancellationToken = default)
+    {
+        ThrowIfPartitioned();
+        var image = _image ?? throw NotStarted();
+        var silo = new SiloContainer(this, SiloSettings.Create(name, tags, configure, Names));
+        ImmutableInterlocked.Update(ref _silos, silos => silos.Add(silo));
+        await RunStepAsync($"start silo {name}", token => silo.RunAsync(image, token), cancellationToken).ConfigureAwait(false);
+        return silo;
+    }
+
+    /// <summary>
+    /// Starts a container that is not a silo, such as a database or a web application, even before <see cref="StartAsync"/>. Silos reach it by its name.
+    /// It gets the settings that an Orleans client needs, and is removed with the cluster.
+    /// </summary>
+    /// <exception cref="SiloClusterException">The container does not start.</exception>
+    public async Task<IContainer> AddContainerAsync(
+        string name, string image, Func<ContainerBuilder, ContainerBuilder>? configure = null, CancellationToken cancellationToken = default)
+    {
+        SiloSettings.CheckName(name, Names);
+        var builder = Engine.NewContainer(name, image).WithEnvironment(Settings.CommonEnvironment());
+        builder = configure?.Invoke(builder) ?? builder;
+        var container = Engine.Own(builder.Build());
+        await RunStepAsync($"start container {name}", container.StartAsync, cancellationToken).ConfigureAwait(false);
+        return container;
+    }
+
+    /// <summary>Builds an image as <see cref="SiloClusterBuilder.FromProject"/> does, and returns its name. It is removed with the cluster.</summary>
+    /// <exception cref="SiloClusterException">The project does not build.</exception>
+    public Task<string> BuildImageAsync(string project, string? baseImage = null, CancellationToken cancellationToken = default)
+    {
+        ObjectDisposedException.ThrowIf(IsDisposed, this);
+        return ProjectImage.BuildAsync(Engine, ProjectImage.Find(project), baseImage, cancellationToken);
+    }
+
+    /// <summary>Replaces one silo after the other, and lets the cluster settle after each. Silos that are added later get the new image too.</summary>
+    /// <inheritdoc cref="WaitUntilSettledAsync" path="/exception"/>
+    public async Task RollingUpdateAsync(string image, CancellationToken cancellationToken = default)
+    {
+        foreach (var silo in _silos)
+        {
+            await silo.ReplaceAsync(image, cancellationToken).ConfigureAwait(false);
+            await WaitUntilSettledAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        _image = image;
+    }
+
+    /// <summary>Isolates some silos from the others, and from <see cref="Client"/>. They still reach each other and all further containers.</summary>
+    /// <returns>The partition. Dispose it to heal the network.</returns>
+    /// <exception cref="ArgumentException">One side would have no running silo.</exception>
+    /// <exception cref="InvalidOperationException">The network is already partitioned.</exception>
+    public Task<NetworkPartition> PartitionAsync(params IEnumerable<string> silos) => PartitionAsync(silos, CancellationToken.None);
+
+    /// <inheritdoc cref="PartitionAsync(IEnumerable{string})"/>
+    public async Task<NetworkPartition> PartitionAsync(IEnumerable<string> silos, CancellationToken cancellationToken)
+    {
+        ThrowIfPartitioned();
+        var named = silos.Select(name => this[name]).ToList();
+        var sides = _silos.Where(static silo => silo.IsReachable).ToLookup(named.Contains);
+        if (sides.Count < 2)
+        {
+            throw new ArgumentException("A partition needs a running silo on each side. Name some of the running silos, but not all.", nameof(silos));
+        }
+
+        _partition = new NetworkPartition(this, isolated: [.. sides[true]], others: [.. sides[false]]);
+        await _partition.BeginAsync(cancellationToken).ConfigureAwait(false);
+        return _partition;
+    }
+
+    /// <summary>Stops the client, and removes the containers, the volumes, the network and the images that the cluster has built.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (IsDisposed)
+        {
+            return;
+        }
+
+        IsDisposed = true;
+        await using var engine = Engine.ConfigureAwait(false);
+        if (_client is not null)
+        {
+            await _client.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    internal static InvalidOperationException NotStarted() => new("The cluster is not running. Call its StartAsync first.");
+
+    /// <summary>A container that starts gets a new network interface, which the partition would not cover.</summary>
+    internal void ThrowIfPartitioned()
+    {
+        if (_partition is { IsHealed: false })
+        {
+            throw new InvalidOperationException("The network is partitioned. Heal it before you start a silo or create another partition.");
+        }
+    }
+
+    /// <summary>Runs a step within the timeout. A failure gets each container's state and last log lines.</summary>
+    internal Task RunStepAsync(string purpose, Func<CancellationToken, Task> step, CancellationToken cancellationToken) =>
+        RunStepAsync(purpose, step, static () => null, cancellationToken);
+
+    private async Task RunStepAsync(string purpose, Func<CancellationToken, Task> step, Func<string?> explainTimeout, CancellationToken cancellationToken)
+    {
+        ObjectDisposedException.ThrowIf(IsDisposed, this);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(Settings.Timeout);
+        try
+        {
+            await Network.CreateAsync(CancellationToken.None).ConfigureAwait(false); // a cancelled call could leave it behind
+            await step(deadline.Token).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var headline = deadline.IsCancellationRequested
+                ? $"Could not {purpose} within {Settings.Timeout}. {explainTimeout()}"
+                : $"Could not {purpose}. {e.Message}";
+            var containers = await Engine.DescribeAsync().ConfigureAwait(false);
+            throw new SiloClusterException(headline + containers, e is SiloClusterException or OperationCanceledException ? null : e);
+        }
+    }
+
+    private Task RunSilosAsync(string image, CancellationToken cancellationToken) =>
+        Task.WhenAll(_silos.Select(silo => silo.RunAsync(image, cancellationToken)));
+}
