@@ -95,7 +95,9 @@ internal sealed class SettleCheck(SiloCluster cluster, TestClient client)
         try
         {
             await client.Node.Table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
-            await client.Node.Store.GetAsync(cluster.Settings.Id, cancellationToken).ConfigureAwait(false); // the store gets its voters at its first use
+
+            // The store gets its voters at its first write. No entry has this key, so nothing changes.
+            await client.Node.Store.DeleteAsync(cluster.Settings.Id, cancellationToken).ConfigureAwait(false);
         }
         catch (GossipException e)
         {
