@@ -13,9 +13,9 @@ internal static partial class CacheLog
         {
             logger.LostSeat(dropped, end switch
             {
-                LeaveReason.Expelled => "the other nodes found it slow or silent. It uses their entries until it is quick again",
-                LeaveReason.Merged => "it was cut off from other nodes, whose cache has more nodes or more writes. It uses theirs now",
-                _ => "it has lost the majority of the cache's nodes, which may have newer values",
+                LeaveReason.Expelled => "the other nodes found it slow or unresponsive. It uses their entries until it recovers",
+                LeaveReason.Merged => "it was partitioned from a group with more nodes or more writes. It now uses that group's entries",
+                _ => "it cannot reach a majority of the cache's nodes, which may have newer values",
             });
         }
 
@@ -32,34 +32,34 @@ internal static partial class CacheLog
     }
 
     [LoggerMessage(900, LogLevel.Warning,
-        "This node has dropped its {Count} entries of the cache, because {Cause}. Check its processor, thread pool and network.")]
+        "This node has dropped its {Count} cache entries, because {Cause}. Check its CPU, thread pool and network.")]
     private static partial void LostSeat(this ILogger logger, int count, string cause);
 
-    [LoggerMessage(901, LogLevel.Warning, "This node stops before it has handed over its cache. Entries without another copy are lost. {Obstacle}")]
+    [LoggerMessage(901, LogLevel.Warning, "This node is shutting down before it has handed over its cache. Entries without another copy are lost. {Obstacle}")]
     public static partial void NotHandedOver(this ILogger logger, string obstacle);
 
-    [LoggerMessage(910, LogLevel.Information, "Table {Number} of the cache has the nodes {Nodes}.")]
+    [LoggerMessage(910, LogLevel.Information, "The cache's nodes are now {Nodes} (assignment {Number}).")]
     private static partial void NewSeats(this ILogger logger, long number, string nodes);
 
     [LoggerMessage(911, LogLevel.Warning,
-        "The cache has lost {Count} of its 256 partitions, because all their owners are gone. GossipCache:Copies gives them more.")]
+        "The cache has lost {Count} of its 256 partitions, because all their owners failed. For more owners, raise GossipCache:Copies.")]
     private static partial void LostPartitions(this ILogger logger, int count);
 
     [LoggerMessage(912, LogLevel.Warning,
         "{Node} runs version 0.3, and keeps a cache of its own. It shares no sessions or removals with this node. Upgrade it.")]
     public static partial void OldCache(this ILogger logger, string node);
 
-    [LoggerMessage(913, LogLevel.Warning, "The cache was split, and this node could not merge all keys that were written meanwhile into the other side. "
-        + "Older values may be back until they expire. Run an odd number of nodes.")]
+    [LoggerMessage(913, LogLevel.Warning, "After a network partition, this node could not merge all cache keys that were written in the meantime. "
+        + "Older values may reappear until they expire. Run an odd number of nodes.")]
     public static partial void NotReconciled(this ILogger logger, Exception? error);
 
-    [LoggerMessage(914, LogLevel.Debug, "The cache could not send its status to {Node}. The next beat tries again.")]
+    [LoggerMessage(914, LogLevel.Debug, "The cache could not send its status to {Node}. It retries with the next heartbeat.")]
     public static partial void StatusNotSent(this ILogger logger, NodeId node, Exception error);
 
     [LoggerMessage(915, LogLevel.Error, "The cache has stopped on this node, and its calls fail. Restart the process.")]
     public static partial void Failed(this ILogger logger, Exception error);
 
-    [LoggerMessage(EventId = 916, Message = "The cache was split, and this node has merged the keys that its side wrote meanwhile. {Kept} keep their value, "
-        + "{Conflicts} are removed because the other side may have written them too, and {Removals} stay removed.")]
+    [LoggerMessage(EventId = 916, Message = "After a network partition, this node has merged the cache keys that its side wrote. Values kept: "
+        + "{Kept}. Removed, because the other side may also have written them: {Conflicts}. Still removed: {Removals}.")]
     public static partial void Merged(this ILogger logger, LogLevel level, int kept, int conflicts, int removals);
 }

@@ -90,7 +90,7 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(_running.IsCompleted ? HealthCheckResult.Unhealthy("The cache has stopped. The log says why.") : CacheHealth.Of(Manager));
+        Task.FromResult(_running.IsCompleted ? HealthCheckResult.Unhealthy("The cache has stopped. See the log for the cause.") : CacheHealth.Of(Manager));
 
     public void Dispose()
     {

@@ -135,7 +135,7 @@ internal sealed class ClusterKeyManager : IDeletableKeyManager, IHealthCheck, ID
         }
 
         var status = _known.Count > 0 ? HealthStatus.Degraded : HealthStatus.Unhealthy;
-        return Task.FromResult(new HealthCheckResult(status, $"The keys of Data Protection could not be read. {error.Message}", error));
+        return Task.FromResult(new HealthCheckResult(status, $"The Data Protection keys could not be read. {error.Message}", error));
     }
 
     public void Dispose() => Interlocked.Exchange(ref _changed, new()).Dispose(); // a late renewal still needs a token

@@ -33,8 +33,8 @@ public static class GossipDataProtectionBuilderExtensions
             .PostConfigure(static options => options.Table ??= new TableOptions())
             .Validate(
                 options => acceptLoss || options.Client || options.Table is { Votes: false } or { DataDirectory: not null },
-                "The keys of Data Protection would be lost when all instances stop. Set Gossip:Table:DataDirectory to a folder that outlasts this instance, "
-                + "or accept the loss with PersistKeysToGossip(acceptLoss: true).");
+                "The Data Protection keys would be lost when all instances stop. "
+                + "Set Gossip:Table:DataDirectory to a persistent folder, or accept the loss with PersistKeysToGossip(acceptLoss: true).");
         if (services.Any(static service => service.ServiceType == typeof(StoreRepository)))
         {
             return builder;

@@ -170,7 +170,7 @@ internal sealed class StoreRepository : IDeletableXmlRepository, IDisposable
         return read.IsCompleted;
     }
 
-    private void FailAsLate() => Fail(Failure ?? new TimeoutException("The voters of the store have not answered yet."));
+    private void FailAsLate() => Fail(Failure ?? new TimeoutException("The store's voters have not responded yet."));
 
     private void Fail(Exception error)
     {

@@ -118,7 +118,7 @@ internal sealed class NotificationBus : BackgroundService, IHostedLifecycleServi
         missed.ForEach(recipient.Retry);
         if (missed.Count >= MaxKept)
         {
-            recipient.ReportLoss("it was cut off for too long");
+            recipient.ReportLoss("it was unreachable for too long");
         }
     }
 

@@ -49,7 +49,7 @@ internal sealed partial class Recipient(NodeInstance to, IGossipMembers members,
             else if (!_hasOverflowed)
             {
                 _hasOverflowed = true;
-                ReportLoss("too many were waiting for it");
+                ReportLoss("too many notifications were queued for it");
             }
 
             if (!_isRetrying)
@@ -62,7 +62,7 @@ internal sealed partial class Recipient(NodeInstance to, IGossipMembers members,
 
     public void ReportLoss(string? cause) => LogMissed(logger, to.Id.DisplayName, cause);
 
-    [LoggerMessage(970, LogLevel.Warning, "{Node} has missed changes of FusionCache ({Cause}). It serves old values until they expire, or it is restarted.")]
+    [LoggerMessage(970, LogLevel.Warning, "{Node} has missed FusionCache notifications ({Cause}). It serves old values until they expire, or it is restarted.")]
     private static partial void LogMissed(ILogger log, string node, string? cause);
 
     private async Task SendOrRetryAsync(Notification notification)

@@ -82,20 +82,20 @@ internal sealed partial class ScheduleRunner(
     [LoggerMessage(950, LogLevel.Error, "The job of the schedule '{Name}' failed for {Time}. That occurrence is not repeated.")]
     private static partial void LogFailed(ILogger logger, string name, DateTimeOffset time, Exception error);
 
-    [LoggerMessage(951, LogLevel.Warning, "The schedule '{Name}' skips {Count} missed occurrences, and goes on with {Time}.")]
+    [LoggerMessage(951, LogLevel.Warning, "The schedule '{Name}' skips {Count} missed occurrences, and continues with {Time}.")]
     private static partial void LogSkipped(ILogger logger, string name, int count, DateTimeOffset time);
 
-    [LoggerMessage(952, LogLevel.Error, "The schedule '{Name}' cannot use its entry '{Key}' of the store, and tries again. It starts no job meanwhile.")]
+    [LoggerMessage(952, LogLevel.Error, "The schedule '{Name}' cannot access its store entry '{Key}'. It retries, and starts no job until it succeeds.")]
     private static partial void LogBroken(ILogger logger, string name, string key, Exception error);
 
     [LoggerMessage(
-        953, LogLevel.Warning, "The job of the schedule '{Name}' was cancelled for {Time}, because this node stops leading. That occurrence is not repeated.")]
+        953, LogLevel.Warning, "The job of the schedule '{Name}' was cancelled for {Time}, because this node is no longer the leader. That occurrence is not repeated.")]
     private static partial void LogCancelled(ILogger logger, string name, DateTimeOffset time);
 
-    [LoggerMessage(954, LogLevel.Information, "The schedule '{Name}' is next due at {Time:O}. This node leads it.")]
+    [LoggerMessage(954, LogLevel.Information, "The schedule '{Name}' is next due at {Time:O}. This node is its leader.")]
     private static partial void LogNext(ILogger logger, string name, DateTimeOffset time);
 
-    [LoggerMessage(955, LogLevel.Information, "The schedule '{Name}' has another expression or time zone, so no occurrence before {Time:O} counts as missed.")]
+    [LoggerMessage(955, LogLevel.Information, "The expression or time zone of the schedule '{Name}' has changed, so no occurrence before {Time:O} counts as missed.")]
     private static partial void LogChanged(ILogger logger, string name, DateTimeOffset time);
 
     [LoggerMessage(
@@ -104,7 +104,7 @@ internal sealed partial class ScheduleRunner(
         "This node resigns as the leader of the schedule '{Name}', because its thread pool is too busy to start the job. Look for code that blocks threads.")]
     private static partial void LogResigned(ILogger logger, string name);
 
-    [LoggerMessage(957, LogLevel.Warning, "The schedule '{Name}' may miss {Time}: its leader resigned, and could not pass it on. Check whether the job ran.")]
+    [LoggerMessage(957, LogLevel.Warning, "The schedule '{Name}' may miss {Time}: its leader resigned, and could not hand it over. Check whether the job ran.")]
     private static partial void LogNotPassedOn(ILogger logger, string name, DateTimeOffset time, Exception error);
 
     private async Task LeadAsync(GossipLock leadership, CancellationToken cancellationToken)

@@ -32,14 +32,14 @@ internal sealed class Timetable(CronExpression expression, TimeZoneInfo zone, Mi
 
             if (!Enum.IsDefined(options.Missed))
             {
-                throw new ArgumentException($"{options.Missed} is no rule for missed occurrences.", nameof(options));
+                throw new ArgumentException($"{options.Missed} is not a valid rule for missed occurrences.", nameof(options));
             }
 
             return new Timetable(expression, options.TimeZone, options.Missed);
         }
         catch (CronFormatException e)
         {
-            throw new ArgumentException($"'{cron}' is no cron expression, such as '0 3 * * *' for 03:00 each day. {e.Message}", nameof(cron), e);
+            throw new ArgumentException($"'{cron}' is not a valid cron expression. For example, '0 3 * * *' means 03:00 each day. {e.Message}", nameof(cron), e);
         }
     }
 

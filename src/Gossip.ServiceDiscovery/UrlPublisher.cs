@@ -82,11 +82,11 @@ internal sealed partial class UrlPublisher(
     [LoggerMessage(
         960,
         LogLevel.Warning,
-        "This node is not offered to other members: its server listens on {Listening}, which they cannot reach at {Address}. "
+        "This node's URL is not published: its server listens on {Listening}, which other members cannot reach at {Address}. "
         + "Listen on all addresses, as in ASPNETCORE_URLS=http://+:8080, or set GossipDiscoveryOptions.Urls.")]
     private static partial void LogUnreachable(ILogger logger, string listening, IPAddress address);
 
-    [LoggerMessage(961, LogLevel.Warning, "{Node} has not confirmed that this node withdraws, so its requests may fail when this server stops.")]
+    [LoggerMessage(961, LogLevel.Warning, "{Node} has not confirmed the removal of this node's URL, so its requests may fail when this server stops.")]
     private static partial void LogUnconfirmed(ILogger logger, string node, Exception error);
 
     [LoggerMessage(962, LogLevel.Error, "The URL of this node could not be published, so other members do not call it.")]

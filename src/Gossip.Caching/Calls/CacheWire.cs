@@ -95,7 +95,7 @@ internal static class CacheWire
     public static MessagePayload Encode(in CacheReply reply) => Encode(reply, reply.Items, HeaderBytes + (reply.Outbid.Length * StampBytes), CacheReply.Write);
 
     public static InvalidDataException Malformed() =>
-        new($"This is no message of the cache. Another library may also use the message types {StatusType}, {QuickType} and {BulkType}.");
+        new($"This is not a cache message. Another library may also use the message types {StatusType}, {QuickType} and {BulkType}.");
 
     private static MessagePayload Encode<T>(T message, ImmutableArray<CacheItem> items, int size, WireBody<T> write)
     {

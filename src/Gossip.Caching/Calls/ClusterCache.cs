@@ -153,12 +153,12 @@ internal sealed class ClusterCache(
     {
         if (item.Value?.Length > GossipCacheOptions.MaxValueBytes)
         {
-            throw new ArgumentException($"A value for the cache has {item.Value?.Length} bytes, but at most 4 MiB are allowed.", nameof(item));
+            throw new ArgumentException($"A cache value has {item.Value?.Length} bytes, but at most 4 MiB are allowed.", nameof(item));
         }
 
         if (item.Tags.Length > 0 && (item with { Key = "", Value = null }).MaxEncodedBytes > MaxTagBytes)
         {
-            throw new ArgumentException($"The {item.Tags.Length} tags of an entry of the cache take more than 256 KiB.", nameof(item));
+            throw new ArgumentException($"The {item.Tags.Length} tags of a cache entry take more than 256 KiB.", nameof(item));
         }
 
         return item.Value is { } value ? item with { Value = value.ToArray() } : item;
@@ -263,8 +263,8 @@ internal sealed class ClusterCache(
 
         if (waited >= timeout)
         {
-            var cause = CacheHealth.Of(manager).Description ?? error?.Message ?? "An owner has no lease. See the health check gossip-cache of the other nodes.";
-            throw Fail($"The cache did not reach its nodes within {timeout.TotalSeconds} s. {cause}", error);
+            var cause = CacheHealth.Of(manager).Description ?? error?.Message ?? "A node that owns the key has no lease. See the health check gossip-cache on the other nodes.";
+            throw Fail($"The cache could not reach its nodes within {timeout.TotalSeconds} s. {cause}", error);
         }
 
         if (tried?.Created > start)
@@ -291,7 +291,7 @@ internal sealed class ClusterCache(
 
         if (manager.Disconnections != disconnections)
         {
-            throw Fail("This node was paused or cut off during a write, and the cache went on without it. Read the value again before you write.", null);
+            throw Fail("This node was paused or partitioned during a write, and the cache continued without it. Read the value again before you write.", null);
         }
     }
 

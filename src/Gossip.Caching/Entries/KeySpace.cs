@@ -17,7 +17,7 @@ internal static class KeySpace
         ArgumentNullException.ThrowIfNull(key);
         return key.Length <= MaxLength
             ? string.Concat([space], key)
-            : throw new ArgumentException($"A key or tag of the cache has {key.Length} characters, but at most {MaxLength} are allowed.", nameof(key));
+            : throw new ArgumentException($"A cache key or tag has {key.Length} characters, but at most {MaxLength} are allowed.", nameof(key));
     }
 
     public static bool IsTag(string key) => key[0] is OutputTag or HybridTag;

@@ -5,7 +5,7 @@ namespace Gossip.Caching;
 /// <summary>Keys can hold personal data, so no message contains one.</summary>
 internal static partial class HybridLog
 {
-    [LoggerMessage(902, LogLevel.Warning, "HybridCache answers with a computed value, and does not store it.")]
+    [LoggerMessage(902, LogLevel.Warning, "HybridCache returns a computed value, and does not store it.")]
     public static partial void NotCached(this ILogger logger, Exception error);
 
     [LoggerMessage(903, LogLevel.Error,

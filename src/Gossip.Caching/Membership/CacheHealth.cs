@@ -21,7 +21,7 @@ internal static class CacheHealth
         var table = membership.Table;
         var relevant = membership.Peers.Where(peer => table is null || table.HasNode(peer.Node));
         var names = relevant.Where(static peer => peer.IsSuspect).Select(static peer => peer.Node.Id.DisplayName).ToList();
-        return names.Count == 0 ? null : $"These nodes are slow or silent: {string.Join(", ", names)}. 'gossip doctor' seeks the cause.";
+        return names.Count == 0 ? null : $"These nodes are slow or not responding: {string.Join(", ", names)}. Run 'gossip doctor' to find the cause.";
     }
 
     private static HealthCheckResult Of(CacheMembership membership)
@@ -30,10 +30,10 @@ internal static class CacheHealth
         return membership switch
         {
             { OutageHeartbeats: >= CacheTiming.LostHeartbeats } => HealthCheckResult.Unhealthy(
-                $"This node reaches no majority of the cache's nodes, so its calls fail. If they stay silent for a minute, it begins an empty cache. {blame}"),
+                $"This node cannot reach a majority of the cache's nodes, so its calls fail. If they do not respond within a minute, it starts an empty cache. {blame}"),
             { State: MembershipState.Searching } => HealthCheckResult.Degraded($"This node is looking for the other nodes of the cache. {blame}"),
             { State: MembershipState.NonMember, LastLeaveReason: LeaveReason.Expelled } => HealthCheckResult.Degraded(
-                "This node keeps no entries for now, because it was slow or cut off. Check its processor, thread pool and network."),
+                "This node temporarily stores no entries, because it was slow or partitioned. Check its CPU, thread pool and network."),
             _ => blame is null ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(blame),
         };
     }

@@ -27,13 +27,13 @@ internal sealed class BackplaneService(Backplane backplane) : IHostedLifecycleSe
     {
         if (backplane.Running.IsCompleted)
         {
-            return HealthCheckResult.Unhealthy("SignalR reaches no other node, because gossip has stopped.", backplane.Running.Exception);
+            return HealthCheckResult.Unhealthy("SignalR cannot reach other nodes, because gossip has stopped.", backplane.Running.Exception);
         }
 
         var failures = backplane.Failures;
         if (failures.Count > 0)
         {
-            return HealthCheckResult.Degraded($"Messages of SignalR are waiting for {string.Join("; ", failures)}");
+            return HealthCheckResult.Degraded($"SignalR messages are queued for {string.Join("; ", failures)}");
         }
 
         return HealthCheckResult.Healthy();

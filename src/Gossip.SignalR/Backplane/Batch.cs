@@ -48,7 +48,7 @@ internal sealed record Batch(long Session, long Number, List<Frame> Frames)
         }
         catch (Exception e) when (e is IOException or FormatException or ArgumentException)
         {
-            throw new InvalidDataException($"This is no message of SignalR. Another library may also use the message type {MessageType}.", e);
+            throw new InvalidDataException($"This is not a SignalR message. Another library may also use the message type {MessageType}.", e);
         }
     }
 }

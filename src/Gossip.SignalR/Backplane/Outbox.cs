@@ -139,7 +139,7 @@ internal sealed class Outbox(NodeInstance to, long session, IGossipMessaging mes
             if (Backlog >= MaxBytes && !IsBehind)
             {
                 metrics.CountMessage(isQueued: false);
-                return Task.FromException(new IOException($"{to.Id.DisplayName} does not keep up: 64 MiB of messages are waiting for it. Await each send."));
+                return Task.FromException(new IOException($"{to.Id.DisplayName} cannot keep up: 64 MiB of messages are queued for it. Await each send."));
             }
 
             Add(frame);

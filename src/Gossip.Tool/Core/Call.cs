@@ -72,7 +72,7 @@ internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKe
     /// that is another member's address is ambiguous.
     /// </summary>
     public ClusterMember FindMember(GossipNode node, string text) => TryFindMember(node, text) ?? throw new ToolException(
-        ExitCode.Failed, $"No member is called '{text}'. Give its name, its address, or the first characters of its id; `gossip members` lists them.");
+        ExitCode.Failed, $"No member matches '{text}'. Specify its name, its address, or the first characters of its id. `gossip members` lists them.");
 
     /// <summary>Works like <see cref="FindMember"/>, but returns null if no member fits.</summary>
     public ClusterMember? TryFindMember(GossipNode node, string text)
@@ -91,7 +91,7 @@ internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKe
             null => null,
             var found => throw new ToolException(
                 ExitCode.Failed,
-                $"'{text}' fits several members: {string.Join(", ", found.Select(static member => $"{member.Id} ({member.Name})"))}. Give one of these ids."),
+                $"'{text}' matches several members: {string.Join(", ", found.Select(static member => $"{member.Id} ({member.Name})"))}. Specify one of these ids."),
         };
     }
 }

@@ -11,7 +11,7 @@ internal static class CommonOptions
 
     public static readonly Option<bool> Json =
         new("--json", "-j") { Description = "Print JSON: one value, or one per line if the command streams results", Recursive = true };
-    public static readonly Option<TimeSpan?> Timeout = Duration("--timeout", "How long other nodes may take to answer. Default: 5s", "-t");
+    public static readonly Option<TimeSpan?> Timeout = Duration("--timeout", "How long other nodes may take to respond. Default: 5s", "-t");
     public static readonly Option<bool> Verbose = new("--verbose", "-v") { Description = "Show the log of the tool's node", Recursive = true };
 
     static CommonOptions() => Timeout.Recursive = true;

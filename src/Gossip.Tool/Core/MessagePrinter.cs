@@ -21,7 +21,7 @@ internal sealed class MessagePrinter(Call call, PrintOptions options)
         {
             if (IsDone)
             {
-                throw new InvalidOperationException("the tool takes no more messages");
+                throw new InvalidOperationException("the tool accepts no more messages");
             }
 
             try
@@ -67,7 +67,7 @@ internal sealed class PrintOptions
         }
     });
 
-    public Option<int?> Count { get; } = new("--count") { Description = "End after this many messages", HelpName = "COUNT" };
+    public Option<int?> Count { get; } = new("--count") { Description = "Exit after this many messages", HelpName = "COUNT" };
 
     public Option<bool> Raw { get; } = RawOption();
 

@@ -226,12 +226,12 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
         var problems = _logger.Problems.Distinct(StringComparer.Ordinal).ToList();
         if (problems.Count == 0 && ReadClientOptions().Seeds is [_, ..] seeds) // a seed that refuses the client, or never answers, is a logged problem
         {
-            problems.Add($"A member at {string.Join(" or ", seeds)} answered, and then fell silent. It may be paused or overloaded. Try again.");
+            problems.Add($"A member at {string.Join(" or ", seeds)} responded, and then stopped responding. It may be paused or overloaded. Try again.");
         }
 
         return new(ExitCode.Unavailable, problems.Count > 0
-            ? $"No member of cluster '{ClusterName}' was reached. {string.Join(' ', problems)}"
-            : $"No member of cluster '{ClusterName}' answers at the usual ports of this machine. Pass a member's address with --seed. "
-                + "If the application sets its names in code, add --cluster NAME and --option ServiceId=ID.");
+            ? $"Could not reach any member of cluster '{ClusterName}'. {string.Join(' ', problems)}"
+            : $"No member of cluster '{ClusterName}' responds at the default ports of this machine. Pass a "
+                + "member's address with --seed. If the application sets its names in code, add --cluster NAME and --option ServiceId=ID.");
     }
 }

@@ -19,7 +19,7 @@ internal static class SiloFinder
         {
             // Only the lookup of a silo's name needs the table. The order itself works without a majority.
             return Find(call, node, [], text) ?? throw new ToolException(
-                ExitCode.Unavailable, $"The silo '{text}' was not found, because the table cannot be read. Give its address or its node. {e.Message}");
+                ExitCode.Unavailable, $"The silo '{text}' was not found, because the table cannot be read. Specify its address or its node. {e.Message}");
         }
     }
 
@@ -80,7 +80,7 @@ internal static class SiloFinder
 
         foreach (var other in namesakes.FindAll(IsLiving))
         {
-            call.Output.Hint($"'{text}' is taken as a node. It is also the name of the silo {other.Address}. Give that address to choose that silo.");
+            call.Output.Hint($"'{text}' is treated as a node name. It is also the name of the silo {other.Address}. To choose that silo, specify its address.");
         }
 
         return named;
@@ -92,15 +92,15 @@ internal static class SiloFinder
     private static SiloEntry ChooseLiving(List<SiloEntry> named, string text) => named.FindAll(IsLiving) switch
     {
         [var only] => only,
-        [] => throw new ToolException(ExitCode.Failed, $"The silo '{text}' is dead. `gossip silos` lists the living ones first."),
+        [] => throw new ToolException(ExitCode.Failed, $"The silo '{text}' is dead. `gossip silos` lists the active silos first."),
         var found => throw new ToolException(
-            ExitCode.Failed, $"'{text}' fits several silos: {string.Join(", ", found.Select(static silo => silo.Address))}. Give one of these addresses."),
+            ExitCode.Failed, $"'{text}' matches several silos: {string.Join(", ", found.Select(static silo => silo.Address))}. Specify one of these addresses."),
     };
 
     private static ClusterMember NodeOf(GossipNode node, string address, string text) =>
         node.Messages.HostLink.Silos.FirstOrDefault(member => SiloMetadata.AddressOf(member) == address)
-        ?? throw new ToolException(ExitCode.Unavailable, $"Gossip does not reach the silo '{text}'. Check that it runs, and see `gossip doctor`.");
+        ?? throw new ToolException(ExitCode.Unavailable, $"Gossip cannot reach the silo '{text}'. Check that it is running, and run `gossip doctor`.");
 
     private static ToolException Unknown(string text) =>
-        new(ExitCode.Failed, $"No silo is called '{text}'. Give its name, its address or its node; `gossip silos` lists them.");
+        new(ExitCode.Failed, $"No silo matches '{text}'. Specify its name, its address or its node. `gossip silos` lists them.");
 }

@@ -16,7 +16,7 @@ internal static class AcknowledgeVerb
         var node = await call.JoinForTableAsync();
         await SiloWait.UntilMembersAreKnownAsync(call, node);
         var count = await node.AcknowledgeRecoveryAsync(call.Token);
-        call.Output.Line(new Acknowledged(count), count == 0 ? "No running member warns of a recovery." : $"Members that no longer warn: {count}.");
+        call.Output.Line(new Acknowledged(count), count == 0 ? "No running member has a recovery warning." : $"Members whose warning was cleared: {count}.");
         return ExitCode.Success;
     }
 

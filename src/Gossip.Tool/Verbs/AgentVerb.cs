@@ -22,7 +22,7 @@ internal sealed class AgentVerb
     private readonly Option<string[]> _meta = new("--meta") { Description = "Metadata of the agent", HelpName = "KEY=VALUE" };
     private readonly Option<bool> _allowChanges =
         new("--allow-changes") { Description = "Let other nodes change the agent's tags and metadata, and remove dead members with `gossip forget`" };
-    private readonly Option<bool> _allowLeave = new("--allow-leave") { Description = "Let other nodes end the agent with `gossip leave`" };
+    private readonly Option<bool> _allowLeave = new("--allow-leave") { Description = "Let other nodes stop the agent with `gossip leave`" };
     private readonly Option<bool> _raw = new("--raw") { Description = "Keep the line end of a reply that is a single line of text" };
     private readonly Option<TimeSpan?> _grace = JobRunner.GraceOption();
 
@@ -167,7 +167,7 @@ internal sealed class AgentVerb
                 $"{context.Sender.Id.DisplayName}  {context.Topic ?? $"{context.Type}"}  exit code {exitCode}  {output.TrimEnd()}"));
         return exitCode == 0
             ? bytes
-            : throw new InvalidOperationException(string.Create(CultureInfo.InvariantCulture, $"the command ended with exit code {exitCode}"));
+            : throw new InvalidOperationException(string.Create(CultureInfo.InvariantCulture, $"the command exited with code {exitCode}"));
     }
 
     /// <summary>Replaces characters that could inject a command on Windows, where the shell expands variables before it parses a line.</summary>

@@ -7,9 +7,9 @@ namespace Gossip.Tool;
 internal static class CordonVerbs
 {
     public static Command Cordon() =>
-        Create("cordon", "Keep new grains away from a silo, if it allows that. It keeps the grains that it has.", isCordoned: true);
+        Create("cordon", "Stop placing new grains on a silo, if it allows that. Its existing grains stay.", isCordoned: true);
 
-    public static Command Uncordon() => Create("uncordon", "Let a silo take new grains again, and cancel its drain.", isCordoned: false);
+    public static Command Uncordon() => Create("uncordon", "Let a silo accept new grains again, and cancel its drain.", isCordoned: false);
 
     private static Verb Create(string verb, string description, bool isCordoned)
     {
@@ -30,7 +30,7 @@ internal static class CordonVerbs
         }
 
         await silo.WaitForGossipAsync(state => state is not null == isCordoned, call.Token);
-        call.Output.Line(new SiloCordoned(silo.Address, isCordoned), isCordoned ? $"{name} is cordoned." : $"{name} takes new grains.");
+        call.Output.Line(new SiloCordoned(silo.Address, isCordoned), isCordoned ? $"{name} is cordoned." : $"{name} accepts new grains.");
         return ExitCode.Success;
     }
 }

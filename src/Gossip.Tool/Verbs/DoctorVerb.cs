@@ -8,7 +8,7 @@ internal static class DoctorVerb
 {
     public static Command Create() => new Verb(
         "doctor",
-        "Find out why a cluster does not form or work: options, ports, names, keys, clocks, versions and majorities.",
+        "Diagnose a cluster that does not form or work: options, ports, names, keys, clocks, versions and quorums.",
         RunAsync,
         "gossip doctor",
         "gossip doctor --config /etc/app/appsettings.json",

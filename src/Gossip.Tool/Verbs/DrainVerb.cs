@@ -17,7 +17,7 @@ internal static class DrainVerb
     public static Command Create()
     {
         var name = ChosenSilo.CreateArgument();
-        var limit = CommonOptions.Duration("--time-limit", "End the drain after this time, and keep the cordon. Default: none");
+        var limit = CommonOptions.Duration("--time-limit", "Stop the drain after this time, and keep the cordon. Default: none");
         const string Description = "Cordon a silo, and migrate or deactivate its grains. The exit code is 1 if grains stay.";
         return new Verb(
             "drain",
@@ -44,7 +44,7 @@ internal static class DrainVerb
         await ((Task)draining).WaitAsync(limit + CancelGrace, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return draining.IsCompleted
             ? await draining
-            : throw new ToolException(ExitCode.Unavailable, $"The time limit is over, and the silo '{name}' has not answered. `gossip silos` shows its state.");
+            : throw new ToolException(ExitCode.Unavailable, $"The time limit has expired, and the silo '{name}' has not responded. Run `gossip silos` to see its state.");
     }
 
     private static async Task<int> DrainAsync(Call call, string name, CancellationToken end)
@@ -52,7 +52,7 @@ internal static class DrainVerb
         var silo = await ChosenSilo.FindAsync(call, name);
         if (end.IsCancellationRequested)
         {
-            throw new ToolException(ExitCode.Unavailable, $"The time limit was over before the drain of '{name}' began. Raise --time-limit.");
+            throw new ToolException(ExitCode.Unavailable, $"The time limit expired before the drain of '{name}' began. Raise --time-limit.");
         }
 
         var reply = await FollowAsync(call, silo, end);

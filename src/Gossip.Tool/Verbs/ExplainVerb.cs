@@ -8,7 +8,7 @@ internal static class ExplainVerb
     public static Command Create()
     {
         var name = new Argument<string>("NODE") { Description = "The member: its name, its address, or the first characters of its id" };
-        return new Verb("explain", "Say why a member is believed alive or dead.", RunAsync, "gossip explain 8b1c", "gossip explain 10.0.0.4:11511 --json")
+        return new Verb("explain", "Explain why a member is considered alive or dead.", RunAsync, "gossip explain 8b1c", "gossip explain 10.0.0.4:11511 --json")
         {
             name,
         };

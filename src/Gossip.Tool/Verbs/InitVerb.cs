@@ -76,7 +76,7 @@ internal static class InitVerb
 
         if (NamesOf(static answer => answer.Activity is null) is [_, ..] silent)
         {
-            throw Refuse(ExitCode.Unavailable, $"{silent} did not answer, and may have a table. Check that this machine reaches all members, and try again.");
+            throw Refuse(ExitCode.Unavailable, $"{silent} did not respond, and may have a table. Check that this machine reaches all members, and try again.");
         }
 
         var waiting = answers.Count(static answer => answer.Activity!.AwaitsTable);
@@ -108,7 +108,7 @@ internal static class InitVerb
         var errors = await ToolVoter.HandOverAsync(call, voter, isLocksOnly: false);
         if ((errors.Table ?? errors.LockStore) is { } error)
         {
-            throw new ToolException(ExitCode.Unavailable, $"The table was created, but its voters do not answer. Run `gossip doctor`. {error}");
+            throw new ToolException(ExitCode.Unavailable, $"The table was created, but its voters are not responding. Run `gossip doctor`. {error}");
         }
 
         return table;

@@ -58,7 +58,7 @@ internal static class KeysVerb
                 ? "The key or its id. Use - to read standard input"
                 : "The key. Use - to read standard input, which hides the key from other users of the machine",
         };
-        var force = new Option<bool>("--force") { Description = "Proceed even if nodes do not answer or are not ready. This may cut those nodes off" };
+        var force = new Option<bool>("--force") { Description = "Proceed even if nodes are not responding or not ready. This may disconnect those nodes" };
         var verb = new Verb(name, description, RunAsync, example)
         {
             key,

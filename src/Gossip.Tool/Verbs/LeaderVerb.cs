@@ -27,7 +27,7 @@ internal static class LeaderVerb
         var allowChanges = new Option<bool>("--allow-changes") { Description = "Let other nodes end this node's leadership with `gossip handover`" };
         return new Verb(
             "leader",
-            "Print which node leads, or run a command on one node at a time.",
+            "Print the current leader, or run a command on one node at a time.",
             RunAsync,
             "gossip leader billing",
             "gossip leader billing --watch",
@@ -90,7 +90,7 @@ internal static class LeaderVerb
             exitCode = termToken.IsCancellationRequested && !call.Token.IsCancellationRequested ? null : result;
             if (exitCode is null)
             {
-                call.Output.Hint($"This node no longer leads '{name}', so the command was ended. It starts again when this node is elected.");
+                call.Output.Hint($"This node is no longer the leader of '{name}', so the command was stopped. It restarts when this node is elected.");
                 await leadership.ReleaseAsync(); // ends the term, so that the node becomes a candidate again
             }
         }

@@ -69,6 +69,6 @@ internal static class LockVerb
     }
 
     private static ToolException LockLostError(GossipLock held) =>
-        new(ExitCode.Failed, $"The lock '{held.Name}' was lost: this node is cut off from the voters, or was paused. "
+        new(ExitCode.Failed, $"The lock '{held.Name}' was lost: this node cannot reach the voters, or was paused. "
             + "Any program running under the lock was killed.");
 }

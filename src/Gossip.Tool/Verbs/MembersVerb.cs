@@ -9,7 +9,7 @@ internal static class MembersVerb
     {
         var filter =
             new Option<string>("--tag") { Description = "Only members whose tags match an expression, such as 'web & !canary'", HelpName = "EXPRESSION" };
-        var present = new Option<bool>("--present") { Description = "Leave out dead members and those that left" };
+        var present = new Option<bool>("--present") { Description = "Omit dead members and those that left" };
         var watch = new Option<bool>("--watch", "-w") { Description = "Show each change until Ctrl+C" };
         return new Verb(
             "members",

@@ -12,7 +12,7 @@ internal static class OperatorVerbs
     public static Command Forget()
     {
         var name = NodeArgument();
-        return new Verb("forget", "Remove a dead member from the views of all members now, instead of after a day.", RunAsync, "gossip forget web-3") { name };
+        return new Verb("forget", "Remove a dead member from all member lists now, instead of after a day.", RunAsync, "gossip forget web-3") { name };
 
         async Task<int> RunAsync(Call call)
         {
@@ -21,7 +21,7 @@ internal static class OperatorVerbs
             if (!await node.RequestForgetAsync(member.Id, call.Token))
             {
                 throw new ToolException(
-                    ExitCode.Failed, $"{member.Name} was not removed, because it is neither dead nor has it left. Stop it first, or use `gossip leave`.");
+                    ExitCode.Failed, $"{member.Name} was not removed, because it has not died or left. Stop it first, or use `gossip leave`.");
             }
 
             call.Output.Line(new NodeResult(member.Id), $"{member.Name} is removed.");
@@ -68,7 +68,7 @@ internal static class OperatorVerbs
         var to = new Option<string>("--to") { Description = "The member, or the whole id of the client, that leads next", HelpName = "NODE" };
         return new Verb(
             "handover",
-            "Make the leader of an election end its work, if it allows that, so that another candidate leads.",
+            "Make the leader of an election step down, if it allows that, so that another candidate takes over.",
             RunAsync,
             "gossip handover billing",
             "gossip handover billing --to web-2")
@@ -95,19 +95,19 @@ internal static class OperatorVerbs
                 leader = await WaitAsync(
                     call,
                     async token => await node.Locks.WatchAsync(election, token).FirstAsync(next => next is not null && next.Token != former.Token, token),
-                    $"{former.Node.Id.DisplayName} has cancelled its work, but no other term has begun");
+                    $"{former.Node.Id.DisplayName} has cancelled its work, but no new leader has been elected");
             }
 
             call.Output.Line(
                 leader, string.Create(CultureInfo.InvariantCulture, $"{leader!.Node.Id.DisplayName} at {leader.Address} leads, with token {leader.Token}"));
             if (wanted is { } named && leader.Node.Id != named)
             {
-                throw new ToolException(ExitCode.Failed, $"{named.DisplayName} does not lead, because it was not waiting in this election.");
+                throw new ToolException(ExitCode.Failed, $"{named.DisplayName} is not the leader, because it was not a candidate in this election.");
             }
 
             if (leader.Node == former?.Node)
             {
-                throw new ToolException(ExitCode.Failed, "The same node leads again, because no other one was waiting.");
+                throw new ToolException(ExitCode.Failed, "The same node is the leader again, because there was no other candidate.");
             }
 
             return ExitCode.Success;

@@ -8,7 +8,7 @@ internal static class RecoverVerb
 {
     private const int RetryMilliseconds = 200;
 
-    private const string RunAgain = "The recovery is not complete. Make sure that a surviving member runs and may vote, and then run this command again.";
+    private const string RunAgain = "The recovery is not complete. Make sure that a surviving member is running and may vote, and then run this command again.";
 
     public static Command Create()
     {
@@ -145,7 +145,7 @@ internal static class RecoverVerb
 
         if (table is null && lockStore is null)
         {
-            throw new ToolException(ExitCode.Failed, "Nothing was recovered: a majority of the voters answers, so there is nothing to recover.");
+            throw new ToolException(ExitCode.Failed, "Nothing was recovered: a majority of the voters is responding, so there is nothing to recover.");
         }
 
         var first = isLocksOnly ? lockStore : table;
@@ -153,8 +153,8 @@ internal static class RecoverVerb
             new Recovered(first?.Table, first?.Successor, first?.Ordinal, isLocksOnly ? null : lockStore),
             new[]
             {
-                table is null ? null : $"The table continues as {table.Successor}.",
-                lockStore is null ? null : $"The locks and the store continue as {lockStore.Successor}.",
+                table is null ? null : $"The table was recovered as {table.Successor}.",
+                lockStore is null ? null : $"The locks and the store were recovered as {lockStore.Successor}.",
             }.OfType<string>());
 
         var errors = await ToolVoter.HandOverAsync(call, node, isLocksOnly);

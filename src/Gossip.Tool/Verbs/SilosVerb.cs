@@ -30,7 +30,7 @@ internal static class SilosVerb
         }
         catch (TableUnavailableException) when (call.Nodes.IsBesideOtherProvider)
         {
-            call.Output.Hint("The voters do not answer. `gossip table status` says why.");
+            call.Output.Hint("The voters are not responding. Run `gossip table status` to find the cause.");
             return [];
         }
         catch (TableUnavailableException) when (SiloMembers.Serving(node.View).Any())
@@ -47,7 +47,7 @@ internal static class SilosVerb
         Print(call, silos);
         if (silos.Exists(static silo => silo.IsCordonUnknown))
         {
-            call.Output.Hint("A cordon is unknown while gossip does not reach its silo. Check that the silo runs, and see `gossip doctor`.");
+            call.Output.Hint("A silo's cordon is unknown while gossip cannot reach it. Check that the silo is running, and run `gossip doctor`.");
         }
 
         if (SiloMembers.IsMembership(rows, view))

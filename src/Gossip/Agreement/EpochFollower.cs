@@ -234,7 +234,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
             var isSibling = historyId.Parent == context.HistoryId.Parent && historyId.Parent != Guid.Empty;
             context.Report(
                 succeeds || isSibling ? AgreementEventKind.RivalSuccessor : AgreementEventKind.ForeignCluster,
-                $"{source?.ToString() ?? "this node's store"} has {historyId}, and this node has {context.HistoryId}");
+                $"{source?.ToString() ?? "this node's storage"} has {historyId}, and this node has {context.HistoryId}");
         }
 
         return false;

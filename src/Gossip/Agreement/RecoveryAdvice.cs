@@ -17,8 +17,8 @@ internal static class RecoveryAdvice
             return null;
         }
 
-        return "Start the missing voters again. If they run, mend the network: a recovery would split the cluster. "
-            + $"If they are lost for good, {DescribeCommand(register)}.";
+        return "Restart the missing voters. If they are running, fix the network, because "
+            + $"a recovery would split the cluster. If they are permanently lost, {DescribeCommand(register)}.";
     }
 
     /// <summary>Gets the advice for bootstrap nodes that cannot create a register. Null for a first register, which leaves nothing to recover.</summary>
@@ -33,5 +33,5 @@ internal static class RecoveryAdvice
 
     /// <summary>Says how an operator recovers a register. One command covers the table and the lock store.</summary>
     private static string DescribeCommand(string register) =>
-        $"recover the {register} with `gossip table recover`, or with {nameof(GossipNode)}.{nameof(GossipNode.RecoverAsync)} on a node that votes";
+        $"recover the {register} with `gossip table recover`, or with {nameof(GossipNode)}.{nameof(GossipNode.RecoverAsync)} on a voter";
 }

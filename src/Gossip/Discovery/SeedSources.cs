@@ -63,7 +63,7 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
             await Task.WhenAll(_sources.Select(source => QueryAsync(source, cancellationToken))).ConfigureAwait(false);
             if (mustBeWhole && Array.Find(_sources, static source => source.Problem is not null || !source.IsWhole) is { } failed)
             {
-                throw new LookupException($"{failed.Name} failed: {failed.Problem?.TrimEnd('.') ?? "it gave no seeds, malformed ones, or too many"}");
+                throw new LookupException($"{failed.Name} failed: {failed.Problem?.TrimEnd('.') ?? "it returned no seeds, malformed seeds, or too many"}");
             }
 
             return [.. _sources.SelectMany(static source => source.NextBatch()).Distinct(StringComparer.Ordinal)];

@@ -30,8 +30,8 @@ public static class GossipHandlerServiceCollectionExtensions
         if (handlers.Count == 0)
         {
             throw new MessageTypeException(
-                $"{typeof(THandler)} is no handler. Give AddGossipHandler a class that implements Gossip.IMessageHandler<TMessage> "
-                + "or Gossip.IRequestHandler<TRequest, TReply>.");
+                $"{typeof(THandler)} is not a handler. Pass AddGossipHandler "
+                + "a class that implements Gossip.IMessageHandler<TMessage> or Gossip.IRequestHandler<TRequest, TReply>.");
         }
 
         services.TryAddScoped<THandler>();

@@ -68,9 +68,9 @@ internal sealed partial class LocalSplit
     }
 
     private static string Describe(NodeEndpoint seed, ClusterNames ids, string process) =>
-        $"The node at {seed} has Orleans' ids as its names, and {process} has no ServiceId, so no messages pass between them. "
-        + $"To join them, give {process} Gossip:ClusterName={UntrustedText.Clean(ids.ClusterName)}, Gossip:ServiceId={ids.ServiceId} and Gossip:Seeds={seed}. "
-        + "If they are unrelated, give it a Gossip:ClusterName of its own.";
+        $"The node at {seed} uses Orleans' ClusterId and ServiceId, but {process} has no ServiceId, so they cannot exchange messages. To connect them, "
+        + $"give {process} Gossip:ClusterName={UntrustedText.Clean(ids.ClusterName)}, Gossip:ServiceId={ids.ServiceId} and Gossip:Seeds={seed}. "
+        + "If they are unrelated, give it its own Gossip:ClusterName.";
 
     private static ClusterNames NamesOf(GossipOptions options) => new(options.ClusterName, options.ServiceId);
 

@@ -12,8 +12,8 @@ namespace Gossip.Hosting;
 /// </summary>
 internal sealed partial class SiloHost(IServiceCollection services)
 {
-    private const string Problem = "This gossip node has no seeds, and is not a part of the Orleans silo in its process, so it does not find the other silos. "
-        + "Call UseOrleans(silo => silo.AddGossip()) of the package Orleans.Gossip.Clustering, or set Gossip:Seeds.";
+    private const string Problem = "This gossip node cannot find the other silos, because it has no seeds and is not a part of the Orleans silo "
+        + "in its process. Call UseOrleans(silo => silo.AddGossip()) from the package Orleans.Gossip.Clustering, or set Gossip:Seeds.";
 
     private readonly bool _isApartFromSilo = services.Any(static service => service.ServiceType.FullName == "Orleans.Runtime.Silo")
         && !services.Any(static service => service.ServiceType == typeof(ExternalLifecycle));

@@ -28,7 +28,7 @@ public sealed class GossipStoppedException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public GossipStoppedException()
-        : base("The node is stopping, and sends no more messages.")
+        : base("The node is shutting down, and cannot send messages.")
     {
     }
 }

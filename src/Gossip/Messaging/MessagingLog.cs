@@ -13,8 +13,8 @@ internal static partial class MessagingLog
     [LoggerMessage(
         402,
         LogLevel.Information,
-        "Stopped with {Handlers} running handlers and {Pending} unanswered sends. The sends are reported as timed out. "
-            + "To allow more time, raise GossipOptions.StopTimeout.")]
+        "The shutdown timed out with unfinished work (running handlers: {Handlers}, unanswered sends: {Pending}). Unanswered sends are reported as timed out. "
+            + "Check that handlers observe their cancellation token and that targets respond, or raise GossipOptions.StopTimeout.")]
     public static partial void DrainTimedOut(this ILogger logger, int handlers, int pending);
 
     [LoggerMessage(403, LogLevel.Error, "Could not send an acknowledgement or a reply. The sender will retry or time out.")]
@@ -40,38 +40,38 @@ internal static partial class MessagingLog
     [LoggerMessage(
         409,
         LogLevel.Warning,
-        "The handler of {Handler} was disposed, but a call of it is still running after {Timeout}. The disposal no longer waits for it. "
-            + "Let the handler end sooner, or raise GossipOptions.StopTimeout.")]
+        "The handler of {Handler} was disposed, but one of its calls is still running after {Timeout}. "
+            + "Disposal is no longer waiting for it. Make the handler finish sooner, or raise GossipOptions.StopTimeout.")]
     public static partial void DisposalTimedOut(this ILogger logger, string handler, TimeSpan timeout);
 
-    [LoggerMessage(411, LogLevel.Information, "A request of type {Type} went to no member, because no other one matches: " + SendResult.OnlySender + ".")]
+    [LoggerMessage(411, LogLevel.Information, "A request of type {Type} was not sent, because no other member matches: " + SendResult.OnlySender + ".")]
     public static partial void SenderSkipped(this ILogger logger, string type);
 
     [LoggerMessage(
         412,
         LogLevel.Warning,
-        "{Value} has room for only one of its two forms, and is written as MessagePack alone. {Limit} Silos then read its members by name, its times in UTC, "
-        + "and its collections without comparers. Split such values to keep Orleans' rules. This is logged once.")]
+        "{Value} is too large for both Orleans' format and MessagePack, so it is written only as MessagePack. {Limit} Silos then read its members by name, "
+        + "its times in UTC, and its collections without comparers. Split such values to keep Orleans' behavior. This is logged once.")]
     public static partial void OrleansFormLeftOut(this ILogger logger, string value, string limit);
 
     [LoggerMessage(
         414,
         LogLevel.Warning,
-        "The handler of {Handler} gets more messages than it can finish within their timeout, so this node refuses the excess. Send less, add silos, or speed "
-        + "the handler up. This is logged at most once a minute.")]
+        "The handler of {Handler} is overloaded: it receives more messages than it can finish within their timeout, so this node refuses the excess. "
+        + "Send less, add silos, or make the handler faster. This is logged at most once a minute.")]
     public static partial void HandlerBehind(this ILogger logger, string handler);
 
     [LoggerMessage(
         416,
         LogLevel.Warning,
-        "The handler of {Handler} runs more than {Calls} calls at once, because a handler that sends gets further calls for each hop. "
-        + "If it uses a database or much memory, set its MaxConcurrency. This is logged once for each handler.")]
+        "The handler of {Handler} is running more than {Calls} concurrent calls, because the limit rises with each hop for handlers "
+        + "that send messages. If it uses a database or much memory, set its MaxConcurrency. This is logged once for each handler.")]
     public static partial void ManyCalls(this ILogger logger, string handler, int calls);
 
     [LoggerMessage(
         415,
         LogLevel.Warning,
-        "A request of {Sender} was handled, but its reply was dropped, because too many replies are under way. The request times out. Ask for less at once, "
-        + "or on a silo raise MessagingOptions.MaxPendingBytes. This is logged at most once a minute.")]
+        "A request from {Sender} was handled, but its reply was dropped, because too many replies are pending. The request will time out. "
+        + "Send fewer concurrent requests, or on a silo raise MessagingOptions.MaxPendingBytes. This is logged at most once a minute.")]
     public static partial void ReplyDropped(this ILogger logger, NodeInstance sender);
 }

@@ -36,7 +36,7 @@ internal sealed class LeaveRequests(NodeContext node, MessagingService messages,
         if (!isAllowed)
         {
             throw new AnswerException(Answer.Refused(
-                "the target lets no other node make it leave. Set its GossipOptions.AllowLeaveRequests, or start an agent with --allow-leave"));
+                "the target does not allow other nodes to make it leave. Set its GossipOptions.AllowLeaveRequests, or start an agent with --allow-leave"));
         }
 
         // A later version may add conditions to the request, which this node would ignore.

@@ -71,7 +71,7 @@ internal static partial class AgreementLog
     [LoggerMessage(
         63,
         LogLevel.Warning,
-        "Could not change the {Register}'s voters to {Voters}, because a new voter did not answer in time. The node retries while the change is needed.")]
+        "Could not change the {Register}'s voters to {Voters}, because a new voter did not respond in time. The node retries while the change is needed.")]
     public static partial void ReconfigurationFailed(ILogger logger, string register, string voters);
 
     [LoggerMessage(
@@ -98,33 +98,33 @@ internal static partial class AgreementLog
     [LoggerMessage(
         67,
         LogLevel.Warning,
-        "This node is stopping before another node has replaced it as a voter, so the {Register} may have no majority until this node is back. "
-            + "To allow more time, raise GossipOptions.StopTimeout.")]
+        "This node is shutting down before another node has replaced it as a voter, "
+            + "so the {Register} may have no majority until this node is back. To allow more time, raise GossipOptions.StopTimeout.")]
     public static partial void VoteNotGivenAway(ILogger logger, string register);
 
-    [LoggerMessage(68, LogLevel.Information, "This node is creating a successor of the {Register}, starting from {Source}.")]
+    [LoggerMessage(68, LogLevel.Information, "This node is recovering the {Register} from {Source}.")]
     public static partial void Succeeding(ILogger logger, string register, string source);
 
     [LoggerMessage(
         69,
         LogLevel.Warning,
-        "This node is stopping before another node has confirmed that it has its copy of the {Register}, so data may be lost. "
-            + "To allow more time, raise GossipOptions.StopTimeout.")]
+        "This node is shutting down before another node has confirmed receiving its copy of the {Register}, "
+            + "so data may be lost. To allow more time, raise GossipOptions.StopTimeout.")]
     public static partial void CopyNotHandedOver(ILogger logger, string register);
 
     [LoggerMessage(
         70,
         LogLevel.Error,
-        "This node's tags and metadata leave no room for its announcement about the {Register}, so it cannot become a voter. "
+        "This node's metadata is full, so it cannot announce itself as a voter of the {Register}. "
             + "Remove some tags or metadata, or raise GossipOptions.MaxMetadataBytes on every node.")]
     public static partial void NoticeRefused(ILogger logger, string register, Exception error);
 
     [LoggerMessage(
         71,
         LogLevel.Error,
-        "The data directory of this node is a copy or a restored backup: {Witness} has seen a newer version of it. "
-            + "This node has stopped voting, because earlier votes may be missing from this copy. "
-            + $"Move the directory away and restart the node with an empty one. {DataLoss.OfDirectory}.")]
+        "This node has stopped voting, because its data directory is a copy or a restored backup: "
+            + "{Witness} has seen a newer version. "
+            + $"Move the directory away and restart the node. {DataLoss.OfDirectory}.")]
     public static partial void StoreSuperseded(ILogger logger, string witness);
 
     [LoggerMessage(72, LogLevel.Information, "This node stores its copy of the {Register} in {Directory}.")]
@@ -148,34 +148,34 @@ internal static partial class AgreementLog
     public static partial void DirectoryNotFlushed(ILogger logger, string directory);
 
     [LoggerMessage(
-        76, LogLevel.Error, "This node could not open its part of the lock store. It keeps trying, and the error names what prevents it.")]
+        76, LogLevel.Error, "This node could not open its copy of the lock store. It retries. The exception gives the cause.")]
     public static partial void CoordinationNotOpened(ILogger logger, Exception error);
 
     [LoggerMessage(
         77,
         LogLevel.Warning,
-        "No running node uses the data directories {Directories}, which other replicas have left. They may hold votes that the table or the store needs, so "
-            + "start one replica for each directory. If the cluster has all its voters without them, they are only outdated copies.")]
+        "The data directories {Directories} belong to replicas that are not running. They may hold votes that the table or the store needs, "
+            + "so start one replica for each directory. If the cluster has all its voters without them, they are only outdated copies.")]
     public static partial void DirectoriesUnused(ILogger logger, string directories);
 
     [LoggerMessage(
         78,
         LogLevel.Warning,
-        "The data directory {Directory} moves from cluster {Former} to cluster {Current}, and keeps its data. The table and the store work in the cluster "
-            + "that has a majority of their voters' directories, and are unavailable in the other one.")]
+        "The data directory {Directory} is moving from cluster {Former} to cluster {Current}, and keeps its data. "
+            + "The table and the store work in the cluster that has a majority of their voters' directories, and are unavailable in the other one.")]
     public static partial void ClusterRenamed(ILogger logger, string directory, string former, string current);
 
     [LoggerMessage(
         80,
         LogLevel.Error,
-        "The {Register} lost the data of a majority of its voters for good: {Text}. The bootstrap nodes are creating a successor {Register} with the latest "
-            + "data that reachable members have. Changes that existed only in the lost data are gone.")]
+        "A majority of the {Register}'s voters has permanently lost its data: {Text}. "
+            + "The initial nodes are recovering the {Register} from the latest copy that a reachable member has. Writes that only the lost voters had are gone.")]
     public static partial void Lost(ILogger logger, string register, string text);
 
     [LoggerMessage(
         81,
         LogLevel.Warning,
-        "A successor replaced the lost {Register}: {Text}. The last changes before the loss may be missing, and the {Register}'s version has jumped.")]
+        "The {Register} was recovered: {Text}. The last writes before the loss may be missing, and the {Register}'s version has jumped.")]
     public static partial void Superseded(ILogger logger, string register, string text);
 
     [LoggerMessage(
@@ -189,45 +189,45 @@ internal static partial class AgreementLog
     [LoggerMessage(
         83,
         LogLevel.Warning,
-        "At an operator's request, this node is creating a successor of the {Register} {Text}. Stop all nodes that still use the old {Register}.")]
+        "At an operator's request, this node is recovering the {Register} {Text}. Stop all nodes that still use the old {Register}.")]
     public static partial void Recovering(ILogger logger, string register, string text);
 
     [LoggerMessage(
         84, LogLevel.Information, "This node switched to the {Register} that the other members use, because its previous one has no majority: {Text}.")]
     public static partial void Adopted(ILogger logger, string register, string text);
 
-    [LoggerMessage(79, LogLevel.Information, "This node has fetched a whole copy of the {Register}: {Text}.")]
+    [LoggerMessage(79, LogLevel.Information, "This node has fetched a full copy of the {Register}: {Text}.")]
     public static partial void Transferred(ILogger logger, string register, string text);
 
     [LoggerMessage(
         85,
         LogLevel.Warning,
-        "The log of the {Register} ended in an incomplete write, as a crash or a power failure leaves it. This node has cut off {Cut}, and goes on. "
-            + "If there was no such event, check the disk.")]
+        "The log of the {Register} ended in an incomplete write, which is normal after a crash or a power failure. "
+            + "This node has truncated {Cut}, and continues. If neither happened, check the disk.")]
     public static partial void LogCut(ILogger logger, string register, string cut);
 
     [LoggerMessage(
         86,
         LogLevel.Error,
-        "This node's copy of the {Register} is damaged: the file '{File}' {Problem}. The files were moved to {Folder}. The node does not vote until it has a "
-            + "new copy, which it gets by itself while a majority of the voters runs. Check the disk, and delete that folder when the node is healthy.")]
+        "This node's copy of the {Register} is damaged: the file '{File}' {Problem}. The files were moved to {Folder}. The node "
+            + "votes again once it has fetched a new copy, which needs a majority of the voters. Check the disk, and delete that folder when the node is healthy.")]
     public static partial void StoreDamaged(ILogger logger, string register, string file, string problem, string folder);
 
     [LoggerMessage(
         87,
         LogLevel.Warning,
-        "This node has saved its copy of the replaced {Register} as {File}. If the node was away when the successor was created, that file can hold writes "
-            + "which the successor lacks. `gossip store import` reads a .backup file. Delete the file when you have checked the data.")]
+        "This node saved its old copy of the recovered {Register} as {File}. If the node was down during the recovery, "
+            + "that file can hold writes that are now missing. `gossip store import` reads a .backup file. Delete the file after you have checked the data.")]
     public static partial void CopySetAside(ILogger logger, string register, string file);
 
-    [LoggerMessage(89, LogLevel.Error, $"The {{Register}} begins anew without its data, {Diagnosis.WhyEmpty}.")]
+    [LoggerMessage(89, LogLevel.Error, $"The {{Register}} is restarting empty, {Diagnosis.WhyEmpty}.")]
     public static partial void BeginningEmpty(ILogger logger, string register);
 
     [LoggerMessage(
         111,
         LogLevel.Warning,
-        "The seeds must list all nodes, but lack this one ({Address}). It stops voting and writing, and loses its locks, until it is listed. Stop it, or have "
-        + "the platform list it even while it is not ready (publishNotReadyAddresses on Kubernetes).")]
+        "The seeds must list all nodes, but do not list this one ({Address}). It loses its locks, and cannot vote or write until it is listed. "
+        + "Stop it, or have the platform list it even while it is not ready (publishNotReadyAddresses on Kubernetes).")]
     public static partial void Unlisted(ILogger logger, string address);
 
     [LoggerMessage(117, LogLevel.Warning, "{Problem} The directory is '{Directory}'.")]

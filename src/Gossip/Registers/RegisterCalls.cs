@@ -38,15 +38,15 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
             ClientStatus.Done => result,
             ClientStatus.Stopped => throw pump.CreateStoppedException(),
             ClientStatus.Abandoned => throw role.CreateUnavailableException(
-                "The node stopped before the result of the change arrived. The change may still happen. To find out, read on another node.", true),
+                "The node stopped before the result of the write arrived. The write may still be applied. To find out, read on another node.", true),
             ClientStatus.Forgotten => throw role.CreateUnavailableException(
-                $"The change was delayed for minutes, for example because this machine was suspended, and the {role.Name} has forgotten the results of that "
-                    + "time. The change was not repeated, but it may have happened earlier. Read again to find out.",
+                $"The write was delayed for minutes, for example because this machine was suspended, and the {role.Name} no longer has its result. "
+                    + "It was not repeated, but may have been applied earlier. Read again to find out.",
                 true),
             _ when call.SupersedingTableDescription is { } supersession => throw role.CreateSupersededException(supersession),
             _ => throw role.CreateUnavailableException(
                 $"The {role.Name} was not available within {timeout}. {call.Diagnosis}"
-                    + (result.Status == ClientStatus.Unknown ? " The change may still happen. Read again to find out." : ""),
+                    + (result.Status == ClientStatus.Unknown ? " The write may still be applied. Read again to find out." : ""),
                 result.Status == ClientStatus.Unknown),
         };
     }
@@ -110,8 +110,8 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
     }
 
     private string Diagnose(ClientResult result) => result.WasBusy
-        ? "The voters are overloaded. More changes are waiting than they can commit in time, on this node or on all nodes together, "
-            + "or too many results are stored for clients that may retry. The results of inactive clients are removed after a few minutes. Try again later."
+        ? "The voters are overloaded: more writes are waiting than they can commit in time, or they store too many results for clients that may retry. "
+            + "Results of inactive clients expire after a few minutes. Try again later."
         : TableStatusReport.DescribeUnavailability(engine, setup, node.LastFailedJoin, pump.Now) + DescribeOwnDisk();
 
     private string DescribeOwnDisk() => Flushes?.Latest is { } flush ? $" {SlowFlushes.Describe(flush.Duration)}" : "";

@@ -113,7 +113,7 @@ public sealed class TableRecoveryException : GossipException
         : base($"Nothing was recovered: {reason}.") => Reason = reason;
 
     internal TableRecoveryException(TableSuccession table, Exception cause)
-        : base($"The table continues as {table.Successor}, but the locks and the store were not recovered: {ReasonOf(cause)}.", cause)
+        : base($"The table was recovered as {table.Successor}, but the locks and the store were not: {ReasonOf(cause)}.", cause)
     {
         Table = table;
         Reason = ReasonOf(cause);

@@ -34,7 +34,7 @@ internal static class TableStatusReport
             return DescribeVoters(engine, setup, now);
         }
 
-        var join = $"This node's last join has failed: {error.Message.TrimEnd('.')}.";
+        var join = $"This node could not join the cluster: {error.Message.TrimEnd('.')}.";
         var isRefused = failedJoin.Failure is JoinFailure.KeyMismatch or JoinFailure.ClusterMismatch or JoinFailure.VersionMismatch or JoinFailure.TokenRefused;
         if (!isRefused)
         {
@@ -42,7 +42,7 @@ internal static class TableStatusReport
         }
 
         var isOnlyCause = isAlone && engine.Configuration is null;
-        return isOnlyCause ? $"This node knows no {setup.Name}, and no member. {join}" : $"{join} Mend that first. {DescribeVoters(engine, setup, now)}";
+        return isOnlyCause ? $"This node has found no {setup.Name} and no other member. {join}" : $"{join} Fix that first. {DescribeVoters(engine, setup, now)}";
     }
 
     private static string DescribeVoters(AgreementEngine engine, AgreementSetup setup, long now)
@@ -57,7 +57,7 @@ internal static class TableStatusReport
 
         if (!RecoveryAdvice.MayComeFromClient(engine.Configuration, engine.Peers))
         {
-            return $"This client reaches no member, so it cannot tell whether the {setup.Name} works. Check its Seeds, and that the members run. {addresses}";
+            return $"This client cannot reach any member, so the {setup.Name}'s state is unknown. Check its Seeds, and that the members are running. {addresses}";
         }
 
         var allServe = engine.Configuration?.Acceptors.All(voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving) == true;

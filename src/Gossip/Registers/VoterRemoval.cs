@@ -21,8 +21,8 @@ internal static class VoterRemoval
             if (found is { State: TableVoterState.Serving })
             {
                 throw new InvalidOperationException(
-                    $"Node {node.DisplayName} was not removed, because it is a serving voter of the {host.Role.Name}. Stop the node first, "
-                    + $"or restart it with {nameof(TableOptions)}.{nameof(TableOptions.Votes)} set to false.");
+                    $"Node {node.DisplayName} was not removed, because it is an active voter of the {host.Role.Name}. "
+                    + $"Stop the node first, or restart it with {nameof(TableOptions)}.{nameof(TableOptions.Votes)} set to false.");
             }
         }
 

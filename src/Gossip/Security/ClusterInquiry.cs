@@ -119,7 +119,7 @@ internal sealed class ClusterInquiry(
     public void OnRefused(in NodeEndpoint peer) => Complete(
         peer,
         $"the node there does not have this node's key {keys.Ring.Primary}. Compare EncryptionKeys on both sides. {KeyChangeAdvice} "
-        + "If that node has version 0.2 or 0.1, the cause can also be another ClusterName or ServiceId.");
+        + "On version 0.2 or 0.1, also compare ClusterName and ServiceId.");
 
     /// <summary>Handles the end of a connection, or a question that could not be sent.</summary>
     public void OnLost(in NodeEndpoint peer)

@@ -7,8 +7,8 @@ internal static class ConfiguredKeys
     public static string? FindProblem(KeyRing ring, IEnumerable<string> configured) =>
         ring.Primary is not { } primary || configured.Any(text => Matches(text, primary))
             ? null
-            : $"This node would not survive a restart: it encrypts with key {primary}, which its configuration lacks. Put that key first in EncryptionKeys. "
-                + "If the configuration does not reload, then restart the node.";
+            : $"This node could not rejoin after a restart: it encrypts with key {primary}, which is not in its configuration. "
+                + "Put that key first in EncryptionKeys. If the configuration does not reload, then restart the node.";
 
     private static bool Matches(string text, RingKey key)
     {

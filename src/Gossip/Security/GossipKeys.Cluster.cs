@@ -86,8 +86,8 @@ public sealed partial class GossipKeys
                 unready,
                 $"Key {key} was not made the primary key",
                 member => !member.AllowsChanges ? "does not allow changes" : "lacks the key",
-                "If a member or client lacks the key, call AddEverywhereAsync again. If it does not answer, wait for it or stop it. Passing force: "
-                + "true continues anyway, and may cut these nodes off.");
+                "If a member or client lacks the key, call AddEverywhereAsync again. "
+                + "If it does not answer, wait for it or stop it. Passing force: true continues anyway, and may disconnect these nodes.");
         }
 
         var result = await SendToAllAsync(cluster, new KeyRequest(KeyAction.Use, key.Fingerprint), cancellationToken).ConfigureAwait(false);
@@ -131,8 +131,8 @@ public sealed partial class GossipKeys
                     member.Error is not null || member.Keys.Any(existing => existing.IsPrimary && existing.Fingerprint == key.Fingerprint))],
                 $"Key {key.Id} was not removed",
                 static _ => "still encrypts with it",
-                "Switch all members and clients to another key with UseEverywhereAsync. If one does not answer, wait for it or stop it. Passing force: "
-                + "true continues anyway, and may cut these nodes off.");
+                "Switch all members and clients to another key with UseEverywhereAsync. "
+                + "If one does not answer, wait for it or stop it. Passing force: true continues anyway, and may disconnect these nodes.");
         }
 
         Bits128 fingerprint = UInt128.Parse(key.Fingerprint, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);

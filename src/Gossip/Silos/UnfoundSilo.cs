@@ -9,6 +9,6 @@ internal sealed record UnfoundSilo(string Address, bool IsActive)
     public NodeInstance Instance { get; } = new(NodeId.Derive("silos", Address), 1);
 
     public string Error => IsActive
-        ? $"Orleans lists the silo {Address} as active, but gossip has not brought its tags: check its gossip port, and that it runs gossip"
-        : $"this node knows no silo {Address}: check that it is active, because a restarted silo has a new address";
+        ? $"Orleans lists the silo {Address} as active, but its tags have not arrived by gossip. Check that it runs gossip, and that its gossip port is open"
+        : $"the silo {Address} is unknown to this node. Check that it is active. A restarted silo has a new address";
 }

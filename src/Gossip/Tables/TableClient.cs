@@ -297,8 +297,8 @@ internal sealed class TableClient : ITableClient
         catch (TimeoutException)
         {
             throw new TableUnavailableException(
-                $"The table was not available within {Timeout}: this write was queued behind this node's earlier writes for the same table version, "
-                + "which are still unanswered. The errors of those writes name the members that do not answer.", mayHaveHappened: false);
+                $"The table was not available within {Timeout}: this write was queued behind this node's earlier writes, "
+                + "which are still unanswered. Their errors name the members that are not responding.", mayHaveHappened: false);
         }
     }
 
@@ -324,7 +324,7 @@ internal sealed class TableClient : ITableClient
         return remaining > TimeSpan.Zero
             ? remaining
             : throw new TableUnavailableException(
-                $"The call did not finish within {Timeout}, because other changes came first each time. Call it again later.", mayHaveHappened: false);
+                $"The call did not finish within {Timeout}, because each attempt conflicted with other writes. Try again later.", mayHaveHappened: false);
     }
 
     private void ThrowIfStopped()

@@ -40,7 +40,7 @@ public sealed class TableOperationUnknownException : GossipException
     /// <summary>Creates the exception.</summary>
     public TableOperationUnknownException(string operation)
         : base($"The voters of the table do not know the operation {operation}, because they run an older version of this library. "
-            + "Update all nodes to the version that this node runs.")
+            + "Upgrade all nodes to the version that this node runs.")
     {
     }
 }

@@ -10,8 +10,8 @@ internal static partial class TopicLog
     [LoggerMessage(
         451,
         LogLevel.Warning,
-        "The subscription to '{Pattern}' was withdrawn, because {Count} of the members did not answer within {Timeout}, among them {Member}. Subscribe again. "
-            + "If members are slow, raise SubscribeOptions.Timeout.")]
+        "The subscription to '{Pattern}' was withdrawn, because {Count} of the members did not answer within {Timeout}, including {Member}. "
+            + "Subscribe again. If members are slow, raise SubscribeOptions.Timeout.")]
     public static partial void SubscriptionWithdrawn(this ILogger logger, string pattern, int count, TimeSpan timeout, NodeInstance member);
 
     [LoggerMessage(452, LogLevel.Debug, "Could not get the subscriptions of {Member} ({Outcome}: {Problem}). The request will be retried.")]

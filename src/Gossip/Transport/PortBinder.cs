@@ -154,8 +154,8 @@ internal static class PortBinder
                 $"{protocol} port {endpoint.Port} is already in use. "
                     + "Stop the other process, or set BindAddress to another port, or to port 0 for any free port.",
             SocketError.AddressNotAvailable =>
-                $"{endpoint.ToIPAddress()} is not an address of this host. Set BindAddress to an address of this host, or to 0.0.0.0 or [::] for all of them; "
-                + "in a container or behind NAT, set AdvertiseAddress to the address that other nodes dial.",
+                $"{endpoint.ToIPAddress()} is not an address of this host. Set BindAddress to an address of this host, "
+                + "or to 0.0.0.0 or [::] for all of them; in a container or behind NAT, set AdvertiseAddress to the address that other nodes connect to.",
             SocketError.AccessDenied =>
                 $"the system does not allow {protocol} port {endpoint.Port}: it is reserved, needs privileges, or belongs to another process. "
                     + "Set BindAddress to another port, or to port 0 for any free port.",

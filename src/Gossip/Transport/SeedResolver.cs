@@ -116,7 +116,7 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
 
         if (target.Port == 0 || HostAndPort.CheckName(target.Host) is not null)
         {
-            return new TargetResult([], new LookupException($"the target '{target.Host}:{target.Port}' cannot be dialled"));
+            return new TargetResult([], new LookupException($"the target '{target.Host}:{target.Port}' cannot be connected to"));
         }
 
         try

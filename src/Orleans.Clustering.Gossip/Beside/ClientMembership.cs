@@ -54,8 +54,8 @@ internal sealed partial class ClientMembership(IServiceProvider services, ILogge
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
             Node.Messages.HostLink.ReportMembershipFailure(
-                $"This client knows no silo, because its call of IManagementGrain.GetHosts failed with {e.GetType().Name}: {e.Message} "
-                + $"Let your grain call filters allow {typeof(IMembershipCopyGrain).FullName}.");
+                $"This client has no list of silos, because IManagementGrain.GetHosts failed with {e.GetType().Name}: {e.Message} "
+                + $"Allow {typeof(IMembershipCopyGrain).FullName} in your grain call filters.");
             if (_last != Answer.Failed)
             {
                 _last = Answer.Failed;
@@ -122,7 +122,7 @@ internal sealed partial class ClientMembership(IServiceProvider services, ILogge
     }
 
     [LoggerMessage(EventId = 40, Level = LogLevel.Warning,
-        Message = "Could not ask Orleans for its silos, so messages go by the last answer. The client keeps trying. "
-            + "If this lasts, check that it may call IMembershipCopyGrain and IManagementGrain.GetHosts. {Reason}")]
+        Message = "Could not get the list of silos from Orleans, so messages use the last known list. The client retries. "
+            + "If this continues, check that it may call IMembershipCopyGrain and IManagementGrain.GetHosts. {Reason}")]
     private partial void LogUnread(string reason);
 }

@@ -74,6 +74,6 @@ internal sealed partial class MembershipCopies(IGrainFactory grains, IClusterMan
     private void ChangeGateway() => _key = (_key + 1) % Keys;
 
     [LoggerMessage(EventId = 39, Level = LogLevel.Debug,
-        Message = "No silo gave its copy of the membership, so this client asks IManagementGrain, which reads the table. {Reason}")]
+        Message = "No silo returned its membership snapshot, so this client reads the membership table through IManagementGrain. {Reason}")]
     private partial void LogNoCopy(string reason);
 }

@@ -52,7 +52,7 @@ internal sealed class GatewayCheck(GossipNode node, AddressWatch watch)
     {
         if (faults.Length > 0)
         {
-            throw new SiloUnavailableException($"This client reaches no gateway.{faults}");
+            throw new SiloUnavailableException($"This client cannot reach any gateway.{faults}");
         }
     }
 

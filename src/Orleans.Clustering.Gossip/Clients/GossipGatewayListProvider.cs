@@ -90,6 +90,6 @@ internal partial class GossipGatewayListProvider(
     [LoggerMessage(
         EventId = 3,
         Level = LogLevel.Warning,
-        Message = "Could not read the membership table. The client keeps using the last {Count} gateways that it knows. {Reason}")]
+        Message = "Could not read the membership table, so the client cannot update its list of gateways (known gateways: {Count}). It retries. {Reason}")]
     private partial void LogKept(int count, string reason);
 }

@@ -48,11 +48,11 @@ internal class ClusteringOptionsValidator(
         Require(Options.ReportDeathsAfter >= TimeSpan.Zero && Options.ReportDeathsAfter <= MaxReportDeathsAfter, failures,
             $"{nameof(GossipClusteringOptions.ReportDeathsAfter)} is {Options.ReportDeathsAfter}: choose zero or more, and at most an hour.");
         Require(Options.DeathVotes?.Silence is not { } silence || (silence >= DeathRule.Step && silence <= MaxReportDeathsAfter), failures,
-            $"{nameof(GossipClusteringOptions.DeathVotes)} is {Options.DeathVotes}: choose a silence between a second and an hour, or None, or OnProof.");
+            $"{nameof(GossipClusteringOptions.DeathVotes)} is {Options.DeathVotes}: choose None, OnProof, or a timeout between a second and an hour.");
         Check(failures);
         if (failures.Count > 0)
         {
-            throw new OrleansConfigurationException($"The options of gossip clustering are not valid. {string.Join(' ', failures)}");
+            throw new OrleansConfigurationException($"The gossip clustering options are not valid. {string.Join(' ', failures)}");
         }
     }
 

@@ -7,7 +7,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Reads <see cref="DeathVotes"/> from text, also for an application that uses .NET's configuration binder.</summary>
 internal sealed class DeathVotesConverter : TypeConverter
 {
-    public const string Choices = "None, OnProof, or a silence such as 15s";
+    public const string Choices = "None, OnProof, or a timeout such as 15s";
 
     public static bool TryParse(string text, out DeathVotes votes)
     {

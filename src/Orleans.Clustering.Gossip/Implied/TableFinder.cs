@@ -130,8 +130,8 @@ internal sealed partial class TableFinder(
                 if (waited >= options.Value.InitializationTimeout)
                 {
                     throw new GossipClusteringException(
-                        "This cluster may keep its membership table in the silos, but that table cannot be read. Start the other silos. "
-                        + $"If the cluster runs on your other clustering provider, call AddGossip(). {e.Message}", e);
+                        "The silos may store this cluster's membership table, but it cannot be read. "
+                        + $"Start the other silos. If the cluster uses your other clustering provider, call AddGossip(). {e.Message}", e);
                 }
             }
         }
@@ -146,11 +146,11 @@ internal sealed partial class TableFinder(
     };
 
     [LoggerMessage(EventId = 60, Level = LogLevel.Warning,
-        Message = "This silo ignores its clustering provider, because the cluster keeps its membership table in the silos, as UseGossipTagsAsSiloMetadata "
-            + "chose in version 0.4. A cluster that starts without that table would use the provider. Replace the provider's line with UseGossipClustering().")]
+        Message = "This silo ignores its clustering provider, because the silos store the membership table, as UseGossipTagsAsSiloMetadata chose in version 0.4. "
+            + "A cluster that starts without that table would use the provider. Replace the provider's registration with UseGossipClustering().")]
     private partial void LogKeptOurs();
 
     [LoggerMessage(EventId = 61, Level = LogLevel.Information,
-        Message = "The table of the clustering provider cannot be read, so this silo looks for a table that the silos keep themselves. {Reason}")]
+        Message = "The clustering provider's membership table cannot be read, so this silo checks whether the other silos store one. {Reason}")]
     private partial void LogOtherUnread(string reason);
 }

@@ -31,7 +31,7 @@ internal sealed partial class CallFilterWarning(IServiceProvider services, ILogg
     private static bool IsBuiltIn(Type filter) => filter.Name != DelegateWrapper && TypeOrigin.IsOrleansOrOurs(filter);
 
     [LoggerMessage(EventId = 52, Level = LogLevel.Warning,
-        Message = "Gossip messages reach their handlers without passing this host's grain call filters. "
+        Message = "Gossip messages bypass this host's grain call filters. "
             + "If a filter authorizes calls, add the same check as middleware with GossipNode.Messages.Use.")]
     private partial void LogUnguarded();
 }

@@ -59,6 +59,6 @@ internal sealed partial class HandlerLifecycle(
         }
     }
 
-    [LoggerMessage(EventId = 31, Level = LogLevel.Debug, Message = "Could not tell the other members whether this silo handles messages.")]
+    [LoggerMessage(EventId = 31, Level = LogLevel.Debug, Message = "Could not notify the other members whether this silo is handling messages.")]
     private partial void LogUnannounced(Exception error);
 }

@@ -63,7 +63,7 @@ internal sealed class OrleansCodec(IServiceProvider services) : IMessageCodec
     {
         if (!Serializer.CanSerialize(type))
         {
-            throw new PayloadException($"Orleans' serializer cannot write {type}. Give it [GenerateSerializer].");
+            throw new PayloadException($"Orleans' serializer cannot write {type}. Mark it with [GenerateSerializer].");
         }
 
         if (type.IsArray)

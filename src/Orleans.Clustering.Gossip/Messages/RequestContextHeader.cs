@@ -74,6 +74,6 @@ internal sealed partial class RequestContextHeader(OrleansCodec codec, ILogger<O
     }
 
     [LoggerMessage(EventId = 30, Level = LogLevel.Warning,
-        Message = "Messages lose {Loss}. Give its type [GenerateSerializer], and reference it in both programs. This is logged once.")]
+        Message = "Messages lose {Loss}. Mark its type with [GenerateSerializer], and reference it in both programs. This is logged once.")]
     private partial void LogLeftOut(string loss, Exception error);
 }

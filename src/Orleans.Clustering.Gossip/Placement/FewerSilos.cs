@@ -41,6 +41,6 @@ internal sealed class TaggedSilos(IPlacementContext all, GossipSilos silos, stri
         var tagged = Array.FindAll(candidates, silo => silos.TagsOf(silo).Contains(tag));
         return tagged.Length > 0 ? tagged : throw new OrleansException(
             $"The grain {target.GrainIdentity} requires the tag '{tag}', but no silo that can host it has that tag. "
-            + $"Give the tag to a silo. If one has it, check that its gossip reaches the silo {LocalSilo}.");
+            + $"Give the tag to a silo. If a silo has it, check the gossip connection between that silo and {LocalSilo}.");
     }
 }

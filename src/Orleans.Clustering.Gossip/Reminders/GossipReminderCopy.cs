@@ -125,7 +125,7 @@ public sealed partial class GossipReminderCopy
     {
         var plan = string.Create(
             CultureInfo.InvariantCulture, $"Copy {Count} reminders from {From} to {To}: add {ToAdd}, replace {ToReplace} and remove {ToRemove} there.");
-        const string InUse = "A silo uses the target or cannot be asked, so all reminders there stay. Any that grains have removed there can come back.";
+        const string InUse = "A silo is using the target, or could not be checked, so no reminder is removed from the target. Reminders that grains have removed there can come back.";
         return IsTargetInUse ? $"{plan} {InUse}" : plan;
     }
 
@@ -141,7 +141,7 @@ public sealed partial class GossipReminderCopy
     }
 
     private static GossipClusteringException ChangedMeanwhile(string when) =>
-        new($"Reminders have changed {when}. Keep grains from registering and removing reminders, then plan and run the copy again.");
+        new($"Reminders have changed {when}. Prevent grains from registering and removing reminders, then plan and run the copy again.");
 
     private async Task ApplyAsync(CancellationToken cancellationToken)
     {
@@ -160,7 +160,7 @@ public sealed partial class GossipReminderCopy
         Period = reminder.Period,
     });
 
-    [LoggerMessage(EventId = 73, Level = LogLevel.Information, Message = "A copy of reminders begins. {Plan}")]
+    [LoggerMessage(EventId = 73, Level = LogLevel.Information, Message = "Copying reminders. {Plan}")]
     private static partial void LogBegins(ILogger logger, GossipReminderCopy plan);
 
     [LoggerMessage(EventId = 74, Level = LogLevel.Information, Message = "{Target} now has all {Count} reminders of {Source}.")]

@@ -38,7 +38,7 @@ internal sealed class ReminderTables(IServiceProvider services, ReminderChoice c
         if (services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value.Table is null)
         {
             throw new GossipClusteringException(
-                "Reminders cannot be copied, because the store is off on this silo. Roll out Gossip:Table:InitialNodes and Gossip:Table:DataDirectory first.");
+                "Reminders cannot be copied, because the store is disabled on this silo. Deploy Gossip:Table:InitialNodes and Gossip:Table:DataDirectory first.");
         }
 
         return new GossipReminderTable(new SiloStore(services));
@@ -63,7 +63,7 @@ internal sealed class ReminderTables(IServiceProvider services, ReminderChoice c
         catch (TimeoutException e)
         {
             throw new GossipClusteringException(
-                $"Reminders cannot be copied, because {table.GetType().Name} has not reached its database. Check its settings and the log.", e);
+                $"Reminders cannot be copied, because {table.GetType().Name} could not reach its database. Check its settings and the log.", e);
         }
     }
 

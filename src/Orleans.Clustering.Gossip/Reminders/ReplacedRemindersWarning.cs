@@ -30,7 +30,7 @@ internal sealed partial class ReplacedRemindersWarning(ReminderChoice choice, IS
     }
 
     [LoggerMessage(EventId = 72, Level = LogLevel.Warning,
-        Message = "On this silo, {Used} replaces {Replaced}, whose reminders do not fire. "
-            + "Move them with GossipReminderCopy, unless you have. Then remove the provider that you do not need.")]
+        Message = "On this silo, {Used} replaces {Replaced}, whose reminders do not fire. If you "
+            + "have not moved them yet, use GossipReminderCopy. Then remove the provider that you do not need.")]
     private partial void LogReplaced(string used, string replaced);
 }

@@ -33,12 +33,12 @@ internal static partial class SetupLog
     private static partial void LogDetour(ILogger logger, IPAddress silo, IPAddress? node, IPAddress address, IPNetwork network);
 
     [LoggerMessage(EventId = 98, Level = LogLevel.Warning,
-        Message = "This silo uses the address {Silo}, where Orleans alone would take {Usual}. Orleans' ports check no key, so close them to strangers "
-            + "with a firewall. To choose the address yourself, set Gossip:AdvertiseNetwork, or Orleans:Endpoints:AdvertisedIPAddress.")]
+        Message = "This silo uses the address {Silo} instead of Orleans' default, {Usual}. Orleans' ports have no authentication, so block untrusted "
+            + "networks with a firewall. To choose the address yourself, set Gossip:AdvertiseNetwork or Orleans:Endpoints:AdvertisedIPAddress.")]
     private static partial void LogMoved(ILogger logger, IPAddress silo, IPAddress usual);
 
     [LoggerMessage(EventId = 99, Level = LogLevel.Information,
-        Message = "This silo uses the address {Silo}, as its gossip options say. Orleans alone would take {Usual}. "
-            + "To give the silo another address than its node, set Orleans:Endpoints:AdvertisedIPAddress.")]
+        Message = "This silo uses the address {Silo} from its gossip options, instead of Orleans' default, {Usual}. "
+            + "To give the silo a different address from its gossip node, set Orleans:Endpoints:AdvertisedIPAddress.")]
     private static partial void LogFollowsNode(ILogger logger, IPAddress silo, IPAddress usual);
 }

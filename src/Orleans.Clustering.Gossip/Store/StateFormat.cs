@@ -74,7 +74,7 @@ internal sealed class StateFormat(string storage, IGrainStorageSerializer chosen
             Form.Chosen => throw new PayloadException(
                 $"The state of grain {grain} was written by a serializer that was chosen for the storage '{storage}', but this silo has none. "
                 + $"Set {nameof(GossipGrainStorageOptions.GrainStorageSerializer)} in AddGossipGrainStorage, or SerializerKey in the configuration."),
-            _ => throw new PayloadException($"The state of grain {grain} was written by a newer version of the library. Update this silo."),
+            _ => throw new PayloadException($"The state of grain {grain} was written by a newer version of the library. Upgrade this silo."),
         };
     }
 

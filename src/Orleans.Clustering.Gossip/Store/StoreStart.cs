@@ -31,6 +31,6 @@ internal sealed partial class StoreStart(SiloStore store, ILogger<StoreStart> lo
     }
 
     [LoggerMessage(EventId = 70, Level = LogLevel.Warning,
-        Message = "This silo starts without the store. Its reminders, grain storage and leases there work when enough silos run. {Reason}")]
+        Message = "This silo is starting while the store is unavailable. Gossip reminders, grain storage and leases will work once a majority of the voters is running. {Reason}")]
     private partial void LogStartsWithout(string reason);
 }

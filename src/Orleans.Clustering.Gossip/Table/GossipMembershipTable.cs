@@ -150,7 +150,7 @@ internal partial class GossipMembershipTable(
         if (!string.Equals(clusterId, cluster.Value.ClusterId, StringComparison.Ordinal))
         {
             throw new ArgumentException(
-                $"This is the table of cluster '{cluster.Value.ClusterId}', not of '{clusterId}', so nothing was deleted. Pass the ClusterId of this silo.",
+                $"This is the membership table of cluster '{cluster.Value.ClusterId}', not of '{clusterId}', so nothing was deleted. Pass the ClusterId of this silo.",
                 nameof(clusterId));
         }
 

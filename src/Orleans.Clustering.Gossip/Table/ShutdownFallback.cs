@@ -95,7 +95,7 @@ internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipO
             when (e is TableUnavailableException or TableSupersededException or OperationCanceledException && !cancellationToken.IsCancellationRequested
                 && MaySkipTable)
         {
-            throw new TimeoutException("The membership table did not answer during shutdown. If the call was a write, it may have been applied.", e);
+            throw new TimeoutException("The membership table did not respond during shutdown. If the call was a write, it may have been applied.", e);
         }
     }
 
@@ -106,7 +106,7 @@ internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipO
     private bool MaySkipTable => silo.IsStopping && IsAloneOrSuperseded && _cachedTable is not null;
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Warning,
-        Message = "This silo is shutting down, but its status {Status} could not be written to the membership table. "
-            + "Either no other silo can be reached, or a successor replaced the table. Other silos will treat this silo as crashed.")]
+        Message = "This silo is shutting down, but its status {Status} could not be written to the membership table. Either "
+            + "no other silo can be reached, or a recovery has replaced the table. Other silos will treat this silo as crashed.")]
     private partial void LogNotWritten(SiloStatus status);
 }

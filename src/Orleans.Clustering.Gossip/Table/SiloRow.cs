@@ -79,7 +79,7 @@ internal static partial class SiloRow
             if (reader.ReadByte() is var version && version != Version)
             {
                 throw new InvalidDataException(
-                    $"A silo's row has format {version}, but this version of the library reads only {Version}. "
+                    $"A silo's row in the membership table has format {version}, but this version of the library reads only {Version}. "
                     + "Upgrade all silos to the newest library version in use in the cluster.");
             }
 
@@ -101,7 +101,7 @@ internal static partial class SiloRow
         }
         catch (Exception e) when (e is EndOfStreamException or FormatException or ArgumentException or IOException)
         {
-            throw new InvalidDataException("A silo's row is damaged. Check whether the application or another program writes to the rows of silos.", e);
+            throw new InvalidDataException("A silo's row in the membership table is damaged. Check whether the application or another program writes to the rows of silos.", e);
         }
     }
 
@@ -119,7 +119,7 @@ internal static partial class SiloRow
 
         if (count is < 0 or > MaxSuspicions)
         {
-            throw new InvalidDataException($"A silo's row is damaged: it has {count} suspicions.");
+            throw new InvalidDataException($"A silo's row in the membership table is damaged: it has {count} suspect votes.");
         }
 
         var list = new List<Tuple<SiloAddress, DateTime>>();

@@ -36,7 +36,7 @@ internal sealed partial class TableSupersession(IHostApplicationLifetime? host, 
     }
 
     [LoggerMessage(EventId = 6, Level = LogLevel.Critical,
-        Message = "The other members use another membership table than this silo. "
-            + "The silo is shutting down, because its own table has no majority. {Reason}")]
+        Message = "This silo is shutting down, "
+            + "because the other members use a different membership table. {Reason}")]
     private partial void LogSuperseded(string reason);
 }

@@ -102,4 +102,4 @@ internal sealed class StandardOutput : Stream
     private static IOException WriteError(int error) => new($"The output cannot be written: {Marshal.GetPInvokeErrorMessage(error)}.");
 }
 
-internal sealed class ReaderGoneException() : IOException("The output cannot be written: the program that read it has ended.");
+internal sealed class ReaderGoneException() : IOException("The output cannot be written: the program that read it has exited.");

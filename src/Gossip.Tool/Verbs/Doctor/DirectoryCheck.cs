@@ -21,8 +21,8 @@ internal static class DirectoryCheck
                 Subject,
                 Verdict.Note,
                 $"An unmounted volume or a wrong path can lose writes. To prevent that, set Table:Founding to Never on {trusting}. "
-                + "Voters without a directory need it too, and machines with several network interfaces also need AdvertiseNetwork. "
-                + "The cluster then waits for its directories, and needs an operator if most of them are lost.");
+                + "Read \"Protection\" in docs/orleans/data-directories.md first: "
+                + "other settings may be needed, and the loss of most disks then needs a manual recovery.");
         }
 
         string NamesOf(Predicate<NodeActivity> condition) => string.Join(

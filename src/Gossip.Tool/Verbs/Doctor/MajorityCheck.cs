@@ -12,7 +12,7 @@ internal static class MajorityCheck
         var hasTable = (await node.GetTableStatusAsync(call.Token)).IsFounded;
         if (!expectsTable && !hasTable && !await TableVerb.AreMembersWaitingAsync(call, node))
         {
-            return [new(TableVerb.Table, Verdict.Note, "No member has a table. That is fine unless gossip must keep locks, the store or Orleans' table.")];
+            return [new(TableVerb.Table, Verdict.Note, "No member has a table. That is fine unless you use locks, the store or UseGossipClustering().")];
         }
 
         var errors = await TableVerb.ProbeAsync(call, node, isLocksOnly: false);
@@ -29,8 +29,8 @@ internal static class MajorityCheck
             "zones",
             Verdict.Note,
             $"{zone.Count()} of {status.Voters.Length} voters are in the zone '{zone.Key}': "
-            + $"{string.Join(", ", zone.Select(static voter => voter.Node.DisplayName))}. "
-            + "If that zone is lost, the table and the store stop until a person acts. Run nodes in three zones, and the votes move there."));
+            + $"{string.Join(", ", zone.Select(static voter => voter.Node.DisplayName))}. If that zone is lost, "
+            + "the table and the store need a manual recovery. Run nodes in three zones, so that the voters spread out."));
 
     private static Finding Describe(string subject, TableStatus status, bool isRead)
     {
@@ -48,7 +48,7 @@ internal static class MajorityCheck
 
         // The diagnosis advises a recovery if members report that the voters are missing. Silence towards this tool proves nothing.
         var summary = status.HasQuorum
-            ? "A majority seems alive, but did not answer. See the voters' logs, and check that this machine reaches their AdvertiseAddress."
+            ? "A majority seems alive, but did not respond. See the voters' logs, and check that this machine reaches their AdvertiseAddress."
             : "There is no majority.";
         return new(subject, Verdict.Problem, $"{summary} {status.Diagnosis}".TrimEnd());
     }

@@ -69,7 +69,7 @@ internal sealed class Listing(AgreementContext context)
 
         if (UnlistedVoters.FindSilent(list, context) is { } silent)
         {
-            return $"the seeds list {silent}, where no member answers: mend those instances or their network, or delete them "
+            return $"the seeds list {silent}, where no member responds. Fix those instances or their network, or delete them "
                 + "(`kubectl delete pod --force` if their machine is lost, `kubectl delete replicaset` after undoing a stuck rollout), or list only members";
         }
 
@@ -81,7 +81,7 @@ internal sealed class Listing(AgreementContext context)
 
         if (context.HistoryId.IsNone && list.Nodes.Count < context.Setup.Bootstrap.MaxNodes)
         {
-            return $"the seeds list fewer nodes than {nameof(TableOptions.InitialNodes)}; start the missing nodes";
+            return $"the seeds list fewer nodes than {nameof(TableOptions.InitialNodes)}. Start the missing nodes";
         }
 
         return list.StableFor < NodeList.StableTime ? "the list of all nodes must stay the same for some seconds" : null;

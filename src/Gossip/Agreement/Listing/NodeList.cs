@@ -32,7 +32,7 @@ internal sealed record NodeList
     public ImmutableHashSet<NodeEndpoint> Vacant { get; init; } = [];
 
     /// <summary>Why the list is unknown, or null.</summary>
-    public string? Problem { get; private init; } = "the first lookup has not ended";
+    public string? Problem { get; private init; } = "the first lookup has not finished";
 
     /// <summary>For how long all lookups have given <see cref="Nodes"/>.</summary>
     public TimeSpan StableFor { get; private init; }

@@ -18,8 +18,8 @@ internal static partial class DiskAdvice
         var cause = error is CheckpointException { InnerException: { } inner } ? inner : error;
         if (cause is UnauthorizedAccessException)
         {
-            return $"This process runs as {DescribeUser()}. {DescribeOwner(path)}Give this user write access to the directory and its files, "
-                + $"for example with chown, or with fsGroup on Kubernetes. Or choose another directory ({Option}).";
+            return $"This process runs as {DescribeUser()}. {DescribeOwner(path)}Give this user "
+                + $"write access to the directory and its files (chown, or fsGroup on Kubernetes), or choose another directory ({Option}).";
         }
 
         var number = cause.HResult & ushort.MaxValue;

@@ -30,7 +30,7 @@ internal static class IdentityFile
         {
             throw new TableStoreException(
                 TableStoreFailure.TooNew,
-                $"The data directory '{path}' was written by a newer version of this library. Start that version, or give the node an empty directory. "
+                $"The data directory '{path}' was written by a newer version of this library. Run that version, or give the node an empty directory. "
                 + $"{DataLoss.OfDirectory}.");
         }
 
@@ -53,7 +53,7 @@ internal static class IdentityFile
         {
             throw new TableStoreException(
                 TableStoreFailure.Superseded,
-                $"The data directory '{path}' is outdated: another copy of it has been in use, and may have votes that this copy lacks. "
+                $"The data directory '{path}' is outdated: another copy of it has been used since. "
                 + OutdatedMark.DescribeRemedy(path));
         }
 

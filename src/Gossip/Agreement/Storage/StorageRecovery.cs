@@ -159,7 +159,7 @@ internal sealed class StorageRecovery(StorageDirectory directory, RecordFormat f
     {
         using var file = Open(name);
         var end = Replay(acceptor, file, Math.Min(file.Length, listed.Bytes), listed.Sequence);
-        return end.Bytes == listed.Bytes ? end.Sequence : throw directory.Damaged(name, $"is damaged or cut off after byte {end.Bytes}");
+        return end.Bytes == listed.Bytes ? end.Sequence : throw directory.Damaged(name, $"is damaged or truncated after byte {end.Bytes}");
     }
 
     /// <summary>Replays the last log. It may end in a torn write, but must have every frame that was flushed.</summary>

@@ -5,7 +5,7 @@ namespace Gossip.Agreement;
 /// <summary>Shows an operator which copies of the register the members have. It changes nothing. Pure (no I/O or clocks).</summary>
 internal sealed class CopySurvey(AgreementContext context, LocalCopy localCopy)
 {
-    public const string Busy = "another survey is running on this node";
+    public const string Busy = "another recovery check is running on this node";
 
     private long _ticket;
 

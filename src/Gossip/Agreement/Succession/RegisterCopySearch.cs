@@ -34,8 +34,8 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
     public AgreementPeer? Awaited { get; private set; }
 
     public static string DescribeAwaited(AgreementPeer peer, string register) =>
-        $"{peer} {(peer.Notice is null ? "is still opening" : "has not sent its copy of")} the {register}, and may have the latest data: "
-        + "wait for that, or stop the node if it cannot";
+        $"{peer} {(peer.Notice is null ? "is still opening" : "has not sent its copy of")} the {register}, and may have the latest data. "
+        + "Wait for it, or stop that node if it is stuck";
 
     /// <summary>Whether the search has made no progress for <see cref="SuccessionTiming.CopyTimeout"/>.</summary>
     public bool IsStalled(long now) => now >= _deadline;

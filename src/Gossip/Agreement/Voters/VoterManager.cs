@@ -53,7 +53,7 @@ internal sealed class VoterManager(AgreementContext context, VoterMonitor monito
         }
 
         context.Report(AgreementEventKind.StoreSuperseded, $"{witness}");
-        return "another copy of this node's data directory has been in use: move this node's directory away, and restart the node with an empty one. "
+        return "another copy of this node's data directory has been used since. Move this node's directory away, and restart the node with an empty one. "
             + DataLoss.OfDirectory;
     }
 }

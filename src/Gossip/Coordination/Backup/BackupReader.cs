@@ -79,7 +79,7 @@ internal sealed class BackupReader(Stream source, Stream? copy, CancellationToke
         if (!_buffer.AsSpan().StartsWith(BackupFormat.Signature))
         {
             throw new StoreBackupException(
-                StoreBackupFailure.Damaged, "The data lacks the signature of a backup. If it is compressed or encrypted, undo that first.");
+                StoreBackupFailure.Damaged, "The data is not a backup: its file signature is missing. If it is compressed or encrypted, decompress or decrypt it first.");
         }
 
         var frame = await ReadFrameAsync().ConfigureAwait(false);
@@ -127,7 +127,7 @@ internal sealed class BackupReader(Stream source, Stream? copy, CancellationToke
         _position += read;
         if (read < count)
         {
-            throw Damaged($"it is cut off after {_position} bytes");
+            throw Damaged($"it is truncated after {_position} bytes");
         }
 
         _hash.AppendData(bytes.Span);

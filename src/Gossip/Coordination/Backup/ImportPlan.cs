@@ -46,8 +46,8 @@ internal sealed class ImportPlan(IAsyncEnumerator<StorePage> pages, StoreBackup 
         {
             throw new StoreBackupException(
                 StoreBackupFailure.KeyExists,
-                $"The key '{Quote(entry.Key)}' exists with another value or lifetime than in the backup, so nothing was imported. "
-                + "To replace existing entries, set ImportOptions.Overwrite (in the tool: --overwrite).");
+                $"The key '{Quote(entry.Key)}' exists with a different value or lifetime from the backup's, "
+                + "so nothing was imported. To replace existing entries, set ImportOptions.Overwrite (in the tool: --overwrite).");
         }
 
         var isRestored = isSame && existing!.Version > backup.Version;

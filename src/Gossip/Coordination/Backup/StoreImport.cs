@@ -23,7 +23,7 @@ internal sealed class StoreImport(GossipStore store, CoordinationSource source, 
         if ((ulong)backup.Version > HybridTimestamp.ToMicros(DateTimeOffset.MaxValue) + HybridTimestamp.ToMicros(now))
         {
             throw new StoreBackupException(
-                StoreBackupFailure.Damaged, $"The backup claims the version {backup.Version}, which no store reaches. Use a backup that an export wrote.");
+                StoreBackupFailure.Damaged, $"The backup has the impossible version {backup.Version}. Use a backup that was created by an export.");
         }
 
         if (backup.Size > GossipStore.MaxSize)
@@ -90,8 +90,8 @@ internal sealed class StoreImport(GossipStore store, CoordinationSource source, 
         }
 
         throw new CoordinationUnavailableException(
-            "The store's version must be raised, and the nodes that keep the store (the voters) cannot do that. Nothing was imported. "
-            + "Update all nodes to the library version that this node runs.", mayHaveHappened: false);
+            "Nothing was imported, because the store's voters run an older library version, "
+            + "which cannot raise the store's version number. Upgrade all nodes to the library version that this node runs.", mayHaveHappened: false);
     }
 
     /// <summary>Runs the writes, and adds to any failure that the store now holds a part of the backup.</summary>

@@ -47,7 +47,7 @@ internal sealed class HandOverRequests(INodeContext node, MessagingService messa
 
             if (node.TimeProvider.Since(startedAt) >= OperatorRequests.Options.Timeout)
             {
-                throw new MemberUnreachableException(leader.Node, "the leader did not answer. If it is dead, another node leads once its lease has expired.");
+                throw new MemberUnreachableException(leader.Node, "the leader did not respond. If it is dead, another node leads once its lease has expired.");
             }
 
             await Task.Delay(RetryPause, node.TimeProvider, cancellationToken).ConfigureAwait(false);
@@ -83,7 +83,7 @@ internal sealed class HandOverRequests(INodeContext node, MessagingService messa
         else if (request.Leader == node.Self.Id)
         {
             answer = isAllowed ? HandOver(request, context.Sender) : Answer.Refused(
-                "the leader lets no other node end its leadership. Set its GossipOptions.AllowUpdates, or start `gossip leader` with --allow-changes");
+                "the leader does not allow other nodes to end its leadership. Set its GossipOptions.AllowUpdates, or start `gossip leader` with --allow-changes");
         }
         else if (node.SpreadsMetadata && node.Clients.Find(request.Leader) is not null)
         {

@@ -23,6 +23,6 @@ public sealed record LockOptions
         options ??= new LockOptions();
         return options.Permits is > 0 and <= MaxPermits
             ? new Coordination.LockTerms(options.Permits, options.Shared)
-            : throw new CoordinationLimitException("LockOptions.Permits", options.Permits, MaxPermits, "The minimum is 1. Use a number in that range.");
+            : throw new CoordinationLimitException("LockOptions.Permits", options.Permits, MaxPermits, "The minimum is 1. Use a number from 1 to the limit.");
     }
 }

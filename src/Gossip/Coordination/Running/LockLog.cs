@@ -8,26 +8,26 @@ internal static partial class LockLog
     [LoggerMessage(
         510,
         LogLevel.Warning,
-        "This node lost {Count} lock(s), among them '{Name}', because no majority of the voters confirmed its lease in time. "
-            + "Look for slow disks in the voters' logs, and check the network to them. "
-            + "If this process was paused for that long, raise TableOptions.LeaseTime.")]
+        "This node lost {Count} lock(s), including '{Name}', "
+            + "because a majority of the voters did not confirm its lease in time. Check the voters' logs for slow disks, "
+            + "and the network to them. If this process was paused for that long, raise TableOptions.LeaseTime.")]
     public static partial void Lost(ILogger logger, int count, string name);
 
     [LoggerMessage(
         511,
         LogLevel.Warning,
-        "This node stops or leaves while {Count} lock(s) are still in use, among them '{Name}'. Other nodes get them only when the lease has expired. "
-            + "End the work and dispose the lock when its token is cancelled, or raise GossipOptions.StopTimeout.")]
+        "This node is shutting down or leaving while it holds {Count} lock(s), including '{Name}'. Other nodes can acquire "
+            + "them only after the lease expires. Stop the work and dispose the lock when its token is cancelled, or raise GossipOptions.StopTimeout.")]
     public static partial void LeftToExpire(ILogger logger, int count, string name);
 
-    [LoggerMessage(512, LogLevel.Information, "This node hands over the leadership of '{Name}', because {Requester} has asked for it.")]
+    [LoggerMessage(512, LogLevel.Information, "This node is handing over the leadership of '{Name}' at the request of {Requester}.")]
     public static partial void HandsOver(ILogger logger, string name, NodeInstance requester);
 
     [LoggerMessage(
         520,
         LogLevel.Information,
-        "The store has outgrown 64 KiB a value or 2.75 MiB in all, and now holds up to 1 MiB a value and 64 MiB in all. "
-            + "Library versions with the smaller limits can no longer read it, or open the voters' data directories.")]
+        "The store has grown beyond 64 KiB per value or 2.75 MiB in total. Its limits are now 1 MiB per value and 64 MiB "
+            + "in total. Library versions with the smaller limits can no longer read it, or open the voters' data directories.")]
     public static partial void StoreEnlarged(ILogger logger);
 
     [LoggerMessage(521, LogLevel.Warning, "{Description}")]

@@ -159,7 +159,7 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
         catch (TableUnavailableException e)
         {
             throw new CoordinationUnavailableException(
-                $"The lock store was not available, because this node needs the table to find the lock store's voters. {e.Message}", mayHaveHappened: false);
+                $"The lock store is unavailable, because the table that lists its voters is unavailable. {e.Message}", mayHaveHappened: false);
         }
     }
 }

@@ -95,8 +95,8 @@ internal sealed class NodeLocks : IAsyncDisposable
                 { Outcome: CoordinationOutcome.Full } =>
                     throw StoreGrowth.CreateError(new ShareResult(ShareKind.Locks, int.CreateSaturating(answer.Number), CoordinationLimits.MaxBytes)),
                 _ => throw new CoordinationUnavailableException(
-                    $"The nodes that keep the locks (the voters) do not support this kind of request for the lock '{name}'. "
-                    + "Update all nodes to the library version that this node runs.", mayHaveHappened: false),
+                    $"The lock store's voters do not support this kind of request for the lock '{name}'. "
+                    + "Upgrade all nodes to the library version that this node runs.", mayHaveHappened: false),
             };
         }
         catch (OperationCanceledException)
@@ -119,7 +119,7 @@ internal sealed class NodeLocks : IAsyncDisposable
         {
             throw held.IsHeld
                 ? new CoordinationUnavailableException(
-                    $"The lock '{held.Name}' could not be confirmed, because no majority answered in time. It is still held.", mayHaveHappened: false)
+                    $"The lock '{held.Name}' could not be confirmed, because a majority of the voters did not respond in time. It is still held.", mayHaveHappened: false)
                 : new LockLostException(held.Name, "it was released, or its lease was not renewed in time.");
         }
     }
@@ -344,6 +344,6 @@ internal sealed class NodeLocks : IAsyncDisposable
         }
 
         throw new CoordinationUnavailableException(
-            $"The lock '{name}' was not acquired, because no majority of the voters answered in time. {status.Diagnosis}", mayHaveHappened: false);
+            $"The lock '{name}' was not acquired, because a majority of the voters did not respond in time. {status.Diagnosis}", mayHaveHappened: false);
     }
 }

@@ -26,8 +26,8 @@ internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeS
         {
             return Decode(await FetchPageAsync(question, cancellationToken).ConfigureAwait(false), question.Source)
                 ?? throw new CoordinationUnavailableException(
-                    $"The list was not read to its end, because node {question.Source.DisplayName} has stopped, or has dropped its snapshot. A voter keeps a "
-                    + $"snapshot for {ReadHandler.Retention.TotalSeconds:0} s after each page. Read the list again.", mayHaveHappened: false);
+                    $"The list is incomplete, because node {question.Source.DisplayName} has stopped, or its snapshot has expired. "
+                    + $"A voter keeps a snapshot for {ReadHandler.Retention.TotalSeconds:0} s after each page. Read the list again.", mayHaveHappened: false);
         }
 
         var result = await register.AskAsync(question, timeout, cancellationToken).ConfigureAwait(false);
@@ -37,7 +37,7 @@ internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeS
         }
 
         return Decode(result.Result, result.Source) ?? throw new CoordinationUnavailableException(
-            $"Node {result.Source.DisplayName} does not support this kind of read. Update all nodes to the library version that this node runs.",
+            $"Node {result.Source.DisplayName} does not support this kind of read. Upgrade all nodes to the library version that this node runs.",
             mayHaveHappened: false);
     }
 

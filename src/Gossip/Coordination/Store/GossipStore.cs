@@ -42,7 +42,7 @@ public sealed class GossipStore : IGossipStore
         _types = types;
         _eviction = new SmallStoreEviction(source);
         _forms = new StoredForms(types, _facts.Read);
-        node.Meter.Counter("gossip.store.evictions", "{entry}", "Entries of the cache that this node's writes evicted to make room.", () => _evictions.Value);
+        node.Meter.Counter("gossip.store.evictions", "{entry}", "Cache entries that were evicted by this node's writes.", () => _evictions.Value);
     }
 
     internal Func<StoreUsage?> ReadUsage { get; init; } = static () => null;
@@ -233,8 +233,8 @@ public sealed class GossipStore : IGossipStore
                 throw StoreGrowth.CreateError(full);
             default:
                 throw new CoordinationUnavailableException(
-                    "The nodes that keep the store (the voters) do not support this kind of write. "
-                    + "Update all nodes to the library version that this node runs.", mayHaveHappened: false);
+                    "The store's voters do not support this kind of write. "
+                    + "Upgrade all nodes to the library version that this node runs.", mayHaveHappened: false);
         }
     }
 }

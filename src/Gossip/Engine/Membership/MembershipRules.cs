@@ -87,7 +87,7 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
     public void Forget(Member member)
     {
         member.Traits |= MemberTraits.Forgotten;
-        ChangeState(member, MemberState.Left, member.StateSince, "an operator asked to forget it");
+        ChangeState(member, MemberState.Left, member.StateSince, "an operator removed it");
         context.Rumours.SpreadMember(member);
     }
 
@@ -126,7 +126,7 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
         else if (Now - member.StateSince >= context.Timing.SuspicionMax(Table.PresentCount).Ticks)
         {
             // A leaving member may stop answering before its final announcement arrives, so it gets a grace period. In this branch, the grace period has ended.
-            SetDead(member, member.Incarnation, context.Self.Id, Now, "it stopped answering while it was leaving");
+            SetDead(member, member.Incarnation, context.Self.Id, Now, "it stopped responding while it was leaving");
         }
     }
 
@@ -144,7 +144,7 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
             if (suspect.Suspicion!.Deadline <= Now)
             {
                 AddEvidence(suspect, context.Self.Id, EvidenceKind.SuspicionExpired);
-                SetDead(suspect, suspect.Incarnation, context.Self.Id, Now, "it did not refute the suspicion in time");
+                SetDead(suspect, suspect.Incarnation, context.Self.Id, Now, "it did not respond in time after it was suspected");
             }
         }
     }
@@ -205,7 +205,7 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
             return;
         }
 
-        ApplyFirst(member, statement, "it is new to this node");
+        ApplyFirst(member, statement, "this node has just discovered it");
     }
 
     private void Replace(Member member, in MemberStatement statement)
@@ -402,7 +402,7 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
             context.Timing.ConfirmationsNeeded(present));
         _suspects.Add(member);
         AddEvidence(member, accuser, EvidenceKind.Accused);
-        ChangeState(member, MemberState.Suspect, Now, accuser == context.Self.Id ? "it did not answer probes" : "another member suspects it");
+        ChangeState(member, MemberState.Suspect, Now, accuser == context.Self.Id ? "it did not respond to probes" : "another member suspects it");
         context.Rumours.SpreadAccusation(member, accuser);
     }
 

@@ -54,11 +54,11 @@ internal static partial class TemporaryHost
         return !Path.IsPathRooted(relative) && relative.Split(Path.DirectorySeparatorChar)[0] != "..";
     }
 
-    [LoggerMessage(113, LogLevel.Information, "This node looks for no others, because a test server or a build runs it. To join a cluster, set Gossip:Seeds.")]
+    [LoggerMessage(113, LogLevel.Information, "This node does not look for other nodes, because it runs in a test server or a build. To join a cluster, set Gossip:Seeds.")]
     private static partial void Isolated(ILogger logger);
 
     [LoggerMessage(114, LogLevel.Information,
-        "This node keeps its data in memory instead of '{Directory}', because a test server or a build runs it. "
-        + "To keep the data, set Gossip:Table:DataDirectory to a full path outside the content root.")]
+        "This node keeps its data in memory instead of '{Directory}', because it runs in a test server "
+        + "or a build. To keep the data, set Gossip:Table:DataDirectory to a full path outside the content root.")]
     private static partial void InMemory(ILogger logger, string directory);
 }

@@ -166,6 +166,6 @@ internal static partial class GossipConfiguration
         section.Size<int>(nameof(streaming.SendBuffer), value => streaming.SendBuffer = value);
     }
 
-    [LoggerMessage(28, LogLevel.Warning, "A part of the configuration has no effect: {Problem}")]
+    [LoggerMessage(28, LogLevel.Warning, "A gossip setting is ignored: {Problem}")]
     private static partial void Ignored(ILogger logger, string problem);
 }

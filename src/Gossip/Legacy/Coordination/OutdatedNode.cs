@@ -29,13 +29,13 @@ internal sealed record OutdatedNode(string Name, bool HasSmallStore, bool IsMiss
         (voters?.Acceptors ?? []).Select(static voter => voter.Node).Where(voter => view.Find(voter) is null);
 
     public static string DescribeObstacle(IReadOnlyList<OutdatedNode> nodes) =>
-        "The limits rise to 1 MiB a value and 64 MiB in all once every node supports them."
+        "The limits rise to 1 MiB per value and 64 MiB in total once every node supports them."
         + string.Concat(nodes.GroupBy(static node => node.IsMissing).Select(static group => group.Key
             ? $" The version of a missing voter is unknown: start {List([.. group])}, or use `gossip table remove`."
-            : $" Update the library on {List([.. group])}."));
+            : $" Upgrade the library on {List([.. group])}."));
 
     public static string DescribeExclusion(IReadOnlyList<OutdatedNode> nodes) =>
-        $"The store has outgrown the limits of older library versions, so their nodes cannot read it or vote on it. Update the library on {List(nodes)}.";
+        $"The store has outgrown the limits of older library versions, so their nodes cannot read it or vote on it. Upgrade the library on {List(nodes)}.";
 
     private static string List(IReadOnlyList<OutdatedNode> nodes) =>
         string.Join(", ", nodes.Take(MaxNamed).Select(static node => node.Name)) + (nodes.Count > MaxNamed ? $" and {nodes.Count - MaxNamed} more" : "");

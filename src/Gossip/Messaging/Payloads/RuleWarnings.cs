@@ -77,13 +77,13 @@ internal sealed partial class RuleWarnings
             + $"Use one order in all programs{OrOldRules}",
         RuleDifference.BypassedConverter => "is written by Orleans' serializer, as in a grain call, which does not use the JSON converter within it. "
             + "If that converter hides a secret, register the type with a codec." + OrHarmless,
-        RuleDifference.StoredByConverter => "is stored as MessagePack alone, because a JSON converter within it may hide a secret. "
+        RuleDifference.StoredByConverter => "is stored only as MessagePack, because a JSON converter within it may hide a secret. "
             + "Its members are read by name, its times in UTC, and its collections without comparers. To confirm that, register the type with a codec."
             + OrHarmless,
         RuleDifference.StoredWithoutRoom => RollbackNotes.WithoutRoom,
         RuleDifference.StoredCompact => RollbackNotes.Compact,
         RuleDifference.StoredCommonFirst => RollbackNotes.CommonFirst,
-        _ => "is stored as MessagePack alone while the store is half full. Its members are then read by name. "
+        _ => "is stored only as MessagePack while the store is half full. Its members are then read by name. "
             + "If you rename one, keep its stored name with [JsonPropertyName].",
     };
 

@@ -32,10 +32,10 @@ internal static class HandledRule
             var lacking = result.Targets.Where(MayLack).ToList();
             var names = string.Join(", ", lacking.Select(target => Describe(result, target)));
             var advice = lacking.Select(static target => AdviceFor(target.Outcome)).Distinct(StringComparer.Ordinal);
-            return $"{lacking.Count} of {result.Targets.Length} targets may lack the message: {names}. {string.Join(' ', advice)}";
+            return $"{lacking.Count} of {result.Targets.Length} targets may not have received the message: {names}. {string.Join(' ', advice)}";
         }
 
-        return result.Targets.All(HasEnded) ? $"Each target of the message has ended: {result}. Send it to a node that runs, if a repeat does no harm." : null;
+        return result.Targets.All(HasEnded) ? $"Every target of the message has left or died: {result}. Send it to a running node, if it is safe to handle twice." : null;
     }
 
     private static string Describe(SendResult result, TargetResult target)
@@ -56,9 +56,9 @@ internal static class HandledRule
 
     private static string AdviceFor(SendOutcome outcome) => outcome switch
     {
-        SendOutcome.Sent => "A best-effort message gets no answer, so use Delivery.Reliable.",
+        SendOutcome.Sent => "Best-effort messages are not acknowledged. Use Delivery.Reliable.",
         SendOutcome.NoHandler => "Add the missing handler.",
-        SendOutcome.Failed => "Correct the cause of the handler's error.",
-        _ => "Send the message again, if a repeat does no harm.",
+        SendOutcome.Failed => "Fix the cause of the handler's exception.",
+        _ => "Send the message again, if it is safe to handle twice.",
     };
 }

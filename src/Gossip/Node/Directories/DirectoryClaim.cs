@@ -47,7 +47,7 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
         {
             return new GossipJoinException(
                 JoinFailure.DuplicateId,
-                $"{other} has this node's identity, so this node does not run. Give each process its own {nameof(GossipOptions.NodeId)}, or leave it out. "
+                $"{other} has this node's identity, so this node cannot run. Give each process its own {nameof(GossipOptions.NodeId)}, or leave it unset. "
                 + "Two processes that advertise the same address also have the same identity.");
         }
 
@@ -55,17 +55,17 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
         {
             return new TableStoreException(
                 TableStoreFailure.InUse,
-                $"{other} uses this node's data directory '{directory.Path}', whose file locks do not reach other machines. It can no longer vote. "
-                + "Stop that process, and then start this one again.");
+                $"{other} is using this node's data directory '{directory.Path}', whose file locks do not work across machines. "
+                + "It can no longer vote. Stop that process, and then restart this one.");
         }
 
         if (!claim.IsLostToCopy)
         {
             return new GossipJoinException(
                 JoinFailure.DuplicateId,
-                $"{other} has the identity that is stored in this node's data directory '{directory.Path}', so this node does not run. "
-                + "The directory may be a copy. An identity can also come from the address at which a directory was first used. "
-                + $"Give one of the two processes an empty directory, and a {nameof(GossipOptions.NodeId)} of its own. {DataLoss.OfDirectory}.");
+                $"{other} has the identity stored in the data directory '{directory.Path}', so this node cannot run. "
+                + "The directory may be a copy, or was first used at that process's address. "
+                + $"Give one process an empty directory and its own {nameof(GossipOptions.NodeId)}. {DataLoss.OfDirectory}.");
         }
 
         if (table.DurableStorage is { } storage && storage.IsTakenOver())
@@ -76,8 +76,8 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
         table.MarkOutdated();
         return new TableStoreException(
             TableStoreFailure.Superseded,
-            $"{other} runs on a copy of this node's data directory '{directory.Path}', or on its original. Two copies must never vote, so this node does "
-            + $"not run, and its directory is marked as outdated. {OutdatedMark.DescribeRemedy(directory.Path)}");
+            $"{other} is using another copy of the data directory '{directory.Path}', "
+            + $"so this node cannot run, and its directory is marked as outdated. {OutdatedMark.DescribeRemedy(directory.Path)}");
     }
 }
 

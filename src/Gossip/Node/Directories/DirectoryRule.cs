@@ -47,7 +47,7 @@ internal static class DirectoryRule
                 throw new TableStoreException(
                     TableStoreFailure.InUse,
                     $"Another process uses the data directory '{directory.Path}'. Stop that process, or give each node a directory of its own. "
-                    + $"To run this node as a further replica, set {nameof(GossipOptions.Seeds)}, so that it finds the other one.");
+                    + $"To run this node as an additional replica, set {nameof(GossipOptions.Seeds)}, so that it finds the other one.");
             }
         }
 
@@ -121,15 +121,15 @@ internal static class DirectoryRule
             TableStoreFailure.OfAnotherCluster,
             $"The data directory '{directory.Path}' belongs to another cluster: its {option} is '{storedValue}', and this node's is '{configuredValue}'. "
             + $"Set that option to '{storedValue}' to keep using the data. {hint}"
-            + $"For a separate cluster, which has none of the data, give this node an empty directory. {DataLoss.OfDirectory}.");
+            + $"For a separate, empty cluster, use an empty directory. {DataLoss.OfDirectory}.");
     }
 
     private static TableStoreException OfAnotherNode(GossipOptions options, ReplicaDirectory directory) => new(
         TableStoreFailure.OfAnotherNode,
         $"The data directory '{directory.Path}' belongs to node "
         + (directory.Identity!.Label is { Name: { Length: > 0 } name } ? $"'{UntrustedText.Clean(name, UntrustedText.MaxQuoted)}'" : directory.Identity.Node)
-        + $", but {nameof(GossipOptions.NodeId)} is '{options.NodeId}'. If it is this node's own directory, leave {nameof(GossipOptions.NodeId)} out: "
-        + "the directory stores the identity. If this node is a further replica, start the directory's owner first. "
-        + $"If the directory was copied, give this node an empty one, because otherwise two nodes would vote as one. {DataLoss.OfDirectory}. "
+        + $", but {nameof(GossipOptions.NodeId)} is '{options.NodeId}'. If this node owns the directory, leave {nameof(GossipOptions.NodeId)} unset. "
+        + "If this node is an additional replica, start the owner first. "
+        + $"If the directory was copied, use an empty one. {DataLoss.OfDirectory}. "
         + DirectoryLock.SharedVolumeAdvice);
 }

@@ -43,8 +43,8 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
     /// <inheritdoc cref="AgreementSetup.MissingVotersHint"/>
     public string MissingVotersHint =>
         ((PreviousClusterName ?? FormerClusterName) is not { } former ? ""
-            : $" This node's data directory comes from cluster '{former}'. Voters that run under another name than '{options.ClusterName}' cannot be reached: "
-                + "stop them, and start them on their directories under this name. A recovery while they run would split the data into two histories.")
+            : $" This node's data directory comes from cluster '{former}'. Voters whose cluster name is not '{options.ClusterName}' cannot be reached. "
+                + "Restart them on their directories with this name. A recovery while they are running would split the data.")
         + (HasOthers ? $" Missing voters may be in the data directories {ReplicaDirectory.Describe(others)}, each of which needs a running replica." : "");
 
     /// <summary>Chooses the directory. Returns null if the node has none.</summary>

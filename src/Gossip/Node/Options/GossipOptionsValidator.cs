@@ -172,7 +172,7 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
         var isProtected = options.EncryptionKeys.Count > 0 || options.Tls is { RequireClientCertificate: true };
         Require(!isExposed || isProtected || options.AllowPlaintext, failures,
             $"{nameof(options.BindAddress)} '{options.BindAddress}' can be reached from other machines, "
-            + $"and {(options.Tls is null ? "traffic would not be encrypted" : "anybody could join, because Tls does not require client certificates")}: "
+            + $"and {(options.Tls is null ? "traffic would not be encrypted" : "any machine could join, because Tls does not require client certificates")}: "
             + $"give every node the same {nameof(options.EncryptionKeys)} (GossipKeys.Generate() makes one) or a certificate ({nameof(options.Tls)}), "
             + "bind to 127.0.0.1, "
             + $"or set {nameof(options.AllowPlaintext)} = true if only trusted machines reach this network.");

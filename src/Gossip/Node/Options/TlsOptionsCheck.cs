@@ -30,7 +30,7 @@ internal static class TlsOptionsCheck
         if (tls is { AuthoritiesFile: null, AuthoritiesSelector: null, PeerName: null, CertificateValidation: null, AcceptNodeId: null })
         {
             failures.Add(
-                $"{Tls} trusts every certificate authority that the operating system trusts, and anybody can get a certificate from them: "
+                $"{Tls} trusts every certificate authority that the operating system trusts, and anyone can get a certificate from them: "
                 + $"set {Tls}.{nameof(tls.AuthoritiesFile)} to the certificate of your own authority, "
                 + $"or {Tls}.{nameof(tls.PeerName)} to a DNS name that only the certificates of your nodes contain.");
         }

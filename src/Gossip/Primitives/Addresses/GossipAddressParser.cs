@@ -111,7 +111,7 @@ internal static class GossipAddressParser
 
         if (use != AddressUse.Bind && IsUnspecified(ip))
         {
-            problem = "0.0.0.0 and [::] are for listening only, and cannot be dialled";
+            problem = "0.0.0.0 and [::] are for listening only, and cannot be connected to";
             return false;
         }
 
@@ -140,7 +140,7 @@ internal static class GossipAddressParser
         var (socket, url) = IsUrl(parts[0]) ? (parts[1], parts[0]) : (parts[0], parts[1]);
         if (socket.Length == 0)
         {
-            problem = "an address beside '|' is empty";
+            problem = "an address next to '|' is empty";
             return false;
         }
 
@@ -250,7 +250,7 @@ internal static class GossipAddressParser
 
         if (IsUnspecified(ip))
         {
-            problem = "0.0.0.0 and [::] are for listening only, and cannot be dialled";
+            problem = "0.0.0.0 and [::] are for listening only, and cannot be connected to";
             return false;
         }
 

@@ -47,7 +47,7 @@ internal sealed record WebAddress
         {
             { Scheme: not ("ws" or "wss" or "http" or "https") } => $"the scheme '{uri.Scheme}' is not one of ws, wss, http, https",
             { Host.Length: 0 } => "the host is missing",
-            { Port: 0 } => "port 0 cannot be dialled",
+            { Port: 0 } => "port 0 cannot be connected to",
             { UserInfo.Length: > 0 } => "an address cannot contain a user or password; set GossipOptions.Web.Token instead",
             { Query.Length: > 0 } or { Fragment.Length: > 0 } => "a '?' or '#' part is not allowed",
             _ when Encoding.UTF8.GetByteCount(uri.AbsoluteUri) > MaxSize => $"it is longer than {MaxSize} bytes",

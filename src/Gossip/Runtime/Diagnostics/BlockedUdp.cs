@@ -30,7 +30,7 @@ internal sealed class BlockedUdp(ILogger logger)
             }
         }
 
-        var others = count > 1 ? string.Create(CultureInfo.InvariantCulture, $" The same holds for {count - 1} more.") : "";
+        var others = count > 1 ? string.Create(CultureInfo.InvariantCulture, $" Other affected members: {count - 1}.") : "";
         return first is null ? null : $"UDP is blocked for member {first.Instance} at {first.Address}: it answers only on connections.{others} {Remedy}";
     }
 

@@ -34,14 +34,14 @@ internal static partial class GossipLog
     [LoggerMessage(
         8,
         LogLevel.Information,
-        "The cluster already knows generation {Known:x} of this node. The node's own generation was lower, because the clock went back. "
+        "The clock has gone back since this node last ran, because the cluster already knows its later generation {Known:x}. "
             + "The node continues as {Node}.")]
     public static partial void GenerationRaised(ILogger logger, ulong known, NodeInstance node);
 
     [LoggerMessage(
         9,
         LogLevel.Warning,
-        "The member table is full with {Count} members, so {Member} at {Address} was refused. Raise GossipOptions.MaxMembers on every node.")]
+        "The cluster has reached its limit of {Count} members, so {Member} at {Address} was refused. Raise GossipOptions.MaxMembers on every node.")]
     public static partial void TableFull(ILogger logger, int count, NodeInstance member, string address);
 
     [LoggerMessage(10, LogLevel.Information, "The node left the cluster.")]
@@ -105,11 +105,11 @@ internal static partial class GossipLog
     [LoggerMessage(
         24,
         LogLevel.Warning,
-        "Node {Node} at {Address} sent a packet as node {Claimed}, which its certificate does not allow. The connection was closed. "
-            + "Stop that node and find out who runs it.")]
+        "Node {Node} at {Address} sent a packet as node {Claimed}, which its certificate does not allow. "
+            + "The connection was closed. Stop that node and investigate it.")]
     public static partial void Impostor(ILogger logger, NodeId node, string address, NodeId claimed);
 
-    [LoggerMessage(27, LogLevel.Information, "The node uses no datagrams, because TLS does not protect them. To use them, set EncryptionKeys.")]
+    [LoggerMessage(27, LogLevel.Information, "The node does not use UDP, because TLS does not protect it. To use UDP, set EncryptionKeys.")]
     public static partial void NoDatagrams(ILogger logger);
 
     [LoggerMessage(
@@ -155,7 +155,7 @@ internal static partial class GossipLog
             + "If no operator of yours did this, an attacker has a key: see docs/operations/security.md.")]
     public static partial void KeysChanged(ILogger logger, NodeInstance member, KeyAction action, string keyId, GossipKeys keys);
 
-    [LoggerMessage(49, LogLevel.Error, "The node stops. {Reason}")]
+    [LoggerMessage(49, LogLevel.Error, "The node is stopping. {Reason}")]
     public static partial void Yielded(ILogger logger, string reason);
 
     [LoggerMessage(51, LogLevel.Warning, "Member {Member} asked this node to change its keys ({Action} {KeyId}), which was refused: {Reason}")]
@@ -179,10 +179,10 @@ internal static partial class GossipLog
     [LoggerMessage(56, LogLevel.Warning, "{Diagnosis}")]
     public static partial void UdpBlocked(ILogger logger, string diagnosis);
 
-    [LoggerMessage(57, LogLevel.Information, "UDP works again, or the members that it did not reach are gone.")]
+    [LoggerMessage(57, LogLevel.Information, "UDP works again, or the members that it did not reach have left or died.")]
     public static partial void UdpWorks(ILogger logger);
 
-    [LoggerMessage(88, LogLevel.Error, "This node has met a node with another table. {Text}")]
+    [LoggerMessage(88, LogLevel.Error, "This node has found a node with a different table. {Text}")]
     public static partial void OtherTable(ILogger logger, string? text);
 
     [LoggerMessage(
@@ -194,22 +194,22 @@ internal static partial class GossipLog
     [LoggerMessage(91, LogLevel.Error, "This node was asked to leave the cluster, but that failed. Stop the process.")]
     public static partial void RequestedLeaveFailed(ILogger logger, Exception error);
 
-    [LoggerMessage(95, LogLevel.Warning, "This client removes {Member} only from its own view, because no member has removed it. {Reason}")]
+    [LoggerMessage(95, LogLevel.Warning, "This client removes {Member} only from its own member list, because no member has removed it. {Reason}")]
     public static partial void ForgottenLocally(ILogger logger, string member, string reason);
 
     [LoggerMessage(
         96,
         LogLevel.Information,
-        "The connection to {Address} was replaced, because it stayed silent while a new one worked. "
-        + "If this recurs every few seconds, the path MTU is likely too small, so that large packets vanish. "
-        + "Otherwise check for packet loss, and that NAT and firewalls remember idle connections for more than {Seconds} s.")]
+        "The connection to {Address} stopped responding, and was replaced by a new one. "
+        + "If this recurs every few seconds, the path MTU is probably too small. "
+        + "Otherwise check for packet loss, and that NAT and firewalls keep idle connections for more than {Seconds} s.")]
     public static partial void ConnectionReplaced(ILogger logger, string address, int seconds);
 
     [LoggerMessage(
         97,
         LogLevel.Warning,
-        "The process at {Address} has this node's identity. This node waits up to {Timeout} for it to stop, and otherwise fails its start. "
-        + "Give each process its own NodeId, or leave it out.")]
+        "The process at {Address} has this node's identity. "
+        + "This node waits up to {Timeout} for it to stop, and otherwise fails to start. Give each process its own NodeId, or leave it unset.")]
     public static partial void AwaitsDuplicate(ILogger logger, string address, TimeSpan timeout);
 
     [LoggerMessage(601, LogLevel.Warning, "A request from {Address} to the gossip endpoint was refused with status {Status}: {Reason}")]

@@ -111,20 +111,20 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
         {
             JoinStatus.Accepted => (JoinFailure.None, ""),
             JoinStatus.Unreachable when !endpoint.HasSocket => (JoinFailure.Unreachable,
-                "no gossip node answers at this URL. Check that the remote application is running and maps gossip at this path (MapGossip, "
-                + "AddGossipWebListener). If it sets AllowedNetworks, they must contain this node's address or the proxy's. "
-                + "If a proxy does not support WebSockets, write http:// instead of ws://, or https:// instead of wss://."),
+                "no gossip node responds at this URL. Check that the application is running and maps gossip at this path (MapGossip, "
+                + "AddGossipWebListener). Its AllowedNetworks, if set, must contain this node's or the proxy's address. "
+                + "If a proxy lacks WebSockets, use http:// or https:// instead of ws:// or wss://."),
             JoinStatus.Unreachable => (JoinFailure.Unreachable,
-                "no process accepts TCP connections there. Check that the remote node is running and that no firewall blocks TCP and UDP on its port. "
-                + "If it is on another machine, it must listen beyond loopback (BindAddress). "
-                + "If it sets AllowedNetworks, they must contain this node's address."),
+                "no process accepts TCP connections there. "
+                + "Check that the node is running, and that firewalls allow TCP and UDP on its port. "
+                + "On another machine, its BindAddress must not be loopback. Its AllowedNetworks, if set, must contain this node's address."),
             JoinStatus.TimedOut => (JoinFailure.TimedOut,
-                "a process accepted the connection but did not answer. Check that the port belongs to a gossip node and that both nodes have the same "
-                + "EncryptionKeys. If the remote node sets AllowedNetworks, they must contain this node's address."),
+                "a process accepted the connection but did not respond. Check that the port belongs to a gossip node with the same EncryptionKeys. "
+                + "Its AllowedNetworks, if set, must contain this node's address."),
             JoinStatus.ClusterMismatch => (JoinFailure.ClusterMismatch,
                 $"the node there belongs to another cluster{(reason is null ? "" : $": {reason}")}. Give both the same ClusterName and ServiceId."),
             JoinStatus.OtherTable => (JoinFailure.ClusterMismatch,
-                "the node there has the same cluster name, but another table. The log and the health check name the side to stop."),
+                "the node there has the same cluster name, but a different table. See the log or the health check for the side to stop."),
             JoinStatus.VersionMismatch => (JoinFailure.VersionMismatch,
                 $"{reason ?? "the node there does not accept this version"}. Check the library's version and ApplicationVersion on both sides."),
             JoinStatus.Self => (JoinFailure.Self, "it is this node itself. Add the address of another node."),
@@ -132,9 +132,9 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
                 "another running process has this node's identity. Give each process its own NodeId and its own Table.DataDirectory, not a copy. "
                 + "If the other process is an earlier run of this node that has just ended, it will be declared dead within seconds, and this node retries."),
             JoinStatus.StaleGeneration => (JoinFailure.StaleGeneration,
-                "the cluster knows a later generation of this node, because this node's clock went back, or another process has had its identity. "
-                + "The node raises its generation and retries, unless that process has taken its data directory."),
-            JoinStatus.Full => (JoinFailure.Full, "the member table of the node there is full. Raise MaxMembers on every node."),
+                "the cluster knows a later generation of this node, because the clock went back, or another process used its identity. "
+                + "The node retries with a higher generation, unless that process has taken its data directory."),
+            JoinStatus.Full => (JoinFailure.Full, "the node there has reached its limit of members. Raise MaxMembers on every node."),
             JoinStatus.NotReady when reason is not null => (JoinFailure.NotReady, $"{reason}. This node retries."),
             JoinStatus.NotReady => (JoinFailure.NotReady,
                 "the node there has not joined its own cluster yet, so it cannot tell whether all members support this node's protocol. This node retries."),
@@ -145,7 +145,7 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
             JoinStatus.TlsMismatch => (JoinFailure.TlsMismatch, reason),
             JoinStatus.CertificateRefused => (JoinFailure.CertificateRefused, reason),
             JoinStatus.NodeIdRefused => (JoinFailure.NodeIdRefused, reason),
-            _ => (JoinFailure.Stopped, "the node left or stopped meanwhile."),
+            _ => (JoinFailure.Stopped, "this node left or stopped during the join."),
         };
         return failure == JoinFailure.None
             ? new JoinResult(address, failure, acceptedBy, null)

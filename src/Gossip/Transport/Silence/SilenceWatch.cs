@@ -175,7 +175,7 @@ internal sealed class SilenceWatch(StreamConnection connection, ConnectionTable 
                 Replace(peer, silence.Since);
                 break;
             case SilenceStep.Close:
-                connection.Close(new TimeoutException("The peer answers on new connections, but not on this one. A firewall may have forgotten it."));
+                connection.Close(new TimeoutException("The peer responds on new connections, but not on this one. A firewall may have dropped it."));
                 break;
         }
     }

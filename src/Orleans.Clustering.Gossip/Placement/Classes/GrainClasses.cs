@@ -9,8 +9,8 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 internal sealed class GrainClasses(IOptions<GossipPlacementOptions> options)
 {
-    private static readonly MoveOutcome.Deactivated Refused = new(DeactivationCause.Option, "ShouldMigrate says so");
-    private static readonly MoveOutcome.Deactivated NotRequested = new(DeactivationCause.NotRequested, "its class does not ask for a migration");
+    private static readonly MoveOutcome.Deactivated Refused = new(DeactivationCause.Option, "ShouldMigrate returned false");
+    private static readonly MoveOutcome.Deactivated NotRequested = new(DeactivationCause.NotRequested, "its class does not opt in to migration");
 
     private readonly ConcurrentDictionary<Type, GrainClass> _known = new();
 
@@ -35,7 +35,7 @@ internal sealed class GrainClasses(IOptions<GossipPlacementOptions> options)
         }
         catch (Exception e)
         {
-            return new(DeactivationCause.MigrationFailed, $"ShouldMigrate has thrown: {e.Message}");
+            return new(DeactivationCause.MigrationFailed, $"ShouldMigrate threw an exception: {e.Message}");
         }
     }
 }

@@ -34,7 +34,7 @@ internal static class ImmovableClasses
         // Such as the queues of memory streams, and the table of reminders in memory.
         var carriesData = TypeOrigin.IsOrleans(type) && type.IsAssignableTo(typeof(IGrainMigrationParticipant));
         var hasStorage = held.Exists(static each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IStorage<>));
-        return carriesData && !hasStorage && !asks ? "a deactivation would lose its data. ShouldMigrate can ask for its migration" : null;
+        return carriesData && !hasStorage && !asks ? "deactivation would lose its data. To migrate it, opt in with ShouldMigrate" : null;
     }
 
     /// <summary>Gets the types of a grain's fields and of its constructors' parameters, with their interfaces.</summary>

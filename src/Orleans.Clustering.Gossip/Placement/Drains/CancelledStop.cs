@@ -8,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 internal sealed partial class CancelledStop(LocalGrains grains, ILogger<CancelledStop> logger)
 {
-    private static readonly MoveOutcome.Deactivated Cause = new(DeactivationCause.MigrationFailed, "the stop was cancelled first");
+    private static readonly MoveOutcome.Deactivated Cause = new(DeactivationCause.MigrationFailed, "the shutdown was cancelled first");
 
     /// <summary>Deactivates the application's grains. Those of Orleans stay, because they may be the storage. Never throws.</summary>
     public async Task DeactivateAllAsync(TimeSpan time)
@@ -33,7 +33,7 @@ internal sealed partial class CancelledStop(LocalGrains grains, ILogger<Cancelle
         }
     }
 
-    [LoggerMessage(102, LogLevel.Warning, "The token of this stop has fired before Orleans' stop began. The stop goes on until {Grains} grains have been "
-        + "deactivated, so that they can save. Limit a stop with HostOptions.ShutdownTimeout, of which a drain takes only half.")]
+    [LoggerMessage(102, LogLevel.Warning, "The shutdown token was cancelled before Orleans began to shut down. The shutdown continues, so that the remaining grains "
+        + "({Grains}) can deactivate and save their state. To limit a shutdown, set HostOptions.ShutdownTimeout. A drain uses at most half of it.")]
     private partial void LogCancelled(int grains);
 }

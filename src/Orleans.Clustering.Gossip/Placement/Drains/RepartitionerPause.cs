@@ -13,7 +13,7 @@ internal sealed class RepartitionerPause(IServiceProvider services)
     {
         var isExchange = call.MethodName == "AcceptExchangeRequest" && call.TargetId.IsSystemTarget();
         return isExchange && services.GetRequiredService<GossipSilos>().Cordoned.Count > 0
-            ? Task.FromException(new OrleansException("The repartitioner pauses while a silo is cordoned. It goes on when the cordon is lifted."))
+            ? Task.FromException(new OrleansException("The repartitioner is paused while a silo is cordoned. It resumes when the cordon is lifted."))
             : call.Invoke();
     }
 }

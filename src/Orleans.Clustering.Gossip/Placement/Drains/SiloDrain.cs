@@ -37,7 +37,7 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
         {
             await CancelJobAsync().ConfigureAwait(false);
             await node.DeleteMetadataAsync(SiloMetadata.CordonKey, CancellationToken.None).ConfigureAwait(false);
-            LogState("open to new grains");
+            LogState("accepting new grains");
             await ConfirmAsync(new SiloOrder(OrderKind.SeeNoCordon), cancellationToken).ConfigureAwait(false);
         },
         cancellationToken);
@@ -124,13 +124,13 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
         + "Check that they call AddGossipPlacement(), and that gossip reaches them.")]
     private partial void LogUnaware(List<string> silos);
 
-    [LoggerMessage(86, LogLevel.Information, "The drain of this silo has ended: {Result}.")]
+    [LoggerMessage(86, LogLevel.Information, "The drain of this silo has finished: {Result}.")]
     private partial void LogEnded(MigrationReport result);
 
     [LoggerMessage(95, LogLevel.Information, "The drain of this silo was cancelled: {Progress}.")]
     private partial void LogCancelled(MigrationReport progress);
 
-    [LoggerMessage(100, LogLevel.Error, "The drain of this silo has failed: {Progress}. "
-        + "The cordon stays, and another drain goes on with the remaining grains.")]
+    [LoggerMessage(100, LogLevel.Error, "The drain of this silo failed: {Progress}. "
+        + "The silo stays cordoned. Drain it again to move the remaining grains.")]
     private partial void LogFailed(MigrationReport progress, Exception error);
 }

@@ -41,7 +41,7 @@ internal sealed class Deactivation(LocalGrain grain, MoveOutcome.Deactivated cau
     /// <summary>Orleans' own stop deactivates this many grains at once.</summary>
     public static readonly int AtOnce = Environment.ProcessorCount * 512;
 
-    private static readonly DeactivationReason Reason = new(DeactivationReasonCode.ShuttingDown, "This silo is giving up the grain.");
+    private static readonly DeactivationReason Reason = new(DeactivationReasonCode.ShuttingDown, "The grain is being moved off this silo.");
 
     /// <summary>Gives no destination. With the reason <c>ShuttingDown</c>, Orleans 10.4 would otherwise migrate a grain whose calls are waiting.</summary>
     public override Task<SiloAddress?> ChooseDestinationAsync() => Task.FromResult<SiloAddress?>(null);
@@ -53,10 +53,10 @@ internal sealed class Deactivation(LocalGrain grain, MoveOutcome.Deactivated cau
 internal sealed class Migration(LocalGrain grain, SiloAddress planned, MovePlanner planner, Func<SiloAddress, bool> hasFailedToReach) : Departure(grain, Failed)
 {
     private static readonly MoveOutcome.Deactivated Failed = new(
-        DeactivationCause.MigrationFailed, "its deactivation has failed. Orleans has logged the cause");
+        DeactivationCause.MigrationFailed, "its deactivation failed. Orleans has logged the cause");
 
     private static readonly MoveOutcome.Deactivated Lost = new(
-        DeactivationCause.MigrationFailed, "it has not reached its destination, so its unsaved changes are lost. See Orleans' log");
+        DeactivationCause.MigrationFailed, "it did not arrive at the destination silo, so its unsaved changes are lost. See Orleans' log");
 
     private SiloAddress? _destination;
 

@@ -15,7 +15,7 @@ internal sealed class Destinations(
     PlacementFilterDirectorResolver filterDirectors,
     IServiceProvider services)
 {
-    private static readonly MoveOutcome.Stayed NoSilo = new(StayReason.NoOtherSilo, "no other silo can host it, apart from those that are cordoned or stop");
+    private static readonly MoveOutcome.Stayed NoSilo = new(StayReason.NoOtherSilo, "every other silo that could host it is cordoned or shutting down");
 
     private SiloAddress Self => status.SiloAddress;
 
@@ -37,7 +37,7 @@ internal sealed class Destinations(
         }
         catch (Exception e)
         {
-            return new MoveOutcome.Stayed(StayReason.NoOtherSilo, $"its placement has failed: {e.Message}");
+            return new MoveOutcome.Stayed(StayReason.NoOtherSilo, $"its placement failed: {e.Message}");
         }
     }
 

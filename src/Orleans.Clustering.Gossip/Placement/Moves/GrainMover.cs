@@ -4,8 +4,8 @@ namespace Orleans.Clustering.Gossip;
 internal sealed class GrainMover(
     MovePlanner planner, GrainClasses classes, MovePace pace, AddressRecall recall, AddressCaches caches, StoppingSilos stopping, ISiloStatusOracle status)
 {
-    private static readonly MoveOutcome.Stayed Busy = new(StayReason.Busy, "it was never without a call");
-    private static readonly MoveOutcome.Stayed DestinationStops = new(StayReason.Busy, "its destination has begun to stop");
+    private static readonly MoveOutcome.Stayed Busy = new(StayReason.Busy, "it was continuously busy with calls");
+    private static readonly MoveOutcome.Stayed DestinationStops = new(StayReason.Busy, "the destination silo began to shut down");
     private static readonly MoveOutcome.Stayed CannotMigrate = new(StayReason.Immovable, "it cannot migrate");
 
     private readonly MoveGate _gate = new();

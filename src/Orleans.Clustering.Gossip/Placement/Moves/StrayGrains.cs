@@ -114,6 +114,6 @@ internal sealed partial class StrayGrains(
         }
     }
 
-    [LoggerMessage(91, LogLevel.Warning, "The grain {Grain} stays on this silo despite a cordon or a missing tag, because its move has failed.")]
+    [LoggerMessage(91, LogLevel.Warning, "The grain {Grain} stays on this silo despite a cordon or a missing tag, because it could not be moved.")]
     private partial void LogFailed(GrainId grain, Exception error);
 }

@@ -40,7 +40,7 @@ internal sealed class SiloOperator(GossipNode node, IServiceProvider services)
         var results = await Task.WhenAll(silos.Select(silo => RunAsync(silo, JobKind.MisplacedGrains, null, cancellationToken))).ConfigureAwait(false);
         if (results.Length == 0)
         {
-            throw new GossipClusteringException("No grains were migrated, because gossip has found no silo. The health check says why.");
+            throw new GossipClusteringException("No grains were migrated, because gossip has not found any silo. See the gossip health check for the cause.");
         }
 
         var stayed = results.SelectMany(static result => result.Stayed).ToArray();
@@ -81,5 +81,5 @@ internal sealed class SiloOperator(GossipNode node, IServiceProvider services)
 
     private Member Find(SiloAddress silo) => node.Messages.HostLink.Silos.FirstOrDefault(member => silo.Equals(SiloAddressMetadata.SiloOf(member)))
         ?? throw new GossipClusteringException(
-            $"This node knows no silo {SiloRow.KeyOf(silo)}. Check that it is active and runs gossip. A restarted silo has a new address.");
+            $"Silo {SiloRow.KeyOf(silo)} is unknown to this node. Check that it is active and runs gossip. A restarted silo has a new address.");
 }

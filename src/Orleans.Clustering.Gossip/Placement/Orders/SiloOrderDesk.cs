@@ -24,7 +24,7 @@ internal sealed partial class SiloOrderDesk(
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(200);
     private static readonly OrderReply Done = new();
-    private static readonly OrderReply NotUnderstood = new("does not understand the order. Use the same version on both nodes.");
+    private static readonly OrderReply NotUnderstood = new("does not support this command. Use the same library version on both nodes.");
 
     public void Participate(ISiloLifecycle lifecycle) =>
         node.Messages.HandleRequest(SiloOrders.MessageType, OnRequestAsync, new() { MaxConcurrency = OrdersAtOnce }); // for as long as the node runs
@@ -75,7 +75,7 @@ internal sealed partial class SiloOrderDesk(
 
         if (await job.Result.ConfigureAwait(false) is not { } result)
         {
-            return new OrderReply($"has ended the migration after {job.Progress.Moved} grains, because it stops or another order has cancelled it.");
+            return new OrderReply($"stopped the migration (grains moved: {job.Progress.Moved}), because it is shutting down or another command cancelled it.");
         }
 
         return ToReply(result);
@@ -110,7 +110,7 @@ internal sealed partial class SiloOrderDesk(
     {
         if (order.Silo != SiloMetadata.AddressOf(node.View.Local))
         {
-            return new OrderReply("has restarted, which ends a cordon and a drain.");
+            return new OrderReply("has restarted, which cancels its cordon and its drain.");
         }
 
         if (order.Kind is OrderKind.SeeCordon or OrderKind.SeeNoCordon)
@@ -131,7 +131,7 @@ internal sealed partial class SiloOrderDesk(
         // Misplaced grains only go where the application itself wants them.
         if (order.Job != JobKind.MisplacedGrains && !options.Value.AllowLeaveRequests)
         {
-            return new OrderReply("lets no other node cordon or drain it. Set its GossipOptions.AllowLeaveRequests.");
+            return new OrderReply("does not allow other nodes to cordon or drain it. Set its GossipOptions.AllowLeaveRequests.");
         }
 
         if (order.Kind != OrderKind.Follow)
@@ -187,6 +187,6 @@ internal sealed partial class SiloOrderDesk(
 
     private SiloAddress? FindSilo(NodeId other) => node.View.Find(other) is { } member ? SiloAddressMetadata.SiloOf(member) : null;
 
-    [LoggerMessage(90, LogLevel.Information, "The node {Sender} gives this silo the order: {Order}.")]
+    [LoggerMessage(90, LogLevel.Information, "Received a command from node {Sender}: {Order}.")]
     private partial void LogOrder(NodeInstance sender, string order);
 }

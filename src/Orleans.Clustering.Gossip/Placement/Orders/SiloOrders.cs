@@ -56,7 +56,7 @@ internal sealed class SiloOrders(GossipNode node, ClusterMember silo)
 
     private async Task<OrderReply> RequestAsync(SiloOrder order, CancellationToken cancellationToken)
     {
-        const string IsOff = "takes no orders. It needs version 0.6 or later, and silo.AddGossipPlacement().";
+        const string IsOff = "does not support cordon, drain and migration commands. It needs version 0.6 or later, and silo.AddGossipPlacement().";
         if (silo.IsLocal)
         {
             throw Failure(IsOff);
@@ -74,7 +74,7 @@ internal sealed class SiloOrders(GossipNode node, ClusterMember silo)
         }
         catch (RequestException e)
         {
-            throw Failure($"has not confirmed the order. `gossip silos` shows its state. {e.Message}", e);
+            throw Failure($"did not confirm the command. Run `gossip silos` to see its state. {e.Message}", e);
         }
     }
 

@@ -39,7 +39,7 @@ internal sealed class StateInspector(Serializer serializer, IOptions<SiloMessagi
         }
         catch (Exception e)
         {
-            migrating.Problem = $"Orleans' serializer cannot carry its state: {e.GetBaseException().Message}";
+            migrating.Problem = $"Orleans' serializer cannot serialize its state: {e.GetBaseException().Message}";
         }
 
         return migrating;

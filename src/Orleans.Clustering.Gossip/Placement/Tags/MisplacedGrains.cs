@@ -42,9 +42,9 @@ internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mov
         return Task.CompletedTask;
     }
 
-    [LoggerMessage(83, LogLevel.Information, "This silo has given up the grains whose tags it lacks: {Result}.")]
+    [LoggerMessage(83, LogLevel.Information, "This silo has finished moving the grains whose required tags it lacks: {Result}.")]
     private partial void LogEnded(MigrationReport result);
 
-    [LoggerMessage(101, LogLevel.Error, "This silo could not give up all grains whose tags it lacks. Call MigrateMisplacedGrainsAsync again.")]
+    [LoggerMessage(101, LogLevel.Error, "This silo could not move all grains whose required tags it lacks. Call MigrateMisplacedGrainsAsync again.")]
     private partial void LogFailed(Exception error);
 }

@@ -97,10 +97,10 @@ internal sealed partial class DeathReporter(
 
     private string DescribeCause(Member suspect) => suspect switch
     {
-        { IsEndProven: true } => "Its process has ended.",
-        { Verdict: MemberVerdict.Unlisted or MemberVerdict.Ended } => "It is silent, and the platform no longer lists it.",
-        _ when silo.Node.View.Find(suspect.Id) is { } latest && latest.Instance != suspect.Instance => "A newer process of its node has replaced it.",
-        _ => "It was silent for longer than DeathVotes or ReportDeathsAfter allows.",
+        { IsEndProven: true } => "Its process has exited.",
+        { Verdict: MemberVerdict.Unlisted or MemberVerdict.Ended } => "It is not responding, and the platform no longer lists it.",
+        _ when silo.Node.View.Find(suspect.Id) is { } latest && latest.Instance != suspect.Instance => "It has restarted as a new process.",
+        _ => "It has not responded for longer than DeathVotes or ReportDeathsAfter allows.",
     };
 
     [LoggerMessage(EventId = 4, Level = LogLevel.Information, Message = "Gossip detected that silo {Silo} is dead. Asking Orleans to declare it dead. {Cause}")]

@@ -48,6 +48,6 @@ internal sealed partial class DebuggerWatch(SiloNode silo, ILogger<DebuggerWatch
     }
 
     [LoggerMessage(EventId = 15, Level = LogLevel.Warning,
-        Message = "This silo's metadata has no room to announce its debugger, so other silos may declare it dead at a breakpoint. Remove a tag or a key.")]
+        Message = "This silo's metadata is full, so it cannot announce its debugger. Other silos may declare it dead at a breakpoint. Remove a tag or a metadata key.")]
     private partial void LogNotAnnounced(Exception error);
 }

@@ -29,7 +29,7 @@ internal sealed partial class DeathNoticeWatch(SiloNode silo, IServiceProvider s
     }
 
     [LoggerMessage(EventId = 50, Level = LogLevel.Warning,
-        Message = "Other silos say that this silo was declared dead, but it cannot read the membership table. "
-            + "Its grains may be active twice. Restart it, or restore its access to the table. {Reason}")]
+        Message = "Other silos report that this silo was declared dead, but it cannot read the membership table. "
+            + "Its grains may have duplicate activations. Restart it, or restore its access to the table. {Reason}")]
     private partial void LogUnread(string reason);
 }

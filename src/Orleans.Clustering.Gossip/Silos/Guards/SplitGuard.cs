@@ -35,7 +35,7 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
     {
         List<string> living = [];
         using var wait = new StartupWait(
-            logger, "the clustering provider that UseGossipClustering() replaces", static () => "If its database is gone, remove that provider.");
+            logger, "the clustering provider that UseGossipClustering() replaces", static () => "If its database no longer exists, remove that provider.");
         try
         {
             foreach (var table in services.GetServices<IMembershipTable>().Where(static table => table is not GossipMembershipTable))
@@ -55,12 +55,12 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
         if (living.Count > 0)
         {
             throw new OrleansConfigurationException(
-                $"UseGossipClustering() replaces another clustering provider, whose table lists living silos of this cluster: {string.Join(", ", living)}. "
-                + "This silo would form a second cluster, and grains would be active twice. To keep that provider, call AddGossip() instead of "
-                + "UseGossipClustering(). To replace it, stop all silos, remove that provider from the code and the configuration, and start them again.");
+                $"UseGossipClustering() replaces a provider whose membership table lists running silos: {string.Join(", ", living)}. "
+                + "This silo would form a second cluster, with duplicate activations. To keep that provider, call "
+                + "AddGossip() instead of UseGossipClustering(). To replace it, stop all silos, remove it from code and configuration, and start them again.");
         }
 
-        LogReplaced("lists no living silo of this cluster");
+        LogReplaced("lists no running silo of this cluster");
     }
 
     /// <summary>Checks that Orleans' table has a row for each serving silo that gossip has found. Silos on the table of this package lack one.</summary>
@@ -77,9 +77,9 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
         if (strangers.Count > 0)
         {
             throw new OrleansConfigurationException(
-                $"Silos of this cluster run on another membership table than this silo: {string.Join(", ", strangers)}. "
-                + "This silo would form a second cluster, and grains would be active twice. Give it the clustering provider of those silos. "
-                + "To change the provider, stop all silos first.");
+                $"These silos of this cluster use a different membership table: {string.Join(", ", strangers)}. "
+                + "This silo would form a second cluster, with duplicate activations. "
+                + "Configure it with the clustering provider of those silos. To change the provider, stop all silos first.");
         }
     }
 

@@ -36,8 +36,8 @@ internal sealed partial class SplitWatch(SiloNode silo, IServiceProvider service
     }
 
     private static string Describe(IEnumerable<SiloAddress> strangers) =>
-        $"These silos are active, but this silo's membership table does not list them: {string.Join(", ", strangers)}. "
-        + "They are a second cluster, so grains can be active twice. Stop the silos of one side, and give them the clustering provider of the other.";
+        $"These silos are active, but this silo's membership table does not list them: {string.Join(", ", strangers)}. They form a second cluster (split "
+        + "brain), so grains can have duplicate activations. Stop the silos of one cluster, and configure them with the clustering provider of the other.";
 
     private async Task LookAsync(IClusterMembershipService membership)
     {

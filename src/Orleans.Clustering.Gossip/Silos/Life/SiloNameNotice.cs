@@ -24,6 +24,6 @@ internal sealed partial class SiloNameNotice(GossipNode node, IOptions<SiloOptio
         }
     }
 
-    [LoggerMessage(EventId = 32, Level = LogLevel.Debug, Message = "Could not gossip this silo's name. The tool finds the silo by its address or its node.")]
+    [LoggerMessage(EventId = 32, Level = LogLevel.Debug, Message = "Could not publish this silo's name. In the `gossip` tool, use the silo's address or node name instead.")]
     private partial void LogUnannounced(Exception error);
 }

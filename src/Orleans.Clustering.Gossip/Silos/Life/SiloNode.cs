@@ -129,9 +129,9 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
         {
             throw new GossipClusteringException(
                 $"Another silo runs at this silo's address, {Silo.Endpoint}. Its gossip node is at {FindOtherSiloAtSameAddress()?.Address}. "
-                + "Give each silo its own address, with ConfigureEndpoints(advertisedIP, siloPort, gatewayPort) or in section Orleans:Endpoints. "
-                + $"If all machines have that address, as on Docker's bridge, name none, and let {nameof(GossipOptions.AdvertiseNetwork)} choose the network "
-                + "that they share.");
+                + "Give each silo its own address, with ConfigureEndpoints or in section Orleans:Endpoints. "
+                + $"If all machines have that address, as on Docker's bridge, leave it unset, and set {nameof(GossipOptions.AdvertiseNetwork)} "
+                + "to their shared network.");
         }
     }
 
@@ -180,9 +180,9 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
         {
             await Node.StopAsync(Stopping).ConfigureAwait(false);
             throw new GossipClusteringException(
-                $"This silo would advertise {setup.Silo}, which no other machine reaches, while its gossip node is at {Node.View.Local.Address}. "
-                + "The machine had no IPv4 address when Orleans chose one. Start the silo after the network is up, with systemd after network-online.target. "
-                + "With only IPv6, let Orleans listen on [::], and set Orleans:Endpoints:AdvertisedIPAddress.");
+                $"This silo would advertise {setup.Silo}, which other machines cannot reach, while its gossip node is at {Node.View.Local.Address}. "
+                + "The machine had no IPv4 address when Orleans chose one. Start the silo after the network is up (systemd: "
+                + "network-online.target). With only IPv6, let Orleans listen on [::], and set Orleans:Endpoints:AdvertisedIPAddress.");
         }
     }
 
@@ -201,7 +201,7 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
         {
             throw new GossipClusteringException(
                 $"AdvertiseNetwork puts this silo at {setup.Silo}, but the code that sets the gossip options has already read its SiloAddress, {silo}. "
-                + "Name the silo's address in Orleans:Endpoints:AdvertisedIPAddress.");
+                + "Set the silo's address in Orleans:Endpoints:AdvertisedIPAddress.");
         }
 
         WarnOfAddressReadEarly(setup);
@@ -236,13 +236,13 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
     }
 
     [LoggerMessage(EventId = 71, Level = LogLevel.Warning,
-        Message = "The store or a lock is used before Orleans has listed this silo, and the voters find each other by that list. A call that holds up the "
-            + "silo's start can fail. Make it in AddStartupTask at the default stage, or in a hosted service after UseOrleans. Or set Gossip:Seeds.")]
+        Message = "The store or a lock was used before this silo joined Orleans' membership, through which the voters find each other. The call can fail "
+            + "if it blocks the silo's startup. Move it to AddStartupTask (default stage) or a hosted service after UseOrleans, or set Gossip:Seeds.")]
     private partial void LogUsedEarly();
 
     [LoggerMessage(EventId = 103, Level = LogLevel.Warning,
         Message = "This silo advertises {Silo}, because the code that sets the gossip options has read that address. Its endpoints are at {Address}, "
-            + "so other silos and clients may not reach it. Name the silo's address in Orleans:Endpoints:AdvertisedIPAddress.")]
+            + "so other silos and clients may not reach it. Set the silo's address in Orleans:Endpoints:AdvertisedIPAddress.")]
     private partial void LogAddressReadEarly(SiloAddress silo, IPAddress address);
 
     private Task BeginStop(CancellationToken cancellationToken)

@@ -185,7 +185,7 @@ internal sealed class JoinRequester(
         if (!context.Options.IsClient && context.Table.FindLivingHolderOf(statement) is { } holder)
         {
             detector.OnContested(holder);
-            var reason = $"the node there has the identity of the member at {holder.Endpoint}. It is accepted if that member has ended";
+            var reason = $"the node there has the same identity as the member at {holder.Endpoint}. It will be accepted if that member has exited";
             _pending.Remove(reply.Token);
             Complete(reply.Token, host, JoinStatus.NotReady, header.Sender, reason);
             return false;
@@ -216,7 +216,7 @@ internal sealed class JoinRequester(
                 if (header.Sender.Id == context.Self.Id && Claim.IsOpen)
                 {
                     status = JoinStatus.NotReady;
-                    reason = "the process there has this node's identity, and yields";
+                    reason = "the process there has this node's identity, and is stopping";
                 }
 
                 break;

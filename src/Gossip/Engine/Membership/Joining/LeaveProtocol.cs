@@ -119,7 +119,7 @@ internal sealed class LeaveProtocol
             Endpoint = self.Endpoint,
             Before = before,
             After = state,
-            Reason = "this node leaves the cluster",
+            Reason = "this node is leaving the cluster",
         });
     }
 

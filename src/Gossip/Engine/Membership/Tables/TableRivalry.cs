@@ -21,12 +21,12 @@ internal sealed partial record TableRivalry([Field(1)] TableSide Own, [Field(2)]
     {
         var own = $"this node's side ({Describe(Own)})";
         var other = $"the other side ({Describe(Other)})";
-        return $"Two groups of nodes have the same cluster name, and each has a {register} of its own. The two never merge. "
-            + $"Stop {(MustStop ? own : other)}, and keep {(MustStop ? other : own)}. "
-            + "But the side to keep may be new and empty. So first compare both, with `gossip store list --seed ADDRESS`, and keep the one with your data. "
+        return $"Split brain: two groups of nodes with the same cluster name each have their own {register}, and never merge. "
+            + $"Stop {(MustStop ? own : other)}, and keep {(MustStop ? other : own)}, unless that side is new and empty. "
+            + "First compare both with `gossip store list --seed ADDRESS`. "
             + ((MustStop ? Own : Other).HasMajority
-                ? "What only the stopped side has is lost, so export its store first. "
-                : "The side to stop has no majority, but may have all the earlier data: run it apart from the other side, recover it, and export its store. ")
+                ? "The stopped side's data is lost, so export its store first. "
+                : "The side to stop has no majority, but may have all earlier data. Isolate it, recover it, and export its store first. ")
             + $"Then move its data directories away, and start its nodes again. {DataLoss.OfDirectory}. "
             + "If the groups are meant to be separate, give them different cluster names instead.";
     }

@@ -44,7 +44,7 @@ internal sealed partial class DeliveryAlarm(LaneTable table, NodeInstance target
     [LoggerMessage(430, LogLevel.Warning, "{Problem}")]
     private static partial void LogRaised(ILogger logger, string problem);
 
-    [LoggerMessage(431, LogLevel.Information, "Messages reach silo {Silo} again.")]
+    [LoggerMessage(431, LogLevel.Information, "Messages are reaching silo {Silo} again.")]
     private static partial void LogEnded(ILogger logger, string silo);
 
     private static string NameOf(ClusterMember silo) => SiloMetadata.AddressOf(silo) ?? silo.Name;
@@ -62,8 +62,8 @@ internal sealed partial class DeliveryAlarm(LaneTable table, NodeInstance target
             return null;
         }
 
-        var cause = engine.HasFailures ? "no connection takes them" : "it does not acknowledge them";
+        var cause = engine.HasFailures ? "no connection to it can be opened" : "it does not acknowledge them";
         return $"Messages to silo {NameOf(silo)} keep failing, because {cause}. "
-            + $"Check that firewalls let TCP through to {silo.Endpoint}, and that the silo is not paused or overloaded.";
+            + $"Check that firewalls allow TCP to {silo.Endpoint}, and that the silo is not paused or overloaded.";
     }
 }

@@ -5,7 +5,7 @@ namespace Gossip.Transport;
 /// <summary>The answer to a request of an HTTP session: either a segment, or an error status with its reason.</summary>
 internal readonly record struct HttpAnswer(HttpStatusCode Status, ReadOnlyMemory<byte> Body, string Reason)
 {
-    public const string NoRoomMessage = "The gossip node is not running, or has no room for another connection.";
+    public const string NoRoomMessage = "The gossip node is not running, or has reached its connection limit.";
 
     /// <summary>
     /// The answer to a request for a session that has ended or never existed. Both cases get the same answer, so guessing session ids reveals
