@@ -89,13 +89,15 @@ internal sealed partial class ScheduleRunner(
     private static partial void LogBroken(ILogger logger, string name, string key, Exception error);
 
     [LoggerMessage(
-        953, LogLevel.Warning, "The job of the schedule '{Name}' was cancelled for {Time}, because this node is no longer the leader. That occurrence is not repeated.")]
+        953, LogLevel.Warning,
+        "The job of the schedule '{Name}' was cancelled for {Time}, because this node is no longer the leader. That occurrence is not repeated.")]
     private static partial void LogCancelled(ILogger logger, string name, DateTimeOffset time);
 
     [LoggerMessage(954, LogLevel.Information, "The schedule '{Name}' is next due at {Time:O}. This node is its leader.")]
     private static partial void LogNext(ILogger logger, string name, DateTimeOffset time);
 
-    [LoggerMessage(955, LogLevel.Information, "The expression or time zone of the schedule '{Name}' has changed, so no occurrence before {Time:O} counts as missed.")]
+    [LoggerMessage(955, LogLevel.Information,
+        "The expression or time zone of the schedule '{Name}' has changed, so no occurrence before {Time:O} counts as missed.")]
     private static partial void LogChanged(ILogger logger, string name, DateTimeOffset time);
 
     [LoggerMessage(

@@ -39,7 +39,8 @@ internal sealed class Timetable(CronExpression expression, TimeZoneInfo zone, Mi
         }
         catch (CronFormatException e)
         {
-            throw new ArgumentException($"'{cron}' is not a valid cron expression. For example, '0 3 * * *' means 03:00 each day. {e.Message}", nameof(cron), e);
+            throw new ArgumentException(
+                $"'{cron}' is not a valid cron expression. For example, '0 3 * * *' means 03:00 each day. {e.Message}", nameof(cron), e);
         }
     }
 

@@ -263,7 +263,8 @@ internal sealed class ClusterCache(
 
         if (waited >= timeout)
         {
-            var cause = CacheHealth.Of(manager).Description ?? error?.Message ?? "A node that owns the key has no lease. See the health check gossip-cache on the other nodes.";
+            var cause = CacheHealth.Of(manager).Description ?? error?.Message
+                ?? "A node that owns the key has no lease. See the health check gossip-cache on the other nodes.";
             throw Fail($"The cache could not reach its nodes within {timeout.TotalSeconds} s. {cause}", error);
         }
 

@@ -30,7 +30,8 @@ internal static class CacheHealth
         return membership switch
         {
             { OutageHeartbeats: >= CacheTiming.LostHeartbeats } => HealthCheckResult.Unhealthy(
-                $"This node cannot reach a majority of the cache's nodes, so its calls fail. If they do not respond within a minute, it starts an empty cache. {blame}"),
+                "This node cannot reach a majority of the cache's nodes, so its calls fail. "
+                    + $"If they do not respond within a minute, it starts an empty cache. {blame}"),
             { State: MembershipState.Searching } => HealthCheckResult.Degraded($"This node is looking for the other nodes of the cache. {blame}"),
             { State: MembershipState.NonMember, LastLeaveReason: LeaveReason.Expelled } => HealthCheckResult.Degraded(
                 "This node temporarily stores no entries, because it was slow or partitioned. Check its CPU, thread pool and network."),

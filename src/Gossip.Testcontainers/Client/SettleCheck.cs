@@ -119,7 +119,7 @@ internal sealed class SettleCheck(SiloCluster cluster, TestClient client)
         var own = await client.Node.GetActivityAsync(client.Node.Id, cancellationToken).ConfigureAwait(false);
         if (own!.SiloDigest == 0)
         {
-            return "The membership table does not list exactly the running silos as active. Orleans needs about a minute to declare a silent silo dead.";
+            return "The membership table does not list exactly the running silos as active. Orleans needs about a minute to declare an unresponsive silo dead.";
         }
 
         foreach (var silo in silos)

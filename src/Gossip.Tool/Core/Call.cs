@@ -91,7 +91,8 @@ internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKe
             null => null,
             var found => throw new ToolException(
                 ExitCode.Failed,
-                $"'{text}' matches several members: {string.Join(", ", found.Select(static member => $"{member.Id} ({member.Name})"))}. Specify one of these ids."),
+                $"'{text}' matches several members: {string.Join(", ", found.Select(static member => $"{member.Id} ({member.Name})"))}. "
+                    + "Specify one of these ids."),
         };
     }
 }

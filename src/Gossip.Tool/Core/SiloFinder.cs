@@ -94,7 +94,8 @@ internal static class SiloFinder
         [var only] => only,
         [] => throw new ToolException(ExitCode.Failed, $"The silo '{text}' is dead. `gossip silos` lists the active silos first."),
         var found => throw new ToolException(
-            ExitCode.Failed, $"'{text}' matches several silos: {string.Join(", ", found.Select(static silo => silo.Address))}. Specify one of these addresses."),
+            ExitCode.Failed,
+            $"'{text}' matches several silos: {string.Join(", ", found.Select(static silo => silo.Address))}. Specify one of these addresses."),
     };
 
     private static ClusterMember NodeOf(GossipNode node, string address, string text) =>

@@ -44,7 +44,8 @@ internal static class DrainVerb
         await ((Task)draining).WaitAsync(limit + CancelGrace, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return draining.IsCompleted
             ? await draining
-            : throw new ToolException(ExitCode.Unavailable, $"The time limit has expired, and the silo '{name}' has not responded. Run `gossip silos` to see its state.");
+            : throw new ToolException(ExitCode.Unavailable,
+                $"The time limit has expired, and the silo '{name}' has not responded. Run `gossip silos` to see its state.");
     }
 
     private static async Task<int> DrainAsync(Call call, string name, CancellationToken end)

@@ -57,7 +57,8 @@ internal sealed partial class ClientKeys(INodeContext node, MessagingService mes
     [LoggerMessage(58, LogLevel.Information, "Node {Sender} asked this member to forward a key change ({Action} {KeyId}) to the client {Client}.")]
     private static partial void Forwarding(ILogger logger, NodeInstance sender, KeyAction action, string keyId, NodeInstance client);
 
-    [LoggerMessage(59, LogLevel.Warning, "Member {Member} runs a library version that cannot list its clients, so key changes miss them. Upgrade it, or change their keys.")]
+    [LoggerMessage(59, LogLevel.Warning,
+        "Member {Member} runs a library version that cannot list its clients, so key changes miss them. Upgrade it, or change their keys.")]
     private static partial void CannotList(ILogger logger, NodeInstance member);
 
     private static MessagePayload Failure(string reason, bool isOutOfReach = false) =>
@@ -110,7 +111,8 @@ internal sealed partial class ClientKeys(INodeContext node, MessagingService mes
         return answer.Outcome switch
         {
             SendOutcome.Handled => answer.Reply,
-            SendOutcome.NoHandler => Failure("The member's library version cannot forward key changes. Upgrade it, or change the keys on the client.", isOutOfReach: true),
+            SendOutcome.NoHandler => Failure(
+                "The member's library version cannot forward key changes. Upgrade it, or change the keys on the client.", isOutOfReach: true),
             _ => Failure($"The member reported no outcome ({answer.Outcome}). Repeat the call."),
         };
     }

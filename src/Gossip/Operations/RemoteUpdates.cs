@@ -41,7 +41,8 @@ internal sealed class RemoteUpdates(NodeContext node, MessagingService messages)
     {
         if (!allowsUpdates)
         {
-            throw Refused("the target does not allow other nodes to change its tags and metadata. Set its GossipOptions.AllowUpdates, or call UpdateAsync on the target");
+            throw Refused(
+                "the target does not allow other nodes to change its tags and metadata. Set its GossipOptions.AllowUpdates, or call UpdateAsync on the target");
         }
 
         if (NodeUpdate.Read(encoded.Span, maxBytes) is not { } update)

@@ -70,7 +70,8 @@ internal sealed class Removals(NodeContext node, MessagingService messages, bool
         if (!isAllowed)
         {
             throw new AnswerException(Answer.Refused(
-                "the member does not allow other nodes to remove dead members. Set GossipOptions.AllowUpdates on one member, or run `gossip agent --allow-changes`"));
+                "the member does not allow other nodes to remove dead members. "
+                    + "Set GossipOptions.AllowUpdates on one member, or run `gossip agent --allow-changes`"));
         }
 
         if (context.Payload.Size != NodeId.Size)

@@ -77,9 +77,8 @@ internal static partial class AgreementLog
     [LoggerMessage(
         64,
         LogLevel.Error,
-        "A member uses the {Register} of another cluster. {Text}. Two clusters never merge. "
-            + $"{DataLoss.CompareFirst} Stop the other side's nodes, and start them on empty directories, with Seeds that point to the side that you keep. "
-            + $"All data of the stopped cluster is lost, so export its store first. {DataLoss.OfDirectory}.")]
+        "Split brain: a member uses the {Register} of another cluster. {Text}. Two clusters never merge. "
+            + $"{DataLoss.CompareFirst} The side that you stop loses its data, so export its store. Then follow \"Two clusters\" in docs/orleans/outage.md.")]
     public static partial void ForeignCluster(ILogger logger, string register, string text);
 
     [LoggerMessage(
@@ -122,8 +121,7 @@ internal static partial class AgreementLog
     [LoggerMessage(
         71,
         LogLevel.Error,
-        "This node has stopped voting, because its data directory is a copy or a restored backup: "
-            + "{Witness} has seen a newer version. "
+        "This node has stopped voting, because its data directory is a copy or a restored backup: {Witness} has seen a newer version. "
             + $"Move the directory away and restart the node. {DataLoss.OfDirectory}.")]
     public static partial void StoreSuperseded(ILogger logger, string witness);
 
@@ -168,8 +166,8 @@ internal static partial class AgreementLog
     [LoggerMessage(
         80,
         LogLevel.Error,
-        "A majority of the {Register}'s voters has permanently lost its data: {Text}. "
-            + "The initial nodes are recovering the {Register} from the latest copy that a reachable member has. Writes that only the lost voters had are gone.")]
+        "A majority of the {Register}'s voters has permanently lost its data: {Text}. The initial nodes are recovering the {Register} from the latest copy "
+            + "that a reachable member has. Writes that only the lost voters had are gone.")]
     public static partial void Lost(ILogger logger, string register, string text);
 
     [LoggerMessage(
@@ -181,9 +179,9 @@ internal static partial class AgreementLog
     [LoggerMessage(
         82,
         LogLevel.Error,
-        "A member uses another successor of the same {Register}. {Text}. The two never merge. "
-            + $"{DataLoss.CompareFirst} Stop the other side's nodes, and start them again on empty directories. "
-            + $"What those nodes wrote since the split is lost, so export their store first. {DataLoss.OfDirectory}.")]
+        "Split brain: a member uses a different recovery of the same {Register}. {Text}. The two never merge. "
+            + $"{DataLoss.CompareFirst} The side that you stop loses its writes since the split, so export its store. "
+            + "Then follow \"Two clusters\" in docs/orleans/outage.md.")]
     public static partial void RivalSuccessor(ILogger logger, string register, string text);
 
     [LoggerMessage(
@@ -209,8 +207,8 @@ internal static partial class AgreementLog
     [LoggerMessage(
         86,
         LogLevel.Error,
-        "This node's copy of the {Register} is damaged: the file '{File}' {Problem}. The files were moved to {Folder}. The node "
-            + "votes again once it has fetched a new copy, which needs a majority of the voters. Check the disk, and delete that folder when the node is healthy.")]
+        "This node's copy of the {Register} is damaged: the file '{File}' {Problem}. The files were moved to {Folder}. The node votes again once it has "
+            + "fetched a new copy, which needs a majority of the voters. Check the disk, and delete that folder when the node is healthy.")]
     public static partial void StoreDamaged(ILogger logger, string register, string file, string problem, string folder);
 
     [LoggerMessage(

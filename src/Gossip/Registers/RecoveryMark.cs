@@ -5,8 +5,7 @@ namespace Gossip.Registers;
 /// <summary>A file that keeps the node Degraded after a recovery that may have left writes on a disk, until an operator acknowledges it. Thread-safe.</summary>
 internal sealed class RecoveryMark(string directory)
 {
-    public const string Problem = "The store was recovered without the data of some voters, "
-        + "so it may lack writes. "
+    public const string Problem = "The store was recovered without the data of some voters, so it may lack writes. "
         + "Check that each voter has a Table.DataDirectory on a mounted volume. "
         + "Follow \"After an automatic recovery\" in docs/orleans/data-directories.md, and then run `gossip table acknowledge`.";
 

@@ -42,7 +42,9 @@ internal static class TableStatusReport
         }
 
         var isOnlyCause = isAlone && engine.Configuration is null;
-        return isOnlyCause ? $"This node has found no {setup.Name} and no other member. {join}" : $"{join} Fix that first. {DescribeVoters(engine, setup, now)}";
+        return isOnlyCause
+            ? $"This node has found no {setup.Name} and no other member. {join}"
+            : $"{join} Fix that first. {DescribeVoters(engine, setup, now)}";
     }
 
     private static string DescribeVoters(AgreementEngine engine, AgreementSetup setup, long now)
@@ -57,7 +59,8 @@ internal static class TableStatusReport
 
         if (!RecoveryAdvice.MayComeFromClient(engine.Configuration, engine.Peers))
         {
-            return $"This client cannot reach any member, so the {setup.Name}'s state is unknown. Check its Seeds, and that the members are running. {addresses}";
+            return $"This client cannot reach any member, so the {setup.Name}'s state is unknown. Check its Seeds, and that the members are running. "
+                + $"{addresses}";
         }
 
         var allServe = engine.Configuration?.Acceptors.All(voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving) == true;

@@ -146,8 +146,8 @@ internal sealed partial class TableFinder(
     };
 
     [LoggerMessage(EventId = 60, Level = LogLevel.Warning,
-        Message = "This silo ignores its clustering provider, because the silos store the membership table, as UseGossipTagsAsSiloMetadata chose in version 0.4. "
-            + "A cluster that starts without that table would use the provider. Replace the provider's registration with UseGossipClustering().")]
+        Message = "This silo ignores its clustering provider, because the silos store the membership table, as UseGossipTagsAsSiloMetadata chose in version "
+            + "0.4. A cluster that starts without that table would use the provider. Replace the provider's registration with UseGossipClustering().")]
     private partial void LogKeptOurs();
 
     [LoggerMessage(EventId = 61, Level = LogLevel.Information,

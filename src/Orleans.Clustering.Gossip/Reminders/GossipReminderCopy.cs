@@ -125,7 +125,8 @@ public sealed partial class GossipReminderCopy
     {
         var plan = string.Create(
             CultureInfo.InvariantCulture, $"Copy {Count} reminders from {From} to {To}: add {ToAdd}, replace {ToReplace} and remove {ToRemove} there.");
-        const string InUse = "A silo is using the target, or could not be checked, so no reminder is removed from the target. Reminders that grains have removed there can come back.";
+        const string InUse = "A silo is using the target, or could not be checked, so no reminder is removed from the target. "
+            + "Reminders that grains have removed there can come back.";
         return IsTargetInUse ? $"{plan} {InUse}" : plan;
     }
 

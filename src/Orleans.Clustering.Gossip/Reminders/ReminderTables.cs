@@ -38,7 +38,8 @@ internal sealed class ReminderTables(IServiceProvider services, ReminderChoice c
         if (services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value.Table is null)
         {
             throw new GossipClusteringException(
-                "Reminders cannot be copied, because the store is disabled on this silo. Deploy Gossip:Table:InitialNodes and Gossip:Table:DataDirectory first.");
+                "Reminders cannot be copied, because the store is disabled on this silo. "
+                    + "Deploy Gossip:Table:InitialNodes and Gossip:Table:DataDirectory first.");
         }
 
         return new GossipReminderTable(new SiloStore(services));

@@ -31,6 +31,7 @@ internal sealed partial class StoreStart(SiloStore store, ILogger<StoreStart> lo
     }
 
     [LoggerMessage(EventId = 70, Level = LogLevel.Warning,
-        Message = "This silo is starting while the store is unavailable. Gossip reminders, grain storage and leases will work once a majority of the voters is running. {Reason}")]
+        Message = "This silo is starting while the store is unavailable. "
+            + "Gossip reminders, grain storage and leases will work once a majority of the voters is running. {Reason}")]
     private partial void LogStartsWithout(string reason);
 }

@@ -70,6 +70,7 @@ internal static partial class ClusterIdRow
     });
 
     [LoggerMessage(EventId = 9, Level = LogLevel.Information,
-        Message = "Cluster {ClusterId} has taken over the membership table, and removed the former cluster's silos from it. Reminders, subscriptions and grain state are kept.")]
+        Message = "Cluster {ClusterId} has taken over the membership table, and removed the former cluster's silos from it. "
+            + "Reminders, subscriptions and grain state are kept.")]
     private static partial void LogTakenOver(ILogger logger, string clusterId);
 }

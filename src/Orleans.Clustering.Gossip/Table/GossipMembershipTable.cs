@@ -150,7 +150,8 @@ internal partial class GossipMembershipTable(
         if (!string.Equals(clusterId, cluster.Value.ClusterId, StringComparison.Ordinal))
         {
             throw new ArgumentException(
-                $"This is the membership table of cluster '{cluster.Value.ClusterId}', not of '{clusterId}', so nothing was deleted. Pass the ClusterId of this silo.",
+                $"This is the membership table of cluster '{cluster.Value.ClusterId}', not of '{clusterId}', so nothing was deleted. "
+                    + "Pass the ClusterId of this silo.",
                 nameof(clusterId));
         }
 
@@ -237,7 +238,7 @@ internal partial class GossipMembershipTable(
             ? "No seeds are configured"
             : $"The seeds are {string.Join(", ", options.Value.Seeds.Select(static seed => GossipAddress.Parse(seed)))}";
         var found = silo.Node.State == GossipNodeState.Running
-            ? $"{silo.Node.View.Present.Count() - 1} other members were found"
+            ? $"other members found: {silo.Node.View.Present.Count() - 1}"
             : $"the node is {silo.Node.State}";
         var headline = silo.IsStopping
             ? "The host stopped before the membership table could be used"

@@ -101,7 +101,8 @@ internal static partial class SiloRow
         }
         catch (Exception e) when (e is EndOfStreamException or FormatException or ArgumentException or IOException)
         {
-            throw new InvalidDataException("A silo's row in the membership table is damaged. Check whether the application or another program writes to the rows of silos.", e);
+            throw new InvalidDataException(
+                "A silo's row in the membership table is damaged. Check whether the application or another program writes to the rows of silos.", e);
         }
     }
 

@@ -36,7 +36,6 @@ internal sealed partial class TableSupersession(IHostApplicationLifetime? host, 
     }
 
     [LoggerMessage(EventId = 6, Level = LogLevel.Critical,
-        Message = "This silo is shutting down, "
-            + "because the other members use a different membership table. {Reason}")]
+        Message = "This silo is shutting down, because the other members use a different membership table. {Reason}")]
     private partial void LogSuperseded(string reason);
 }

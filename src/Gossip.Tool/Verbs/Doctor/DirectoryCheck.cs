@@ -20,9 +20,8 @@ internal static class DirectoryCheck
             yield return new(
                 Subject,
                 Verdict.Note,
-                $"An unmounted volume or a wrong path can lose writes. To prevent that, set Table:Founding to Never on {trusting}. "
-                + "Read \"Protection\" in docs/orleans/data-directories.md first: "
-                + "other settings may be needed, and the loss of most disks then needs a manual recovery.");
+                $"An unmounted volume or a wrong path can lose writes. To prevent that, set Table:Founding to Never on {trusting}. Read \"Protection\" in "
+                + "docs/orleans/data-directories.md first: other settings may be needed, and the loss of most disks then needs a manual recovery.");
         }
 
         string NamesOf(Predicate<NodeActivity> condition) => string.Join(

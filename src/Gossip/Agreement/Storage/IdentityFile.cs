@@ -54,7 +54,7 @@ internal static class IdentityFile
             throw new TableStoreException(
                 TableStoreFailure.Superseded,
                 $"The data directory '{path}' is outdated: another copy of it has been used since. "
-                + OutdatedMark.DescribeRemedy(path));
+                + OutdatedMark.DescribeRemedy());
         }
 
         return identity with { IsOutdated = false };

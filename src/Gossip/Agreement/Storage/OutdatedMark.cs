@@ -35,10 +35,8 @@ internal static class OutdatedMark
         return true;
     }
 
-    public static string DescribeRemedy(string directory) =>
-        "Move this directory away, and start the node with an empty one. It then gets the data from the other members. "
-        + $"If the other copy still runs and {nameof(GossipOptions.NodeId)} is set, change it too. {DataLoss.OfDirectory}. "
-        + "To use this directory on purpose, stop the other copy for good. Stop all other nodes too, because they may remember that copy. "
-        + $"Then create the empty file '{Path.Combine(directory, OverrideFile)}', and start all nodes. "
-        + "Writes that the other copy has confirmed can then be lost.";
+    public static string DescribeRemedy() =>
+        "Move this directory away and restart the node, which then fetches the data from the other members. "
+        + $"If the other copy still runs with the same {nameof(GossipOptions.NodeId)}, change it. "
+        + $"{DataLoss.OfDirectory}. If the other copy is lost, see \"A directory is outdated\" in docs/orleans/data-directories.md.";
 }

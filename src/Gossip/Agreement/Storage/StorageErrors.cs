@@ -12,8 +12,7 @@ internal static class StorageErrors
 
     public static TableStoreException Damaged(string path, string file, string problem, bool isOnlyLastWrite = false) => new(
         TableStoreFailure.Damaged,
-        $"In the data directory '{path}', the file '{file}' {problem}. "
-        + "The node cannot safely vote with damaged data. "
+        $"In the data directory '{path}', the file '{file}' {problem}. The node cannot safely vote with damaged data. "
         + $"Move the directory away and restart the node, which then fetches the data from the other members. {DataLoss.OfDirectory}.")
     {
         Damage = new StorageDamage(file, problem) { IsOnlyLastWrite = isOnlyLastWrite },

@@ -79,7 +79,8 @@ internal sealed class BackupReader(Stream source, Stream? copy, CancellationToke
         if (!_buffer.AsSpan().StartsWith(BackupFormat.Signature))
         {
             throw new StoreBackupException(
-                StoreBackupFailure.Damaged, "The data is not a backup: its file signature is missing. If it is compressed or encrypted, decompress or decrypt it first.");
+                StoreBackupFailure.Damaged,
+                "The data is not a backup: its file signature is missing. If it is compressed or encrypted, decompress or decrypt it first.");
         }
 
         var frame = await ReadFrameAsync().ConfigureAwait(false);

@@ -83,7 +83,8 @@ internal sealed class HandOverRequests(INodeContext node, MessagingService messa
         else if (request.Leader == node.Self.Id)
         {
             answer = isAllowed ? HandOver(request, context.Sender) : Answer.Refused(
-                "the leader does not allow other nodes to end its leadership. Set its GossipOptions.AllowUpdates, or start `gossip leader` with --allow-changes");
+                "the leader does not allow other nodes to end its leadership. "
+                    + "Set its GossipOptions.AllowUpdates, or start `gossip leader` with --allow-changes");
         }
         else if (node.SpreadsMetadata && node.Clients.Find(request.Leader) is not null)
         {

@@ -8,9 +8,8 @@ internal static partial class LockLog
     [LoggerMessage(
         510,
         LogLevel.Warning,
-        "This node lost {Count} lock(s), including '{Name}', "
-            + "because a majority of the voters did not confirm its lease in time. Check the voters' logs for slow disks, "
-            + "and the network to them. If this process was paused for that long, raise TableOptions.LeaseTime.")]
+        "This node lost {Count} lock(s), including '{Name}', because a majority of the voters did not confirm its lease in time. "
+            + "Check the voters' logs for slow disks, and the network to them. If this process was paused for that long, raise TableOptions.LeaseTime.")]
     public static partial void Lost(ILogger logger, int count, string name);
 
     [LoggerMessage(

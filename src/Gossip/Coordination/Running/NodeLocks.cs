@@ -119,7 +119,8 @@ internal sealed class NodeLocks : IAsyncDisposable
         {
             throw held.IsHeld
                 ? new CoordinationUnavailableException(
-                    $"The lock '{held.Name}' could not be confirmed, because a majority of the voters did not respond in time. It is still held.", mayHaveHappened: false)
+                    $"The lock '{held.Name}' could not be confirmed, because a majority of the voters did not respond in time. It is still held.",
+                    mayHaveHappened: false)
                 : new LockLostException(held.Name, "it was released, or its lease was not renewed in time.");
         }
     }

@@ -54,7 +54,8 @@ internal static partial class TemporaryHost
         return !Path.IsPathRooted(relative) && relative.Split(Path.DirectorySeparatorChar)[0] != "..";
     }
 
-    [LoggerMessage(113, LogLevel.Information, "This node does not look for other nodes, because it runs in a test server or a build. To join a cluster, set Gossip:Seeds.")]
+    [LoggerMessage(113, LogLevel.Information,
+        "This node does not look for other nodes, because it runs in a test server or a build. To join a cluster, set Gossip:Seeds.")]
     private static partial void Isolated(ILogger logger);
 
     [LoggerMessage(114, LogLevel.Information,

@@ -35,7 +35,9 @@ internal static class HandledRule
             return $"{lacking.Count} of {result.Targets.Length} targets may not have received the message: {names}. {string.Join(' ', advice)}";
         }
 
-        return result.Targets.All(HasEnded) ? $"Every target of the message has left or died: {result}. Send it to a running node, if it is safe to handle twice." : null;
+        return result.Targets.All(HasEnded)
+            ? $"Every target of the message has left or died: {result}. Send it to a running node, if it is safe to handle twice."
+            : null;
     }
 
     private static string Describe(SendResult result, TargetResult target)

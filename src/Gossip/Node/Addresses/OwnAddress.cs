@@ -39,7 +39,8 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
         if (advertised.IsUnspecified)
         {
             throw new GossipAddressException(
-                $"AdvertiseAddress '{options.AdvertiseAddress}' is not a usable address. Set AdvertiseAddress to an address at which other nodes reach this one.");
+                $"AdvertiseAddress '{options.AdvertiseAddress}' is not a usable address. "
+                    + "Set AdvertiseAddress to an address at which other nodes reach this one.");
         }
 
         if (bind.IsUnspecified)

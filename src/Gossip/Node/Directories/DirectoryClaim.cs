@@ -63,9 +63,8 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
         {
             return new GossipJoinException(
                 JoinFailure.DuplicateId,
-                $"{other} has the identity stored in the data directory '{directory.Path}', so this node cannot run. "
-                + "The directory may be a copy, or was first used at that process's address. "
-                + $"Give one process an empty directory and its own {nameof(GossipOptions.NodeId)}. {DataLoss.OfDirectory}.");
+                $"{other} has the identity stored in the data directory '{directory.Path}', so this node cannot run. The directory may be a copy, or was first "
+                + $"used at that process's address. Give one process an empty directory and its own {nameof(GossipOptions.NodeId)}. {DataLoss.OfDirectory}.");
         }
 
         if (table.DurableStorage is { } storage && storage.IsTakenOver())
@@ -77,7 +76,7 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
         return new TableStoreException(
             TableStoreFailure.Superseded,
             $"{other} is using another copy of the data directory '{directory.Path}', "
-            + $"so this node cannot run, and its directory is marked as outdated. {OutdatedMark.DescribeRemedy(directory.Path)}");
+            + $"so this node cannot run, and its directory is marked as outdated. {OutdatedMark.DescribeRemedy()}");
     }
 }
 

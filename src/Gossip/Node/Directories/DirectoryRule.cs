@@ -119,9 +119,8 @@ internal static class DirectoryRule
         storedValue = UntrustedText.Clean(storedValue, UntrustedText.MaxQuoted);
         return new TableStoreException(
             TableStoreFailure.OfAnotherCluster,
-            $"The data directory '{directory.Path}' belongs to another cluster: its {option} is '{storedValue}', and this node's is '{configuredValue}'. "
-            + $"Set that option to '{storedValue}' to keep using the data. {hint}"
-            + $"For a separate, empty cluster, use an empty directory. {DataLoss.OfDirectory}.");
+            $"The data directory '{directory.Path}' belongs to another cluster: its {option} is '{storedValue}', and this node's is '{configuredValue}'. Set "
+            + $"that option to '{storedValue}' to keep using the data. {hint}For a separate, empty cluster, use an empty directory. {DataLoss.OfDirectory}.");
     }
 
     private static TableStoreException OfAnotherNode(GossipOptions options, ReplicaDirectory directory) => new(
@@ -129,7 +128,6 @@ internal static class DirectoryRule
         $"The data directory '{directory.Path}' belongs to node "
         + (directory.Identity!.Label is { Name: { Length: > 0 } name } ? $"'{UntrustedText.Clean(name, UntrustedText.MaxQuoted)}'" : directory.Identity.Node)
         + $", but {nameof(GossipOptions.NodeId)} is '{options.NodeId}'. If this node owns the directory, leave {nameof(GossipOptions.NodeId)} unset. "
-        + "If this node is an additional replica, start the owner first. "
-        + $"If the directory was copied, use an empty one. {DataLoss.OfDirectory}. "
+        + $"If this node is an additional replica, start the owner first. If the directory was copied, use an empty one. {DataLoss.OfDirectory}. "
         + DirectoryLock.SharedVolumeAdvice);
 }

@@ -65,7 +65,7 @@ internal static partial class VolatileMounts
         .Replace(@"\134", @"\", StringComparison.Ordinal);
 
     [LoggerMessage(110, LogLevel.Warning,
-        "The data directory {Directory} is on {Storage}, which is deleted with its container or pod. The store, "
-            + "with any reminders, grain state and keys, is lost when all instances are removed. To keep it, mount a persistent volume at Table.DataDirectory.")]
+        "The data directory {Directory} is on {Storage}, which is deleted with its container or pod. The store, with any reminders, grain state and keys, "
+            + "is lost when all instances are removed. To keep it, mount a persistent volume at Table.DataDirectory.")]
     private static partial void LogVolatile(ILogger logger, string directory, string storage);
 }

@@ -51,7 +51,8 @@ internal static class WebOptionsCheck
         }
 
         Require(address.Uri.Host is not ("0.0.0.0" or "[::]"), failures,
-            $"{Address} '{address}' is a listening address, which other nodes cannot connect to: set it to the URL at which other nodes reach this one. {Example}");
+            $"{Address} '{address}' is a listening address, which other nodes cannot connect to: set it to the URL at which other nodes reach this one. "
+                + $"{Example}");
         var isExposed = !options.Client && !address.Uri.IsLoopback;
         if (!isExposed || options.EncryptionKeys.Count > 0 || options.AllowPlaintext)
         {

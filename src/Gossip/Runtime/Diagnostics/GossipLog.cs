@@ -34,8 +34,7 @@ internal static partial class GossipLog
     [LoggerMessage(
         8,
         LogLevel.Information,
-        "The clock has gone back since this node last ran, because the cluster already knows its later generation {Known:x}. "
-            + "The node continues as {Node}.")]
+        "The clock has gone back since this node last ran, because the cluster already knows its later generation {Known:x}. The node continues as {Node}.")]
     public static partial void GenerationRaised(ILogger logger, ulong known, NodeInstance node);
 
     [LoggerMessage(
@@ -200,8 +199,7 @@ internal static partial class GossipLog
     [LoggerMessage(
         96,
         LogLevel.Information,
-        "The connection to {Address} stopped responding, and was replaced by a new one. "
-        + "If this recurs every few seconds, the path MTU is probably too small. "
+        "The connection to {Address} stopped responding, and was replaced by a new one. If this recurs every few seconds, the path MTU is probably too small. "
         + "Otherwise check for packet loss, and that NAT and firewalls keep idle connections for more than {Seconds} s.")]
     public static partial void ConnectionReplaced(ILogger logger, string address, int seconds);
 

@@ -33,7 +33,7 @@ internal sealed partial class CancelledStop(LocalGrains grains, ILogger<Cancelle
         }
     }
 
-    [LoggerMessage(102, LogLevel.Warning, "The shutdown token was cancelled before Orleans began to shut down. The shutdown continues, so that the remaining grains "
-        + "({Grains}) can deactivate and save their state. To limit a shutdown, set HostOptions.ShutdownTimeout. A drain uses at most half of it.")]
+    [LoggerMessage(102, LogLevel.Warning, "The shutdown token was cancelled before Orleans began to shut down. The shutdown continues, so that the remaining "
+        + "grains ({Grains}) can deactivate and save their state. To limit a shutdown, set HostOptions.ShutdownTimeout. A drain uses at most half of it.")]
     private partial void LogCancelled(int grains);
 }

@@ -47,6 +47,7 @@ internal sealed partial class RebalancerPause(GossipNode node, IServiceProvider 
         }
     }
 
-    [LoggerMessage(89, LogLevel.Warning, "Could not suspend Orleans' rebalancer while this silo is cordoned, so it may move grains needlessly. The silo retries.")]
+    [LoggerMessage(89, LogLevel.Warning,
+        "Could not suspend Orleans' rebalancer while this silo is cordoned, so it may move grains needlessly. The silo retries.")]
     private partial void LogFailed(Exception error);
 }

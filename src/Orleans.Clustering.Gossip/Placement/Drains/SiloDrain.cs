@@ -130,7 +130,6 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
     [LoggerMessage(95, LogLevel.Information, "The drain of this silo was cancelled: {Progress}.")]
     private partial void LogCancelled(MigrationReport progress);
 
-    [LoggerMessage(100, LogLevel.Error, "The drain of this silo failed: {Progress}. "
-        + "The silo stays cordoned. Drain it again to move the remaining grains.")]
+    [LoggerMessage(100, LogLevel.Error, "The drain of this silo failed: {Progress}. The silo stays cordoned. Drain it again to move the remaining grains.")]
     private partial void LogFailed(MigrationReport progress, Exception error);
 }

@@ -119,7 +119,8 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
         }
     }
 
-    [LoggerMessage(82, LogLevel.Warning, "The grain {Grain} may move to any silo, because its tag rule threw an exception. Change the rule so that it handles every context.")]
+    [LoggerMessage(82, LogLevel.Warning,
+        "The grain {Grain} may move to any silo, because its tag rule threw an exception. Change the rule so that it handles every context.")]
     private partial void LogRuleFailed(GrainId grain, Exception error);
 
     private sealed class KeptTag : IGrainMigrationParticipant

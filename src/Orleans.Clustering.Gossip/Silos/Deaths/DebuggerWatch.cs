@@ -48,6 +48,7 @@ internal sealed partial class DebuggerWatch(SiloNode silo, ILogger<DebuggerWatch
     }
 
     [LoggerMessage(EventId = 15, Level = LogLevel.Warning,
-        Message = "This silo's metadata is full, so it cannot announce its debugger. Other silos may declare it dead at a breakpoint. Remove a tag or a metadata key.")]
+        Message = "This silo's metadata is full, so it cannot announce its debugger. Other silos may declare it dead at a breakpoint. "
+            + "Remove a tag or a metadata key.")]
     private partial void LogNotAnnounced(Exception error);
 }

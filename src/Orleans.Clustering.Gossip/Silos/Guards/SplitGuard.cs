@@ -77,9 +77,8 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
         if (strangers.Count > 0)
         {
             throw new OrleansConfigurationException(
-                $"These silos of this cluster use a different membership table: {string.Join(", ", strangers)}. "
-                + "This silo would form a second cluster, with duplicate activations. "
-                + "Configure it with the clustering provider of those silos. To change the provider, stop all silos first.");
+                $"These silos of this cluster use a different membership table: {string.Join(", ", strangers)}. This silo would form a second cluster, "
+                + "with duplicate activations. Configure it with the clustering provider of those silos. To change the provider, stop all silos first.");
         }
     }
 

@@ -24,6 +24,7 @@ internal sealed partial class SiloNameNotice(GossipNode node, IOptions<SiloOptio
         }
     }
 
-    [LoggerMessage(EventId = 32, Level = LogLevel.Debug, Message = "Could not publish this silo's name. In the `gossip` tool, use the silo's address or node name instead.")]
+    [LoggerMessage(EventId = 32, Level = LogLevel.Debug,
+        Message = "Could not publish this silo's name. In the `gossip` tool, use the silo's address or node name instead.")]
     private partial void LogUnannounced(Exception error);
 }

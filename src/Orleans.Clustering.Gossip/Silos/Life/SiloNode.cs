@@ -129,9 +129,8 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
         {
             throw new GossipClusteringException(
                 $"Another silo runs at this silo's address, {Silo.Endpoint}. Its gossip node is at {FindOtherSiloAtSameAddress()?.Address}. "
-                + "Give each silo its own address, with ConfigureEndpoints or in section Orleans:Endpoints. "
-                + $"If all machines have that address, as on Docker's bridge, leave it unset, and set {nameof(GossipOptions.AdvertiseNetwork)} "
-                + "to their shared network.");
+                + "Give each silo its own address, with ConfigureEndpoints or in section Orleans:Endpoints. If all machines have that address, "
+                + $"as on Docker's bridge, leave it unset, and set {nameof(GossipOptions.AdvertiseNetwork)} to their shared network.");
         }
     }
 
