@@ -325,8 +325,13 @@ public sealed partial class GossipNode
 
         await runtime.StartAsync(NodeSetup.GetInitialMetadata(_options, runtime.Identity.Name, directory), cancellationToken).ConfigureAwait(false);
         await (presence?.PublishAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-        var bound = _options.WebOnly ? "the web only" : runtime.Transport.LocalEndpoint.ToString();
-        GossipLog.Started(Logger, Instance, bound, plan.Advertised.ToString(), _options.ClusterName);
+        var (bound, advertised) = _options switch
+        {
+            { Client: true } => ("no port, because it is a client,", "no address"),
+            { WebOnly: true } => ("its web address only", plan.Advertised.ToString()),
+            _ => (runtime.Transport.LocalEndpoint.ToString(), plan.Advertised.ToString()),
+        };
+        GossipLog.Started(Logger, Instance, bound, advertised, _options.ClusterName);
         OptionWarnings.Log(_options, plan.Advertised, Logger);
         await runtime.JoinSeedsAsync(_options.SeedsMustResolve && !_options.ObeysNodeList, cancellationToken).ConfigureAwait(false);
     }

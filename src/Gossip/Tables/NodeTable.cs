@@ -37,11 +37,12 @@ internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
             id = UnlistedVoters.Mark(id);
         }
 
-        var storage = await settings.OpenStorageAsync(node, Role, settings.DataDirectory, id, id, TableFormat.Instance, cancellationToken)
+        var role = Role with { Name = settings.TableName };
+        var storage = await settings.OpenStorageAsync(node, role, settings.DataDirectory, id, id, TableFormat.Instance, cancellationToken)
             .ConfigureAwait(false);
         var stored = storage.Recovered?.CreateCheckpoint();
-        var setup = settings.CreateSetup(node, storage, TableFormat.Instance, bootstrap, random.NextUInt64());
-        var agreement = new AgreementHost(node, Role, setup, storage, settings.Metrics);
+        var setup = settings.CreateSetup(node, storage, TableFormat.Instance, bootstrap, random.NextUInt64()) with { Name = role.Name };
+        var agreement = new AgreementHost(node, role, setup, storage, settings.Metrics);
         return new NodeTable(agreement, new TableClient(agreement, node, options))
         {
             IsRestored = stored is not null,

@@ -21,10 +21,17 @@ internal readonly record struct JoinOutcome(JoinResult Result, NodeEndpoint Endp
             return mostInformative;
         }
 
-        var messages = failed.Take(MaxQuoted).Select(static outcome => outcome.Result.Error!.Message);
+        var causes = failed.Take(MaxQuoted).GroupBy(static outcome => outcome.Result.Problem, StringComparer.Ordinal).Select(DescribeCause);
         var rest = failed.Count > MaxQuoted ? string.Create(CultureInfo.InvariantCulture, $" {failed.Count - MaxQuoted} more failed.") : "";
-        var message = $"Cannot join through {UntrustedText.Clean(address)}, which resolves to {failed.Count} endpoints. {string.Join(' ', messages)}{rest}";
-        return mostInformative with { Result = mostInformative.Result with { Error = new GossipJoinException(mostInformative.Result.Failure, message) } };
+        var problem = $"resolves to {failed.Count} endpoints. {string.Join(' ', causes)}{rest}";
+        var error = new GossipJoinException(mostInformative.Result.Failure, $"Cannot join through {UntrustedText.Clean(address)}, which {problem}");
+        return mostInformative with { Result = mostInformative.Result with { Error = error, Problem = $"it {problem}", Resolved = null } };
+    }
+
+    private static string DescribeCause(IGrouping<string?, JoinOutcome> cause)
+    {
+        var endpoints = string.Join(", ", cause.Select(static outcome => outcome.Endpoint));
+        return $"At {endpoints}: {cause.Key ?? cause.First().Result.Error!.Message}";
     }
 
     private static int Rank(JoinFailure failure) => failure switch

@@ -69,6 +69,14 @@ public sealed record JoinResult(
 {
     /// <summary>Gets whether the node joined through this address.</summary>
     public bool Succeeded => Failure == JoinFailure.None;
+
+    /// <summary>The error's text without <see cref="Address"/>, for messages that have already named it. Null if the error has no such part.</summary>
+    internal string? Problem { get; init; }
+
+    /// <summary>The endpoint that was tried, if it reads differently from <see cref="Address"/>.</summary>
+    internal string? Resolved { get; init; }
+
+    internal string DescribeProblem() => Resolved is null ? Problem ?? Error!.Message : $"at {Resolved}, {Problem}";
 }
 
 /// <summary>Describes a failed join. The message says what to change.</summary>

@@ -146,9 +146,14 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
             JoinStatus.NodeIdRefused => (JoinFailure.NodeIdRefused, reason),
             _ => (JoinFailure.Stopped, "this node left or stopped during the join."),
         };
-        return failure == JoinFailure.None
-            ? new JoinResult(address, failure, acceptedBy, null)
-            : new JoinResult(
-                address, failure, null, new GossipJoinException(failure, $"Cannot join through {UntrustedText.Clean(address)} ({endpoint}): {problem}"));
+        if (failure == JoinFailure.None)
+        {
+            return new JoinResult(address, failure, acceptedBy, null);
+        }
+
+        var resolved = endpoint.ToString() == address ? null : endpoint.ToString();
+        var seed = resolved is null ? UntrustedText.Clean(address) : $"{UntrustedText.Clean(address)} ({resolved})";
+        var error = new GossipJoinException(failure, $"Cannot join through {seed}: {problem}");
+        return new JoinResult(address, failure, null, error) { Problem = problem, Resolved = resolved };
     }
 }

@@ -179,7 +179,7 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
                 }
                 else
                 {
-                    GossipLog.JoinFailed(logger, UntrustedText.Clean(result.Address), result.Error!.Message, delay);
+                    GossipLog.JoinFailed(logger, UntrustedText.Clean(result.Address), result.DescribeProblem(), delay);
                 }
             }
 
