@@ -13,7 +13,7 @@ public class DeclaredSchemaTests
     [Fact]
     public void Schema_ends_with_the_declared_messages()
     {
-        var types = RoomDependencyTests.Compile().GetSymbolsWithName(static _ => true, SymbolFilter.Type, TestContext.Current.CancellationToken);
+        var types = ModuleDependencyTests.Compile().GetSymbolsWithName(static _ => true, SymbolFilter.Type, TestContext.Current.CancellationToken);
         var declared = ProtoSchema.Describe(types.Cast<INamedTypeSymbol>().OrderBy(static type => type.ToDisplayString(), StringComparer.Ordinal));
         var path = Path.Combine(RepositoryFile.Folder, "src", "Gossip", "Wire", "gossip.proto");
         var text = File.ReadAllText(path).ReplaceLineEndings("\n");

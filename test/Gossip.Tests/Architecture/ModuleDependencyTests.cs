@@ -8,10 +8,10 @@ using Xunit;
 namespace Gossip.Tests.Architecture;
 
 /// <summary>
-/// A room is a folder of <c>src/Gossip</c>. The table in <c>docs/internals/architecture.md</c> lists the rooms that each room may use, and these tests compare
-/// it with the source. A type belongs to the room of its file, and <c>Legacy/Topics</c> is a part of the room <c>Topics</c>.
+/// A module is a folder of <c>src/Gossip</c>. The table in <c>docs/internals/architecture.md</c> lists the modules that each module may use, and these tests compare
+/// it with the source. A type belongs to the module of its file, and <c>Legacy/Topics</c> is a part of the module <c>Topics</c>.
 /// </summary>
-public sealed partial class RoomDependencyTests
+public sealed partial class ModuleDependencyTests
 {
     private const string ImplicitUsings = "global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq; "
         + "global using System.Net.Http; global using System.Threading; global using System.Threading.Tasks;";
@@ -21,43 +21,43 @@ public sealed partial class RoomDependencyTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public void Room_uses_only_the_rooms_that_the_table_allows()
+    public void Module_uses_only_the_modules_that_the_table_allows()
     {
         var allowed = ReadTable();
         var compilation = Compile();
-        var rooms = RoomsByName(compilation);
+        var modules = ModulesByName(compilation);
 
         var violations = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var tree in compilation.SyntaxTrees.Where(tree => tree.FilePath.Length > 0))
         {
-            var room = RoomOf(tree);
-            Assert.True(allowed.TryGetValue(room, out var mayUse), $"docs/internals/architecture.md has no row for the room '{room}' of {FileOf(tree)}.");
+            var module = ModuleOf(tree);
+            Assert.True(allowed.TryGetValue(module, out var mayUse), $"docs/internals/architecture.md has no row for the module '{module}' of {FileOf(tree)}.");
             SemanticModel? model = null;
             foreach (var name in tree.GetRoot(Token).DescendantNodes().OfType<SimpleNameSyntax>())
             {
-                // To resolve a name is slow. So only names that also exist in a forbidden room are resolved.
-                if (rooms[name.Identifier.Text].Any(IsForbidden)
+                // To resolve a name is slow. So only names that also exist in a forbidden module are resolved.
+                if (modules[name.Identifier.Text].Any(IsForbidden)
                     && Outermost(Find(model ??= compilation.GetSemanticModel(tree), name)) is { } type
                     && type.DeclaringSyntaxReferences is [var declaration, ..]
-                    && RoomOf(declaration.SyntaxTree) is var used && IsForbidden(used)
+                    && ModuleOf(declaration.SyntaxTree) is var used && IsForbidden(used)
                     && !IsNameOfPublicType(name, type)
                     && !IsStreamInResultOfMiddleware(name, type))
                 {
-                    violations.Add($"{FileOf(tree)} uses {type.Name} of {used}. {room} may use: {string.Join(", ", mayUse)}.");
+                    violations.Add($"{FileOf(tree)} uses {type.Name} of {used}. {module} may use: {string.Join(", ", mayUse)}.");
                 }
             }
 
-            bool IsForbidden(string other) => other != room && !mayUse.Contains(other);
+            bool IsForbidden(string other) => other != module && !mayUse.Contains(other);
         }
 
         Assert.True(violations.Count == 0, string.Join('\n', violations));
     }
 
-    /// <summary>Reads the rooms that each room may use. They are above it in the table, so there is no cycle.</summary>
+    /// <summary>Reads the modules that each module may use. They are above it in the table, so there is no cycle.</summary>
     private static Dictionary<string, string[]> ReadTable()
     {
         var allowed = new Dictionary<string, string[]>();
-        var table = RepositoryFile.Read("docs", "internals", "architecture.md").Split("| Room | Holds | May use |\n")[1].Split("\n\n")[0];
+        var table = RepositoryFile.Read("docs", "internals", "architecture.md").Split("| Module | Holds | May use |\n")[1].Split("\n\n")[0];
         foreach (var row in table.Split('\n').Skip(1))
         {
             var cells = row.Split('|', StringSplitOptions.TrimEntries);
@@ -69,7 +69,7 @@ public sealed partial class RoomDependencyTests
         return allowed;
     }
 
-    /// <summary>Compiles the source without the source generators. Their code adds no dependency between rooms.</summary>
+    /// <summary>Compiles the source without the source generators. Their code adds no dependency between modules.</summary>
     internal static CSharpCompilation Compile()
     {
         var trees = Directory.EnumerateFiles(Source, "*.cs", SearchOption.AllDirectories)
@@ -82,8 +82,8 @@ public sealed partial class RoomDependencyTests
         return CSharpCompilation.Create("Gossip", [CSharpSyntaxTree.ParseText(ImplicitUsings, cancellationToken: Token), .. trees], assemblies, new(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true));
     }
 
-    /// <summary>Maps the names of types and extension methods to the rooms that declare them.</summary>
-    private static ILookup<string, string> RoomsByName(CSharpCompilation compilation) => compilation.SyntaxTrees
+    /// <summary>Maps the names of types and extension methods to the modules that declare them.</summary>
+    private static ILookup<string, string> ModulesByName(CSharpCompilation compilation) => compilation.SyntaxTrees
         .Where(static tree => tree.FilePath.Length > 0)
         .SelectMany(static tree => tree.GetRoot(Token).DescendantNodes().Select(static node => node switch
         {
@@ -91,15 +91,15 @@ public sealed partial class RoomDependencyTests
             DelegateDeclarationSyntax type => type.Identifier.Text,
             MethodDeclarationSyntax { ParameterList.Parameters: [var first, ..] } method when first.Modifiers.Any(SyntaxKind.ThisKeyword) => method.Identifier.Text,
             _ => null,
-        }).OfType<string>().Select(name => (Name: name, Room: RoomOf(tree))))
+        }).OfType<string>().Select(name => (Name: name, Module: ModuleOf(tree))))
         .Distinct()
-        .ToLookup(static entry => entry.Name, static entry => entry.Room);
+        .ToLookup(static entry => entry.Name, static entry => entry.Module);
 
     /// <summary>A call that the compiler cannot resolve, because the source generators are missing, still has candidates.</summary>
     private static ISymbol? Find(SemanticModel model, SimpleNameSyntax name) =>
         model.GetSymbolInfo(name, Token) is var info && info.Symbol is { } symbol ? symbol : info.CandidateSymbols.FirstOrDefault();
 
-    /// <summary>An error message may name what a user can set or call in any room.</summary>
+    /// <summary>An error message may name what a user can set or call in any module.</summary>
     private static bool IsNameOfPublicType(SimpleNameSyntax name, INamedTypeSymbol type) => type.DeclaredAccessibility == Accessibility.Public
         && name.Ancestors().Any(static node => node is InvocationExpressionSyntax { Expression: IdentifierNameSyntax { Identifier.Text: "nameof" } });
 
@@ -120,9 +120,9 @@ public sealed partial class RoomDependencyTests
 
     private static string FileOf(SyntaxTree tree) => Path.GetRelativePath(Source, tree.FilePath).Replace('\\', '/');
 
-    private static string RoomOf(SyntaxTree tree) => FileOf(tree).Split('/') switch
+    private static string ModuleOf(SyntaxTree tree) => FileOf(tree).Split('/') switch
     {
-        ["Legacy", var room, ..] => room,
+        ["Legacy", var module, ..] => module,
         var path => path[0],
     };
 
