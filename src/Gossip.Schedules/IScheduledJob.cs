@@ -5,7 +5,7 @@ public interface IScheduledJob
 {
     /// <summary>Does the work of one occurrence. If it throws, the error is logged, and the occurrence is not repeated.</summary>
     /// <param name="occurrence">The time that is due, and the fencing token.</param>
-    /// <param name="cancellationToken">Cancelled when the node stops, or is cut off from the others.</param>
+    /// <param name="cancellationToken">Cancelled when the node stops, or is partitioned from the others.</param>
     /// <returns>A task that completes with the work. The next occurrence waits for it.</returns>
     Task RunAsync(Occurrence occurrence, CancellationToken cancellationToken);
 }

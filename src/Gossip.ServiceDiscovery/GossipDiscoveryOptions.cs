@@ -16,7 +16,7 @@ public sealed class GossipDiscoveryOptions
     public string? HealthCheckTag { get; set; }
 
     /// <summary>
-    /// How long a stopping node goes on serving after all members have seen it withdraw. Proxies need that time to apply the change. From zero to one
+    /// How long a stopping node keeps serving after all members have seen it withdraw. Proxies need that time to apply the change. From zero to one
     /// minute. Default: 1 s.
     /// </summary>
     public TimeSpan DrainTime { get; set; } = TimeSpan.FromSeconds(1);

@@ -4,7 +4,7 @@ using System.Globalization;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// When a silo votes to declare another silo dead, ahead of Orleans' own probes. In configuration, write <c>None</c>, <c>OnProof</c>, or a silence such as
+/// When a silo votes to declare another silo dead, ahead of Orleans' own probes. In configuration, write <c>None</c>, <c>OnProof</c>, or a timeout such as
 /// <c>15s</c>.
 /// </summary>
 [TypeConverter(typeof(DeathVotesConverter))]
@@ -13,7 +13,7 @@ public readonly record struct DeathVotes
     /// <summary>The silo casts no such votes. Orleans' probes find all deaths, as they do without this library.</summary>
     public static DeathVotes None { get; } = new() { IsNone = true };
 
-    /// <summary>The silo votes if the other silo's process has provably ended, or if that silo is silent and the platform no longer lists it.</summary>
+    /// <summary>The silo votes if the other silo's process has provably exited, or if it is unresponsive and the platform no longer lists it.</summary>
     public static DeathVotes OnProof => default;
 
     /// <summary>The time that was given to <see cref="AfterSilence"/>, or null.</summary>
@@ -23,14 +23,14 @@ public readonly record struct DeathVotes
 
     /// <summary>
     /// The silo votes on proof, and also if no port of the other silo has accepted a connection for some time. That finds a lost host sooner. The price is
-    /// that a healthy silo is ended if its machine freezes, or is cut off, for that long.
+    /// that a healthy silo is declared dead if its machine freezes, or is partitioned, for that long.
     /// </summary>
     /// <param name="silence">The time. Must be at least a second, and at most an hour.</param>
     /// <returns>The setting.</returns>
     public static DeathVotes AfterSilence(TimeSpan silence) => new() { Silence = silence };
 
     /// <summary>Formats the setting as configuration takes it.</summary>
-    /// <returns><c>None</c>, <c>OnProof</c>, or the silence.</returns>
+    /// <returns><c>None</c>, <c>OnProof</c>, or the timeout.</returns>
     public override string ToString() => this switch
     {
         { Silence: { } silence } => silence.ToString("c", CultureInfo.InvariantCulture),

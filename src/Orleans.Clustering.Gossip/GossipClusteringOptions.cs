@@ -23,7 +23,7 @@ public sealed class GossipClusteringOptions : GossipOptions
     private readonly Choice<TimeSpan> _reportDeathsAfter = new();
 
     /// <summary>
-    /// Creates options with <see cref="GossipOptions.Table"/> already set. Beside another provider, it becomes null if it is unused. It also sets
+    /// Creates options with <see cref="GossipOptions.Table"/> already set. With another provider, it becomes null if it is unused. It also sets
     /// <see cref="GossipOptions.AllowClusterRename"/>, because Orleans' data belongs to the service and not to the cluster.
     /// </summary>
     public GossipClusteringOptions() => (Table, AllowClusterRename) = (new TableOptions(), true);
@@ -39,14 +39,14 @@ public sealed class GossipClusteringOptions : GossipOptions
     /// <see cref="ReportDeathsAfter"/> have no effect. Default: null, which means <see cref="DeathVotes.OnProof"/> unless one of those two is set.
     /// </summary>
     /// <remarks>
-    /// Silence never counts while either silo has a debugger. Nor does it with <see cref="GossipOptions.WebOnly"/> or a <see cref="GossipOptions.Dialer"/>,
+    /// A timeout never counts while either silo has a debugger. Nor does it with <see cref="GossipOptions.WebOnly"/> or a <see cref="GossipOptions.Dialer"/>,
     /// because a busy thread pool silences such links.
     /// </remarks>
     public DeathVotes? DeathVotes { get; set; }
 
     /// <summary>
-    /// Whether silent silos may be reported to Orleans. Prefer <see cref="DeathVotes"/>. If you set false, only a silo whose process has ended is reported. If
-    /// you set true, the word of one silo declares a silent or paused silo dead after <see cref="ReportDeathsAfter"/>.
+    /// Whether unresponsive silos may be reported to Orleans. Prefer <see cref="DeathVotes"/>. If you set false, only a silo that has exited is reported. If
+    /// you set true, one silo's vote declares an unresponsive or paused silo dead after <see cref="ReportDeathsAfter"/>.
     /// </summary>
     /// <remarks>
     /// Unless you set it, it reads as false with <see cref="GossipOptions.WebOnly"/> or a <see cref="GossipOptions.Dialer"/>. It also does if you set a
@@ -96,7 +96,7 @@ public sealed class GossipClusteringOptions : GossipOptions
     /// </summary>
     internal bool ClientSeedsMustResolve { get; set; }
 
-    /// <summary>Beside another provider: the gossip port that the application has set, or 0. Other silos probably have it too.</summary>
+    /// <summary>With another provider: the gossip port that the application has set, or 0. Other silos probably have it too.</summary>
     internal int ConfiguredPort { get; set; }
 
     /// <summary>Whether the silo has voters only because a program for version 0.4 may need them; see <see cref="TableMode.IsImplied"/>.</summary>

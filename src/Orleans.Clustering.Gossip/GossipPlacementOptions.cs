@@ -32,7 +32,7 @@ public sealed class GossipPlacementOptions
     /// grains always stay. The function is called once for each class. Default: none.
     /// </summary>
     /// <remarks>
-    /// A migration carries the persistent state with its unsaved changes, and does not read the storage again. Fields and timers start anew. The grain is
+    /// A migration carries the persistent state with its unsaved changes, and does not read the storage again. Fields and timers are reset. The grain is
     /// activated without a call, so it has no <see cref="RequestContext"/>. Its old instance may be disposed only afterwards.
     /// Orleans' own stop migrates the grains that have waiting calls, whatever this function returns.
     /// </remarks>

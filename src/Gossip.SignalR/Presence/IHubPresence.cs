@@ -9,13 +9,13 @@ public interface IHubPresence<THub>
     where THub : Hub
 {
     /// <summary>Lists connections, in no particular order. Those of a node that has crashed are listed until it is declared dead.</summary>
-    /// <param name="user">Only the connections of this user (<see cref="HubCallerContext.UserIdentifier"/>). Default: those of anybody.</param>
+    /// <param name="user">Only the connections of this user (<see cref="HubCallerContext.UserIdentifier"/>). Default: those of all users.</param>
     /// <param name="group">Only the connections in this group. Default: in any group or none.</param>
     /// <returns>The connections. A user has one for each open page or device.</returns>
     IReadOnlyList<PresentConnection> List(string? user = null, string? group = null);
 
     /// <summary>Yields each connection that <see cref="List"/> would return, and then each one that enters or leaves that list.</summary>
-    /// <param name="user">Only the connections of this user. Default: those of anybody.</param>
+    /// <param name="user">Only the connections of this user. Default: those of all users.</param>
     /// <param name="group">Only the connections in this group. Default: in any group or none.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
     /// <returns>The changes. A slow reader does not hear of a connection that came and went meanwhile.</returns>

@@ -6,6 +6,6 @@ namespace Gossip;
 /// </summary>
 /// <remarks>
 /// The node calls it every second. Return the nodes' advertised addresses within two seconds, as they were at most 30 seconds ago. Throw if you know only a
-/// part of them, because a node that is missing can be given up.
+/// part of them, because a missing node can be removed from the voters.
 /// </remarks>
 public interface ICompleteSeedProvider : ISeedProvider;

@@ -68,7 +68,7 @@ public interface IGossipMembers
 
     /// <summary>Asks a member to leave the cluster. Unless it is this node, the member must set <see cref="GossipOptions.AllowLeaveRequests"/>.</summary>
     /// <remarks>
-    /// A member in a host, such as a silo, stops that host as on Ctrl+C. Any other member calls <see cref="GossipNode.LeaveAsync"/>, and its process goes on.
+    /// A member in a host, such as a silo, stops that host as on Ctrl+C. Any other member calls <see cref="GossipNode.LeaveAsync"/>, and keeps running.
     /// </remarks>
     /// <param name="member">The member.</param>
     /// <param name="cancellationToken">Cancels the wait. The member may still leave.</param>

@@ -52,12 +52,12 @@ public sealed partial class GossipKeys
     }
 
     /// <summary>
-    /// Makes all members and connected clients encrypt with a key: the second step of a key rotation. A node without the key would be cut off, so the call
+    /// Makes all members and connected clients encrypt with a key: the second step of a key rotation. A node without the key would be isolated, so the call
     /// fails if any of them lacks it.
     /// </summary>
     /// <param name="keyOrId">The key or its id. This node must have the key.</param>
     /// <param name="force">
-    /// Whether to ignore members that lack the key, do not answer or do not allow changes. Members that lack the key are cut off until they are restarted
+    /// Whether to ignore members that lack the key, do not answer or do not allow changes. Members that lack the key are isolated until they are restarted
     /// with the key. Default: false.
     /// </param>
     /// <param name="cancellationToken">Cancels the wait. Members that were already asked may switch to the key anyway.</param>
@@ -101,7 +101,7 @@ public sealed partial class GossipKeys
     /// </summary>
     /// <param name="keyOrId">The key or its id. This node or another member must have the key.</param>
     /// <param name="force">
-    /// Whether to ignore members that do not answer or still encrypt with the key. Members that encrypt with it are cut off until they are restarted with
+    /// Whether to ignore members that do not answer or still encrypt with the key. Members that encrypt with it are isolated until they are restarted with
     /// another key. Default: false.
     /// </param>
     /// <param name="cancellationToken">Cancels the wait. Members that were already asked may remove the key anyway.</param>

@@ -205,7 +205,7 @@ public class GossipKeyException : GossipException
 }
 
 /// <summary>
-/// The exception that is thrown when a key change would cut members off from the cluster. Nothing was changed. The message names those members.
+/// The exception that is thrown when a key change would isolate members from the cluster. Nothing was changed. The message names those members.
 /// </summary>
 public sealed class GossipKeyChangeException : GossipKeyException
 {

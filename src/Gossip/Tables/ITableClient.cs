@@ -117,7 +117,7 @@ public interface ITableClient
     /// The key is too long, or this node already publishes heartbeats for 256 other rows. A removed row stops counting once a read on this node has seen its
     /// removal.
     /// </exception>
-    /// <exception cref="MetadataLimitException">The node's tags and metadata leave no room for the heartbeat.</exception>
+    /// <exception cref="MetadataLimitException">The node's metadata is too full for the heartbeat.</exception>
     /// <exception cref="NotSupportedException">The node is a client (<see cref="GossipOptions.Client"/>), and clients publish nothing by gossip.</exception>
     /// <exception cref="GossipStateException">The node is not running.</exception>
     Task HeartbeatAsync(string key, DateTimeOffset time, CancellationToken cancellationToken = default);

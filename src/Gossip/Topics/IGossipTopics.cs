@@ -48,7 +48,7 @@ public interface IGossipTopics
     /// Some members did not confirm in time, so the subscription was withdrawn. The exception names them.
     /// </exception>
     /// <exception cref="MetadataLimitException">
-    /// The node's metadata leaves no room to announce subscriptions, so the subscription was withdrawn.
+    /// The node's metadata is too full to announce subscriptions, so the subscription was withdrawn.
     /// </exception>
     /// <exception cref="GossipStateException">The node is not in a cluster.</exception>
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>

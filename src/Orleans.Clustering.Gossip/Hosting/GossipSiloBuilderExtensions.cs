@@ -6,7 +6,7 @@ using Orleans.Runtime.MembershipService.SiloMetadata;
 
 namespace Orleans.Hosting;
 
-/// <summary>Makes silos members of a gossip cluster, beside their clustering provider or in its place.</summary>
+/// <summary>Makes silos members of a gossip cluster, alongside their clustering provider or in its place.</summary>
 public static class GossipSiloBuilderExtensions
 {
     private const string TagPrefix = "tag:";
@@ -54,7 +54,7 @@ public static class GossipSiloBuilderExtensions
     /// same machine find each other, which suits development. The gossip node starts and stops with the silo. <see cref="GossipNode"/>,
     /// <see cref="GossipMessaging"/> and <see cref="GossipSilos"/> can be injected.
     /// </summary>
-    /// <remarks>This is <see cref="AddGossip(ISiloBuilder)"/> plus the table. The silo does not start while a replaced provider lists living silos.</remarks>
+    /// <remarks>This is <see cref="AddGossip(ISiloBuilder)"/> plus the table. The silo does not start while a replaced provider lists running silos.</remarks>
     /// <param name="builder">The silo builder.</param>
     /// <returns>The silo builder.</returns>
     public static ISiloBuilder UseGossipClustering(this ISiloBuilder builder)

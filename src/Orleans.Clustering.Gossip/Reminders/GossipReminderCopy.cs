@@ -41,7 +41,7 @@ public sealed partial class GossipReminderCopy
     /// <summary>The number of reminders that the target loses, because the source lacks them.</summary>
     public int ToRemove => _changes.Removed.Count;
 
-    /// <summary>Whether a living silo uses the target, or cannot be asked. Nothing in the target is then replaced or removed.</summary>
+    /// <summary>Whether a running silo uses the target, or cannot be asked. Nothing in the target is then replaced or removed.</summary>
     public bool IsTargetInUse { get; private init; }
 
     /// <summary>Compares the reminders of both places, and changes nothing.</summary>

@@ -78,7 +78,7 @@ public sealed class GossipSilos
     /// </summary>
     /// <param name="silo">The silo, which can be this one.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>A task that completes when the other silos know the cordon. It waits 2 s for a silent one.</returns>
+    /// <returns>A task that completes when the other silos know the cordon. It waits 2 s for an unresponsive one.</returns>
     /// <exception cref="GossipClusteringException">
     /// The silo is unknown, does not answer, or lacks <c>AddGossipPlacement</c>. Or it is another silo, and lacks <c>AllowLeaveRequests</c>.
     /// </exception>
@@ -91,7 +91,7 @@ public sealed class GossipSilos
     /// <summary>Lifts the cordon of a silo, and cancels its drain. Grains that have moved do not return.</summary>
     /// <param name="silo">The silo, which can be this one.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>A task that completes when the other silos know the change. It waits 2 s for a silent one.</returns>
+    /// <returns>A task that completes when the other silos know the change. It waits 2 s for an unresponsive one.</returns>
     /// <exception cref="GossipClusteringException">
     /// The silo is unknown, does not answer, or lacks <c>AddGossipPlacement</c>. Or it is another silo, and lacks <c>AllowLeaveRequests</c>.
     /// </exception>

@@ -11,7 +11,7 @@ public enum TableVoterState
     Serving = 0,
 
     /// <summary>
-    /// The voter's node is dead, cut off or stopped, and may come back. If it does not, another node replaces it, provided that a majority of the voters is
+    /// The voter's node is dead, unreachable or stopped, and may return. If not, another node replaces it, provided that a majority of the voters is
     /// still available. Without such a node, a failed voter stays on the list; see <see cref="GossipNode.RemoveVoterAsync"/>.
     /// </summary>
     Missing = 1,

@@ -14,7 +14,7 @@ public sealed record StoreBackup(long Version, DateTimeOffset Time, string Prefi
     /// <param name="source">The backup, from the stream's position to its end. The stream stays open.</param>
     /// <param name="cancellationToken">Cancels the reading.</param>
     /// <returns>The description of the backup.</returns>
-    /// <exception cref="StoreBackupException">The backup is damaged or cut off, or has a newer format.</exception>
+    /// <exception cref="StoreBackupException">The backup is damaged or truncated, or has a newer format.</exception>
     public static async Task<StoreBackup> VerifyAsync(Stream source, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(source);

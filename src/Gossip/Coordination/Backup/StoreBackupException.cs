@@ -14,7 +14,7 @@ public sealed class StoreBackupException : GossipException
 /// <summary>The reasons for a <see cref="StoreBackupException"/>.</summary>
 public enum StoreBackupFailure
 {
-    /// <summary>The data is not a backup, or it is damaged or cut off.</summary>
+    /// <summary>The data is not a backup, or it is damaged or truncated.</summary>
     Damaged = 0,
 
     /// <summary>The backup needs a newer version of the library.</summary>

@@ -126,7 +126,7 @@ public interface IGossipStore
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="after"/> is negative.</exception>
     IAsyncEnumerable<StoreChange> WatchAsync(string prefix = "", long after = 0, CancellationToken cancellationToken = default);
 
-    /// <summary>Writes a backup: one consistent snapshot of the entries, with their encodings and remaining times to live. Other writes go on.</summary>
+    /// <summary>Writes a backup: one consistent snapshot of the entries, with their encodings and remaining times to live. Writes continue.</summary>
     /// <remarks>Entries that are bound to a lock, and Orleans' leases, are left out, because they belong to running processes.</remarks>
     /// <param name="destination">The stream, which need not seek and stays open. After a failure it holds a cut backup, which no import accepts.</param>
     /// <param name="prefix">The key prefix, such as <c>config/</c>. Default: empty, for all entries.</param>

@@ -52,14 +52,14 @@ public sealed record ClusterMember
     [JsonConverter(typeof(JsonStringEnumConverter<MemberState>))]
     public required MemberState State { get; init; }
 
-    /// <summary>What this node concludes about the member's process. Unlike <see cref="State"/>, it tells an ended process from a silent one.</summary>
+    /// <summary>What this node concludes about the member's process. Unlike <see cref="State"/>, it tells an exit from a lack of response.</summary>
     /// <remarks>Verdicts can differ, because each node has its own evidence. A change of the verdict alone is no <see cref="ClusterChange"/>.</remarks>
     [JsonIgnore]
     public MemberVerdict Verdict => Verdicts.Of(State, Refuses, IsUnlisted);
 
     /// <summary>
-    /// Whether this node has proof that the member has ended. The member is silent, and its operating system has closed a connection that stays open while it
-    /// runs. Refusals and silence alone are no proof. Only Orleans silos keep these connections, so false says nothing about the member.
+    /// Whether this node has proof that the member has exited: it is not responding, and its host has closed a connection that stays open while it
+    /// runs. Refusals and timeouts alone are no proof. Only Orleans silos keep these connections, so false says nothing about the member.
     /// </summary>
     [JsonIgnore]
     public bool IsEndProven => Verdicts.IsEndProven(State, IsLifelineClosed);

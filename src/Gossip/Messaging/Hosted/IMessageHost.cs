@@ -14,7 +14,7 @@ public interface IMessageHost
     /// <remarks>The value <c>stopping</c> says that the node is about to stop.</remarks>
     const string PausedKey = Silos.SiloMetadata.PausedKey;
 
-    /// <summary>The key of the header for the caller's context. Its value can have 128 KiB, beside the limits of the other headers.</summary>
+    /// <summary>The key of the header for the caller's context. Its value can have 128 KiB, apart from the limits of the other headers.</summary>
     const string ContextKey = Messaging.ContextHeader.Key;
 
     /// <summary>The source of the host's own spans. Its listeners get the spans of handlers while the source <c>Gossip</c> has none. Read once.</summary>

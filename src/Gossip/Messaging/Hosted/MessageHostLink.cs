@@ -81,7 +81,7 @@ public sealed class MessageHostLink
     }
 
     /// <summary>Gossips the name that Orleans has for this node's silo, unless it is blank or longer than 128 bytes.</summary>
-    /// <exception cref="GossipException">The node is not running, or has no room for the name.</exception>
+    /// <exception cref="GossipException">The node is not running, or its metadata is full.</exception>
     public Task AnnounceSiloNameAsync(string? name, CancellationToken cancellationToken) => SiloNames.AnnounceAsync(_node, name, cancellationToken);
 
     /// <summary>Sets the node's copy of Orleans' membership.</summary>
@@ -103,7 +103,7 @@ public sealed class MessageHostLink
     /// <summary>Waits until another silo says that Orleans has declared this silo dead. It repeats that while this silo runs.</summary>
     public Task WaitForDeathNoticeAsync(CancellationToken cancellationToken) => Volatile.Read(ref _deathNotice).Task.WaitAsync(cancellationToken);
 
-    /// <summary>Makes all senders wait for this node from now on. Call it just before the silo becomes active. It waits for a silent node for 2 s.</summary>
+    /// <summary>Makes all senders wait for this node from now on. Call it just before the silo becomes active. An unresponsive node delays it by 2 s.</summary>
     public async Task BeginServingAsync(CancellationToken cancellationToken)
     {
         if (_beforeServing is not null)
@@ -114,7 +114,7 @@ public sealed class MessageHostLink
         await _signals.AnnounceServingAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Makes all senders go on without this node. Call it before the handlers close. It waits for a silent node for 2 s.</summary>
+    /// <summary>Makes all senders continue without this node. Call it before the handlers close. An unresponsive node delays it by 2 s.</summary>
     public Task EndServingAsync(CancellationToken cancellationToken) => _signals.AnnounceStoppingAsync(cancellationToken);
 
     internal void OnDeathNotice() => Interlocked.Exchange(ref _deathNotice, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();

@@ -74,9 +74,9 @@ public sealed class SendResult
     /// <remarks>For a reliable message from a silo or an Orleans client, true means that each active silo that the target matches has handled it.</remarks>
     public bool Succeeded { get; }
 
-    /// <summary>Throws unless each living target has handled the message, and at least one target has.</summary>
+    /// <summary>Throws unless each live target has handled the message, and at least one target has.</summary>
     /// <remarks>Unlike <see cref="Succeeded"/>, this accepts a target that has left, died or restarted, and refuses <see cref="SendOutcome.Sent"/>.</remarks>
-    /// <exception cref="GossipSendException">The check failed. The exception message names each living target that may lack the message.</exception>
+    /// <exception cref="GossipSendException">The check failed. The exception message names each live target that may have missed the message.</exception>
     public void EnsureHandled()
     {
         if (HandledRule.FindFailure(this) is { } failure)

@@ -67,9 +67,9 @@ public class GossipOptions
     public string? AdvertiseAddress { get; set; }
 
     /// <summary>
-    /// The network in which the node advertises the machine's address, such as <c>10.9.0.0/24</c>. Machines with several network cards can so share one
+    /// The network in which the node advertises the machine's address, such as <c>10.9.0.0/24</c>. Machines with several interfaces can then share one
     /// configuration. It applies if the node binds all addresses and has no <see cref="AdvertiseAddress"/>. A silo without a database gives Orleans the same
-    /// address. Default: null, which takes the card that leads to the seeds where that is safe, and otherwise the first card with a gateway.
+    /// address. Default: null, which takes the interface that leads to the seeds where that is safe, and otherwise the first one with a gateway.
     /// </summary>
     public string? AdvertiseNetwork { get; set; }
 
@@ -101,7 +101,7 @@ public class GossipOptions
 
     /// <summary>
     /// Whether the seeds list <b>all</b> nodes, also those that are not ready, as a headless Service of Kubernetes or a service name of Compose does. Any
-    /// number of nodes then creates the table, without <see cref="TableOptions.InitialNodes"/>. Lost voters that have no data directory are given up once they
+    /// number of nodes then creates the table, without <see cref="TableOptions.InitialNodes"/>. Lost voters that have no data directory are removed once they
     /// are off the list, so the cluster heals without a person. Set it on all nodes. Default: false.
     /// </summary>
     /// <remarks>A node that is off the list stops voting and writing. Never use a list that drops unhealthy nodes: a partition could split the table.</remarks>
@@ -154,7 +154,7 @@ public class GossipOptions
     internal Engine.NodeFeatures Features { get; set; } = Engine.NodeFeatures.All;
 
     /// <summary>
-    /// How long a member may be silent before it is suspected, from 1 second to 10 minutes. Set it where processes stall, as on a busy build server. A member
+    /// How long a member may not respond before it is suspected, from 1 second to 10 minutes. Set it where processes stall, as on a busy build server. A member
     /// whose machine refuses connections is suspected as soon as usual. Default: null, the time of the <see cref="Profile"/>.
     /// </summary>
     public TimeSpan? SilenceTimeout { get; set; }

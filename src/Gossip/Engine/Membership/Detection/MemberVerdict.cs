@@ -6,10 +6,10 @@ public enum MemberVerdict
     /// <summary>The member answers this node or other members.</summary>
     Running = 0,
 
-    /// <summary>The member answers no probes. It may be paused or cut off, or its host may be lost.</summary>
+    /// <summary>The member is not responding to probes. It may be paused or partitioned, or its host may be lost.</summary>
     Silent = 1,
 
-    /// <summary>The member is silent, and its host refuses connections. Its process has ended, unless a firewall rejects them.</summary>
+    /// <summary>The member is not responding, and its host refuses connections. Its process has exited, unless a firewall rejects them.</summary>
     Refusing = 2,
 
     /// <summary>The member is dead, and the platform has taken it off its list (see <see cref="GossipOptions.SeedsListAllNodes"/>).</summary>
