@@ -33,7 +33,7 @@ public sealed class HttpSessionTests
 
         var refused = await AskAsync(new HttpSegment(HttpSegmentKind.Open, 0));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.Status);
-        Assert.Contains("no room for another connection", refused.Reason, StringComparison.Ordinal);
+        Assert.Contains("has reached its connection limit", refused.Reason, StringComparison.Ordinal);
         _ends[0].SetResult(); // the node closed that connection
         await Awaiting.UntilAsync(() => _sessions.Count < Room);
         await OpenAsync();

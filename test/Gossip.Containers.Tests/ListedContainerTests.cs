@@ -20,7 +20,7 @@ public sealed class ListedContainerTests(NodeImage image) : ContainerTest(image)
         await Task.WhenAll(cluster.Nodes.Take(2).Select(static node => node.KillAsync(Token)));
 
         await ContainerCluster.AwaitAsync([cluster.Nodes[2]], static report => report.Table is { Acceptors: 1, HasSeat: true, Diagnosis: "" });
-        Assert.Contains("A successor replaced the lost table", await cluster.Nodes[2].ReadLogAsync(Token), StringComparison.Ordinal);
+        Assert.Contains("table was recovered: ", await cluster.Nodes[2].ReadLogAsync(Token), StringComparison.Ordinal);
     }
 
     private static ContainerBuilder TrustList(ContainerBuilder builder) => builder

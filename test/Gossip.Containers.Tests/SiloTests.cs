@@ -86,7 +86,7 @@ public sealed class SiloTests(NodeImage image) : IAsyncDisposable
 
         // Gossip has detected the crash before Orleans' own probes.
         var logs = await Task.WhenAll(cluster.Running().Select(static silo => silo.Container.GetLogsAsync(ct: Token)));
-        Assert.Contains(logs, static log => log.Stdout.Contains("Its process has ended.", StringComparison.Ordinal));
+        Assert.Contains(logs, static log => log.Stdout.Contains("Its process has exited.", StringComparison.Ordinal));
 
         await cluster["ana"].StartAsync(Token);
         await cluster.WaitUntilServingAsync();

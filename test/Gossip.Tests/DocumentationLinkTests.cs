@@ -50,22 +50,16 @@ public sealed partial class DocumentationLinkTests
         RepositoryFile.Read("test", "Gossip.Tests", "Node", "TagRemovalTests.cs"),
         StringComparison.Ordinal);
 
-    /// <summary>Users search the documentation for log messages, so the quotes must match the code.</summary>
-    [Theory]
-    [InlineData("docs/orleans/outage.md")]
-    [InlineData("docs/operations/discovery.md")]
-    public void Messages_that_a_page_quotes_are_in_the_code(string page)
+    [Fact]
+    public void Headings_that_messages_name_exist()
     {
-        var code = string.Concat(FilesIn("src", "*.cs").Select(path => RepositoryFile.Read(path)));
-        var quotes = Quote().Matches(RepositoryFile.Read(page)).Select(quote => quote.Groups["text"].Value).ToArray();
-        var unknown = quotes.SelectMany(text => Inserted().Split(text)).Select(part => part.Trim())
-            .Where(part => part.Length > 0 && !code.Contains(part, StringComparison.Ordinal));
+        var links = NamedHeading().Matches(QuotedMessageTests.Code).Select(static name => $"{name.Groups["page"]}#{Anchor(name.Groups["text"].Value)}").ToList();
 
-        Assert.NotEmpty(quotes);
-        Assert.Empty(unknown);
+        Assert.NotEmpty(links);
+        Assert.All(links, static link => Assert.True(Exists(link), link));
     }
 
-    private static IEnumerable<string> FilesIn(string folder, string pattern, bool deep = true) =>
+    internal static IEnumerable<string> FilesIn(string folder, string pattern, bool deep = true) =>
         Directory.EnumerateFiles(Path.Combine(Root, folder), pattern, deep ? SearchOption.AllDirectories : SearchOption.TopDirectoryOnly)
             .Select(path => Path.GetRelativePath(Root, path).Replace('\\', '/'))
             .Where(path => !path.Contains("/bin/", StringComparison.Ordinal) && !path.Contains("/obj/", StringComparison.Ordinal));
@@ -82,13 +76,8 @@ public sealed partial class DocumentationLinkTests
     [GeneratedRegex(@"\]\((?<to>[^)\s]+)\)")]
     private static partial Regex Link();
 
-    /// <summary>A message in running text or a table, which has blanks.</summary>
-    [GeneratedRegex(@"(?<=[\s(|])""(?<text>[^""`|\n]+ [^""`|\n]+)""(?=[\s,.;|])")]
-    private static partial Regex Quote();
-
-    /// <summary>The parts that are inserted into a message: numbers, addresses, and parts that the page omits.</summary>
-    [GeneratedRegex(@"\(?…\)?|\d[\d.:]*")]
-    private static partial Regex Inserted();
+    [GeneratedRegex(@"\\""(?<text>[^""\n]+)\\"" in (?<page>docs/[\w/-]+\.md)")]
+    private static partial Regex NamedHeading();
 
     [GeneratedRegex(@"`(?<path>[\w.-]+(/[\w.-]+)+\.cs)`")]
     private static partial Regex SourceFile();

@@ -112,7 +112,7 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
         var result = await cluster.RunAsync("tags", "add", "canary", "--node", cluster.Second.Id.Prefix);
 
         Assert.Equal(ExitCode.Failed, result.ExitCode);
-        Assert.Contains("lets no other node change it", result.Error, StringComparison.Ordinal);
+        Assert.Contains("does not allow other nodes to change it", result.Error, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Usage, (await cluster.RunAsync("tags", "add", "canary")).ExitCode); // the tool has no tags
     }
 

@@ -13,7 +13,7 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
 
     [Theory]
     [InlineData(true, "pause")]
-    [InlineData(false, "faster disk")]
+    [InlineData(false, "faster or less busy disk")]
     public void Single_slow_flush_is_only_a_note(bool isSingle, string advice)
     {
         var finding = MemberCheck.FindSlowDisk("ana", new NodeActivity { SlowFlush = TimeSpan.FromSeconds(1.5), IsSlowFlushSingle = isSingle })!;

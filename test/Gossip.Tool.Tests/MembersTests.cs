@@ -48,7 +48,7 @@ public sealed class MembersTests(ToolCluster cluster) : IClassFixture<ToolCluste
         var result = await run.EndAsync();
 
         Assert.Equal(ExitCode.Unavailable, result.ExitCode);
-        Assert.Contains($"A member at {proxy.LocalEndpoint} answered, and then fell silent", result.Error, StringComparison.Ordinal);
+        Assert.Contains($"A member at {proxy.LocalEndpoint} responded, and then stopped responding", result.Error, StringComparison.Ordinal);
 
         static async Task PassFrameAsync(Stream from, Stream to)
         {

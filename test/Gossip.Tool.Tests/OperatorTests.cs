@@ -49,7 +49,7 @@ public sealed class OperatorTests(ToolCluster cluster) : IClassFixture<ToolClust
         await Awaiting.UntilAsync(async () => await cluster.First.Locks.FindAsync("billing", Token) is not null);
 
         var alone = await cluster.RunAsync("handover", "billing");
-        Assert.True(alone.ExitCode == ExitCode.Failed && alone.Error.Contains("leads again", StringComparison.Ordinal), alone.ToString());
+        Assert.True(alone.ExitCode == ExitCode.Failed && alone.Error.Contains("is the leader again", StringComparison.Ordinal), alone.ToString());
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Token);
         var candidate = cluster.Second.Locks.LeadAsync("billing", static (_, token) => Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, token), end.Token);

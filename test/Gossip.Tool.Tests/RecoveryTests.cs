@@ -105,7 +105,7 @@ public sealed class RecoveryTests
         string[] place = ["--cluster", cluster.Name, "--seed", cluster.Second.View.Local.Address.ToString()];
 
         var explanation = await new ToolRun(["explain", lost.Id.Prefix, .. place]).EndAsync();
-        Assert.Contains("did not answer", explanation.Output, StringComparison.Ordinal); // as the other member saw it
+        Assert.Contains("did not respond", explanation.Output, StringComparison.Ordinal); // as the other member saw it
         Assert.Equal(ExitCode.Unavailable, (await new ToolRun(["table", "rows", "--timeout", "1s", .. place]).EndAsync()).ExitCode);
 
         var status = await ToolCluster.RunUntilAsync("The table has no majority", ["table", "status", "--timeout", "1s", .. place]);
@@ -166,9 +166,9 @@ public sealed class RecoveryTests
         var result = await new ToolRun(["table", "recover", "--yes", "--timeout", "1m", "--cluster", cluster.Name, "--seed", $"{cluster.Second.View.Local.Address}"]).EndAsync();
 
         Assert.True(result.ExitCode == ExitCode.Failed, result.ToString());
-        Assert.Contains("were not recovered: This node cannot read the lock store", result.Error, StringComparison.Ordinal);
+        Assert.Contains("were not: This node cannot read the lock store", result.Error, StringComparison.Ordinal);
         await cluster.Second.Table.ReadAllAsync(Token);
-        Assert.StartsWith($"The table continues as {(await cluster.Second.GetTableStatusAsync(Token)).Incarnation}.", result.Output, StringComparison.Ordinal);
+        Assert.StartsWith($"The table was recovered as {(await cluster.Second.GetTableStatusAsync(Token)).Incarnation}.", result.Output, StringComparison.Ordinal);
     }
 
     /// <summary>The tool prints its result just before it hands over its votes. The pause outlasts the default detection of a silent member.</summary>

@@ -113,7 +113,7 @@ public sealed class RecoveryTests
 
         _cluster[3].Engine.OnStorageFailed(_cluster.Now);
         _cluster.Run(1);
-        Assert.Contains("has its majority", _cluster[3].Engine.DescribeSupersedingRegister(), StringComparison.Ordinal);
+        Assert.Contains("which has a majority", _cluster[3].Engine.DescribeSupersedingRegister(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -188,7 +188,7 @@ public sealed class RecoveryTests
 
         var child = new HistoryId(Guid.AllBitsSet, LonelyEngine.HistoryId.Incarnation, 1);
         engine.Hears(LonelyEngine.Gone(0), LonelyEngine.Gone(1), LonelyEngine.Here(3, tells: Configuration.Of(1, [Acceptor(3)]), historyId: child));
-        Assert.Contains("a successor replaced the table", Assert.Single(engine.Outbox.Surveys).Refusal, StringComparison.Ordinal);
+        Assert.Contains("the table was recovered in the meantime", Assert.Single(engine.Outbox.Surveys).Refusal, StringComparison.Ordinal);
         Assert.Equal(child, engine.Engine.HistoryId);
     }
 
@@ -228,7 +228,7 @@ public sealed class RecoveryTests
         engine.Hears(LonelyEngine.Gone(0), LonelyEngine.Gone(1));
         engine.Survey(recovers: true);
         engine.Wait(30); // the node's own store does not answer
-        Assert.Contains("votes for a successor that does not exist yet", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
+        Assert.Contains("has voted for a recovery that is not complete yet", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
 
         engine.Outbox.Clear();
         engine.Converse(5);
@@ -243,7 +243,7 @@ public sealed class RecoveryTests
         engine.Wait(60);
 
         engine.Hears(LonelyEngine.Here(0) with { Notice = null }, LonelyEngine.Gone(1));
-        Assert.Contains("has not opened its store yet", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
+        Assert.Contains("has not opened its storage yet", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
         Assert.DoesNotContain("recover", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
 
         engine.Hears(LonelyEngine.Gone(0) with { Notice = null }, LonelyEngine.Gone(1));
@@ -261,7 +261,7 @@ public sealed class RecoveryTests
 
         client.Engine.OnPeers(_cluster.Now, [client.Heard[0] with { Notice = null }]);
 
-        Assert.Contains("reaches no member", TableStatusReport.DescribeUnavailability(client.Engine, client.Setup, failedJoin: null, _cluster.Now), StringComparison.Ordinal);
+        Assert.Contains("cannot reach any member", TableStatusReport.DescribeUnavailability(client.Engine, client.Setup, failedJoin: null, _cluster.Now), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -44,7 +44,7 @@ public sealed class BackupClusterTests
         var file = File(Header(version: 1L << 52), Block(Entry("a")), Block(Entry("b", GossipStore.MaxValueSize)), Block(Entry("c", GossipStore.MaxValueSize)));
 
         var error = await Assert.ThrowsAsync<CoordinationLimitException>(() => nodes[0].Store.ImportAsync(new MemoryStream(file), cancellationToken: Token));
-        Assert.Contains("Update the library on", error.Message, StringComparison.Ordinal);
+        Assert.Contains("Upgrade the library on", error.Message, StringComparison.Ordinal);
         Assert.Empty(await nodes[1].Store.ListAsync(cancellationToken: Token));
 
         await old.StopAsync(Token);

@@ -78,7 +78,7 @@ public sealed class LockStopTests
 
         await _cancelled.Task.InTime();
         Assert.Null(await nodes[1].Locks.TryAcquireAsync("job", TimeSpan.FromSeconds(1), cancellationToken: Token));
-        Assert.Equal(1, log.Count("still in use, among them 'job'"));
+        Assert.Equal(1, log.Count("lock(s), including 'job'. Other nodes"));
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class StoreGrowthTests
 
     private const int MiB = 1024 * 1024;
     private const int Small = CoordinationLimits.SmallValueBytes;
-    private const string Enlarged = "now holds up to 1 MiB a value";
+    private const string Enlarged = "limits are now 1 MiB per value";
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -80,7 +80,7 @@ public sealed class StoreGrowthTests
         Assert.True(full.Size > full.Limit);
         Assert.Equal(HealthStatus.Degraded, health.Status);
         Assert.Contains("share 'entries' is 97 % full", health.Description, StringComparison.Ordinal);
-        Assert.All([value.Message, full.Message, health.Description], static text => Assert.Contains("Update the library on old at ", text, StringComparison.Ordinal));
+        Assert.All([value.Message, full.Message, health.Description], static text => Assert.Contains("Upgrade the library on old at ", text, StringComparison.Ordinal));
 
         await cluster.StopAsync("old");
         await UsageAsync(cluster, "a", static usage => usage.Warning == "");
@@ -113,7 +113,7 @@ public sealed class StoreGrowthTests
 
         var error = await Assert.ThrowsAsync<CoordinationLimitException>(() => WriteAsync(cluster, "a", "large", Small + 1));
 
-        Assert.Contains("Update the library on old at ", error.Message, StringComparison.Ordinal);
+        Assert.Contains("Upgrade the library on old at ", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public sealed class StoreGrowthTests
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10), Token);
 
         Assert.Equal([cluster.IdOf("a")], cluster["a"].Coordination.Host!.Agreement.Voters!.Acceptors.Select(static voter => voter.Node));
-        Assert.Contains("cannot read it or vote on it. Update the library on old", (await CheckAsync(cluster, "a")).Description, StringComparison.Ordinal);
+        Assert.Contains("cannot read it or vote on it. Upgrade the library on old", (await CheckAsync(cluster, "a")).Description, StringComparison.Ordinal);
         await cluster.UntilAsync(() => log.Count("cannot read it or vote on it") > 0, cancellationToken: Token);
         await WriteAsync(cluster, "a", "larger", MiB);
     }

@@ -42,7 +42,7 @@ public sealed class SeedSourcesTests : IDisposable
         Assert.Equal(1, _log.Count("keeps the provider's previous seeds (1)"));
         fails = false;
         _ = await sources.QueryAsync(Token);
-        Assert.Equal(1, _log.Count("works again"));
+        Assert.Equal(1, _log.Count("has recovered"));
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class SeedSourcesTests : IDisposable
         }
 
         Assert.Equal(1, _log.Count("'host:port' is not a valid address: the port 'port' is not a number"));
-        Assert.Equal(3, _log.Count("was left out"));
+        Assert.Equal(3, _log.Count("was ignored"));
     }
 
     [Fact]
@@ -129,8 +129,8 @@ public sealed class SeedSourcesTests : IDisposable
         string[] wrong = [.. Enumerable.Repeat("host:port", SeedSources.MaxSeeds)];
         var sources = Sources(SeedProvider.From(_ => new([.. wrong, "a", " A\n", "a:11511", "b"])));
         Assert.Equal(["a", "b"], await sources.QueryAsync(Token));
-        Assert.Equal(SeedSources.MaxLoggedMalformedSeeds, _log.Count("was left out"));
-        Assert.Equal(1, _log.Count("1024 seeds from a function were left out"));
+        Assert.Equal(SeedSources.MaxLoggedMalformedSeeds, _log.Count("was ignored"));
+        Assert.Equal(1, _log.Count("1024 seeds from a function were ignored"));
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class SeedSourcesTests : IDisposable
             Assert.Equal(["10.0.0.1", "srv+name"], await sources.QueryAsync(Token));
             await File.WriteAllTextAsync(path, "# the second rack\r\n10.0.0.2\n\nhost:port", Token);
             Assert.Equal(["10.0.0.2"], await sources.QueryAsync(Token));
-            Assert.Equal(1, _log.Count($"line 4 of the file '{path}' was left out: 'host:port' is not a valid address"));
+            Assert.Equal(1, _log.Count($"line 4 of the file '{path}' was ignored: 'host:port' is not a valid address"));
             File.Delete(path);
             Assert.Equal(["10.0.0.2"], await sources.QueryAsync(Token));
 

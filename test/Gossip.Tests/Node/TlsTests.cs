@@ -107,7 +107,7 @@ public sealed class TlsTests
                 options.BindAddress = $"127.0.0.1:{FreePorts.FindConsecutive(1)}"; // free for UDP too
             },
             logs);
-        await logs.FirstAsync("uses no datagrams");
+        await logs.FirstAsync("does not use UDP");
         Assert.True(tls.Runtime.Transport.StreamOnly);
         Assert.True(tls.View.Local.TcpOnly);
         using (var udp = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp))

@@ -32,7 +32,7 @@ public sealed class ConfiguredKeysTests
         configuration[setting] = "mistyped";
         var health = await CheckAsync();
         Assert.Equal(HealthStatus.Degraded, health.Status);
-        Assert.Contains("would not survive a restart", health.Description, StringComparison.Ordinal);
+        Assert.Contains("could not rejoin after a restart", health.Description, StringComparison.Ordinal);
 
         configuration[setting] = SealBench.OtherKey;
         Assert.Equal(HealthStatus.Healthy, (await CheckAsync()).Status);

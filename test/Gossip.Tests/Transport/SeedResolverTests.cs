@@ -74,7 +74,7 @@ public sealed class SeedResolverTests
     [Theory]
     [InlineData("srv+nobody", "does not resolve to any node", "the domain says no")]
     [InlineData("srv+gone", "does not resolve to any node", "the target 'gone' has no address")]
-    [InlineData("srv+odd", "does not resolve to any node", "cannot be dialled")]
+    [InlineData("srv+odd", "does not resolve to any node", "cannot be connected to")]
     [InlineData("srv+ws://odd", "does not resolve to any node", "does not form a valid URL")]
     public async Task Error_for_a_service_without_usable_targets_says_why(string address, params string[] words)
     {

@@ -26,7 +26,7 @@ public sealed class ClusteringPageTests
         var early = await site.AddServerAsync();
         await early.LaunchAsync(release);
         Assert.NotEqual(0, await early.Process.WaitForExitAsync(cancellationToken: TestContext.Current.CancellationToken));
-        Assert.Contains("lists living silos", early.Process.Output, StringComparison.Ordinal);
+        Assert.Contains("lists running silos", early.Process.Output, StringComparison.Ordinal);
 
         // Step 3
         await silos.StopAsync();

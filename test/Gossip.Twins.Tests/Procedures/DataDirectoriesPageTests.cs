@@ -77,7 +77,7 @@ public sealed class DataDirectoriesPageTests
         await silos[0].RunToolAsync("store", "import", Directory.GetFiles(Path.Combine(silos[0].DataDirectory, "coordination"), "superseded-*.backup").Single());
 
         // Step 3
-        Assert.Contains("no longer warn: 3", await silos[2].RunToolAsync("table", "acknowledge"), StringComparison.Ordinal);
+        Assert.Contains("warning was cleared: 3", await silos[2].RunToolAsync("table", "acknowledge"), StringComparison.Ordinal);
 
         await silos.WaitForHealthAsync();
         await silos[2].ExpectAsync(Verb.Increment, 2);

@@ -277,7 +277,7 @@ public sealed class ClusterCacheTests
         foreach (var write in writes)
         {
             var error = await Assert.ThrowsAsync<GossipCacheException>(() => script.Cluster.RunAsync(write, Token));
-            Assert.Contains("did not reach its nodes", error.Message, StringComparison.Ordinal);
+            Assert.Contains("could not reach its nodes", error.Message, StringComparison.Ordinal);
         }
 
         Assert.InRange(waits.ElementAt(1), TimeSpan.Zero, timeout / 2);

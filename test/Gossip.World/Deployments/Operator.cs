@@ -54,7 +54,7 @@ internal sealed class Operator(Deployment cluster)
     }
 
     private static List<Instance> Heard(Dictionary<Instance, string> advice, string text) =>
-        [.. advice.Where(each => each.Value.Contains(text, StringComparison.Ordinal)).Select(static each => each.Key)];
+        [.. advice.Where(each => each.Value.Contains(text, StringComparison.OrdinalIgnoreCase)).Select(static each => each.Key)];
 
     private Remedy[] ListRemedies() =>
     [

@@ -22,7 +22,7 @@ public sealed class AddGossipTests
         await using var cluster = new DatabaseCluster(database);
         IHost[] silos = [await cluster.AddSiloAsync(), await cluster.AddSiloAsync()];
         var client = await cluster.AddClientAsync(static client => client.AddGossip());
-        await client.UntilHealthAsync(HealthStatus.Degraded, "Messages do not reach");
+        await client.UntilHealthAsync(HealthStatus.Degraded, "messages cannot reach them");
 
         await ReplaceAsync(0, AddWeb);
         await silos[0].UntilHealthAsync(HealthStatus.Degraded, $"{silos[1].Address().Endpoint}");

@@ -85,7 +85,7 @@ public sealed class BesideToolTests : IAsyncDisposable
         Assert.Matches($"Active +{silos[0].Address().Endpoint}", await RunAsync(silos[0], "silos --timeout 1s"));
         Assert.Contains($"{silos[0].Address().Endpoint} Active", await ReadDashboardAsync(silos[0]));
         Assert.Contains(survivor.Id.DisplayName, await RunAsync(silos[0], "table recover"), StringComparison.Ordinal);
-        Assert.Contains("The locks and the store continue", await RunAsync(silos[0], "table recover --yes --timeout 20s"), StringComparison.Ordinal);
+        Assert.Contains("The locks and the store were recovered", await RunAsync(silos[0], "table recover --yes --timeout 20s"), StringComparison.Ordinal);
         Assert.Equal("blue\n", await RunAsync(silos[0], "store get color --timeout 1m"), ignoreLineEndingDifferences: true);
     }
 

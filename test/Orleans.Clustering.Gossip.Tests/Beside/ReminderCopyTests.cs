@@ -120,7 +120,7 @@ public sealed class ReminderCopyTests : IAsyncDisposable
         var silo = await _cluster.AddSiloAsync(static silo => silo.AddGossip());
 
         Assert.Contains("no reminder provider", (await Assert.ThrowsAsync<GossipClusteringException>(() => PlanInAsync(silo))).Message, StringComparison.Ordinal);
-        Assert.Contains("the store is off", (await Assert.ThrowsAsync<GossipClusteringException>(() => PlanOutAsync(silo))).Message, StringComparison.Ordinal);
+        Assert.Contains("the store is disabled", (await Assert.ThrowsAsync<GossipClusteringException>(() => PlanOutAsync(silo))).Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<ArgumentException>(() => GossipReminderCopy.PlanAsync(silo.Services, ReminderHome.Database, ReminderHome.Database, Token));
     }
 

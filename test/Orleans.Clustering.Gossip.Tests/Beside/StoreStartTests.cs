@@ -31,7 +31,7 @@ public sealed class StoreStartTests : IAsyncDisposable
 
         Assert.Equal(3, (await silos[0].Get<IReminderTable>().ReadRows(0, 0, Token)).Reminders.Count);
         Assert.Equal(4, await silos[0].Get<IGossipStore>().IncrementAsync("starts", cancellationToken: Token));
-        Assert.False(HasWarned("before Orleans has listed"));
+        Assert.False(HasWarned("before this silo joined"));
 
         static async Task UseAllAsync(IServiceProvider services, CancellationToken token)
         {
@@ -49,7 +49,7 @@ public sealed class StoreStartTests : IAsyncDisposable
     {
         var first = await AddAsync(0);
         await first.UntilHealthAsync(HealthStatus.Degraded);
-        Assert.True(HasWarned("starts without the store"));
+        Assert.True(HasWarned("is starting while the store is unavailable"));
 
         await AddAsync(1);
         await AddAsync(2);
@@ -112,7 +112,7 @@ public sealed class StoreStartTests : IAsyncDisposable
                 static (services, token) => Assert.ThrowsAsync<CoordinationUnavailableException>(() => services.GetRequiredService<IGossipStore>().GetAsync("key", token)),
                 ServiceLifecycleStage.RuntimeServices));
 
-        Assert.True(HasWarned("before Orleans has listed"));
+        Assert.True(HasWarned("before this silo joined"));
     }
 
     private bool HasWarned(string text) => _cluster.Warnings.Lines.Any(line => line.Contains(text, StringComparison.Ordinal));

@@ -27,7 +27,7 @@ public sealed class GossipGatewayListProviderTests
         {
             var error = await Assert.ThrowsAsync<TableUnavailableException>(() => client.Node.Table.ReadAllAsync(TestContext.Current.CancellationToken));
             Assert.DoesNotContain("recover", error.Message, StringComparison.Ordinal);
-            return error.Message.Contains("reaches no member", StringComparison.Ordinal) && error.Message.Contains("AdvertiseAddress", StringComparison.Ordinal);
+            return error.Message.Contains("cannot reach any member", StringComparison.Ordinal) && error.Message.Contains("AdvertiseAddress", StringComparison.Ordinal);
         });
     }
 

@@ -32,7 +32,7 @@ public sealed class DeathVotesTests : IDisposable
     {
         var error = Assert.Throws<OptionsValidationException>(() => Read("DeathVotes=false"));
 
-        Assert.Contains("Gossip:DeathVotes is 'false': write None, OnProof, or a silence", error.Message, StringComparison.Ordinal);
+        Assert.Contains("Gossip:DeathVotes is 'false': write None, OnProof, or a timeout", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

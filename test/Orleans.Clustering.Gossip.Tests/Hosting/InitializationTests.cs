@@ -27,7 +27,7 @@ public sealed class InitializationTests
         var error = await Assert.ThrowsAsync<GossipClusteringException>(() => handle.Table.InitializeMembershipTable(true));
 
         Assert.Contains("127.0.0.1:1, 127.0.0.1:2", error.Message, StringComparison.Ordinal);
-        Assert.Contains("0 other members were found", error.Message, StringComparison.Ordinal);
+        Assert.Contains("other members found: 0", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -32,7 +32,7 @@ public sealed class TableFinderTests : IAsyncDisposable
         var silo = await AddAsync(updated, Tags);
 
         AssertTogether(silo, old[1]);
-        Assert.Contains(_cluster.Warnings.Lines, static line => line.Contains("Replace the provider's line", StringComparison.Ordinal));
+        Assert.Contains(_cluster.Warnings.Lines, static line => line.Contains("Replace the provider's registration", StringComparison.Ordinal));
     }
 
     [Fact]

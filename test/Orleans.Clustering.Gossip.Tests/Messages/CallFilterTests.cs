@@ -88,7 +88,7 @@ public sealed class CallFilterTests
         Assert.Contains(string.Concat(example.Split()), string.Concat(source.Split()), StringComparison.Ordinal);
     }
 
-    internal static bool IsAboutFilters(string line) => line.Contains("without passing this host's grain call filters", StringComparison.Ordinal);
+    internal static bool IsAboutFilters(string line) => line.Contains("bypass this host's grain call filters", StringComparison.Ordinal);
 
     private static Task FilterAsync(IIncomingGrainCallContext call, bool isGuarded) =>
         isGuarded && RequestContext.Get("user") is null ? throw new UnauthorizedAccessException("No user.") : call.Invoke();

@@ -58,7 +58,7 @@ public sealed class SiloShortCallTests
         var second = cluster.Test.Silos[1].SiloAddress;
 
         var failure = await Assert.ThrowsAsync<GossipSendException>(() => cluster.Client.GetGrain<INoteGrain>(0).SendAsync(new Note(FailsAt: $"{second}")));
-        Assert.StartsWith($"1 of 2 targets may lack the message: silo {second.ToParsableString()} with node {nodes[1].View.Local.Instance}: Failed", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"1 of 2 targets may not have received the message: silo {second.ToParsableString()} with node {nodes[1].View.Local.Instance}: Failed", failure.Message, StringComparison.Ordinal);
 
         var predecessor = SiloAddress.New(second.Endpoint, second.Generation - 1);
         foreach (var messages in nodes.Select(static node => node.Messages))
@@ -69,7 +69,7 @@ public sealed class SiloShortCallTests
                 await Assert.ThrowsAsync<MemberUnreachableException>(() => messages.RequestAsync(Target.Silo(predecessor), new Twice(1), Token)),
                 (await messages.RequestEachAsync(Target.Silo(predecessor), new Twice(1), Token).SingleAsync(Token)).Error!,
             ];
-            Assert.All(errors, error => Assert.Contains($"knows no silo {predecessor.ToParsableString()}", error.Message, StringComparison.Ordinal));
+            Assert.All(errors, error => Assert.Contains($"{predecessor.ToParsableString()} is unknown to this node", error.Message, StringComparison.Ordinal));
         }
 
         await cluster.Test.StopSiloAsync(cluster.Test.Silos[1], Token);
@@ -102,7 +102,7 @@ public sealed class SiloShortCallTests
 
         var error = Assert.Throws<MessageTypeException>(() => services.AddGossipHandler<Note>());
 
-        Assert.StartsWith($"{typeof(Note)} is no handler", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"{typeof(Note)} is not a handler", error.Message, StringComparison.Ordinal);
         Assert.Empty(services);
     }
 

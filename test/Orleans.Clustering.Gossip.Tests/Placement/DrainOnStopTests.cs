@@ -47,7 +47,7 @@ public sealed class DrainOnStopTests : IAsyncDisposable
 
         await _cluster.StopAsync(1).WaitAsync(Token);
 
-        Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("run out of time", StringComparison.Ordinal));
+        Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("drain timed out", StringComparison.Ordinal));
         Assert.Contains(_cluster.Hosts.Warnings.Lines, AsksForTimeout);
         await Awaiting.UntilAsync(() => _cluster[0].Membership().GetSiloStatus(stopping) == SiloStatus.Dead);
         Assert.Equal([0], await _cluster.FindAsync(grains));
@@ -105,7 +105,7 @@ public sealed class DrainOnStopTests : IAsyncDisposable
         await PrepareStopAsync(Token);
 
         Assert.Null(_cluster[1].Get<SiloDrain>().Job);
-        Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("run out of time after 0", StringComparison.Ordinal));
+        Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("drain timed out (grains moved: 0)", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -132,7 +132,7 @@ public sealed class DrainOnStopTests : IAsyncDisposable
         await _cluster.StopAsync(1).WaitAsync(Token);
 
         Assert.Equal(20, _cluster.Life.Saves.Count);
-        Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("run out of time after", StringComparison.Ordinal));
+        Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("drain timed out", StringComparison.Ordinal));
         Assert.DoesNotContain(_cluster.Hosts.Warnings.Lines, AsksForTimeout);
     }
 
@@ -174,7 +174,7 @@ public sealed class DrainOnStopTests : IAsyncDisposable
 
         await limit.CancelAsync();
 
-        var warnings = _cluster.Hosts.Warnings.Lines.Where(static line => line.Contains("may not have saved. Raise HostOptions.ShutdownTimeout", StringComparison.Ordinal));
+        var warnings = _cluster.Hosts.Warnings.Lines.Where(static line => line.Contains("may not have saved their state. Raise HostOptions.ShutdownTimeout", StringComparison.Ordinal));
         Assert.Equal(hasStopped ? 0 : 1, warnings.Count());
     }
 

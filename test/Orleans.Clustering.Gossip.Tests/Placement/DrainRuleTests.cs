@@ -86,7 +86,7 @@ public sealed class DrainRuleTests : IAsyncDisposable
         var job = await _cluster[0].Get<SiloDrain>().StartAsync(new MoveRun(_cluster[0].Get<GrainMover>(), broken), Token);
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => job.Result);
-        Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("The drain of this silo has failed", StringComparison.Ordinal));
+        Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("The drain of this silo failed", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -63,7 +63,7 @@ public sealed class DrainToolTests : IAsyncDisposable
 
         var text = await RunAsync($"silos drain {AddressOf(1)} --time-limit 5m");
 
-        Assert.Matches(@"is drained: 3 moved, 2 deactivated.\nCLASS +COUNT +EXAMPLE +WHY DEACTIVATED\nLoadingTally +2 .*does not ask for a migration\n$", text);
+        Assert.Matches(@"is drained: 3 moved, 2 deactivated.\nCLASS +COUNT +EXAMPLE +WHY DEACTIVATED\nLoadingTally +2 .*does not opt in to migration\n$", text);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class DrainToolTests : IAsyncDisposable
         Assert.Matches("AllowLeaveRequests", await RunAsync($"silos drain {AddressOf(0)}", exitCode: 1));
         Assert.Matches("AddGossipPlacement", await RunAsync($"silos cordon {AddressOf(1)}", exitCode: 1));
         Assert.Matches("is not a silo", await RunAsync($"silos drain {worker.Id}", exitCode: 1));
-        Assert.Matches("No silo is called 'nobody'", await RunAsync("silos drain nobody", exitCode: 1));
+        Assert.Matches("No silo matches 'nobody'", await RunAsync("silos drain nobody", exitCode: 1));
         await RunAsync("silos drain", exitCode: 2);
         Assert.Equal("", _cluster.StateOf(0));
     }
@@ -121,7 +121,7 @@ public sealed class DrainToolTests : IAsyncDisposable
         await _cluster.UntilAcquaintedAsync();
         var second = AddressOf(1);
 
-        Assert.Matches($"'web' fits several silos: .*{second}", await RunAsync("silos cordon web", exitCode: 1));
+        Assert.Matches($"'web' matches several silos: .*{second}", await RunAsync("silos cordon web", exitCode: 1));
         await RunAsync($"silos drain {second}");
         await _cluster.StopAsync(1);
         Assert.Matches("is dead", await RunAsync($"silos cordon {second}", exitCode: 1));

@@ -30,7 +30,7 @@ public sealed class SiloListTests : IAsyncDisposable
 
         (output, _) = await RunAsync("silos drain web-1", "silos uncordon second");
 
-        Assert.Matches(@"^web-1 is drained: .*\nsecond takes new grains.\n$", output);
+        Assert.Matches(@"^web-1 is drained: .*\nsecond accepts new grains.\n$", output);
         Assert.Equal("", _cluster.StateOf(1));
     }
 

@@ -72,7 +72,7 @@ internal static class DifferingLists
 
     private static bool IsFounder(RegisterNode node) => node.Founders.Contains(node.Address);
 
-    private static bool SaysWhy(RegisterNode node) => Says(node, "has different bootstrap nodes");
+    private static bool SaysWhy(RegisterNode node) => Says(node, "has different initial nodes");
 
     private static bool Says(RegisterNode node, string what) => node.Engine.DescribeUnavailability(node.Clock.Now).Contains(what, StringComparison.Ordinal);
 }

@@ -16,7 +16,7 @@ public sealed class BootstrapByNumberTests
         var founding = Of(Founder(0, Expected(4, 5)));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(4, 5), 1, 2)));
-        Assert.Contains("3 of 5 bootstrap nodes are present, 4 are needed; missing: 2 of at most 5 nodes", founding.WaitReason, StringComparison.Ordinal);
+        Assert.Contains("3 of 5 initial nodes are present, and 4 are needed. Start the missing nodes: 2 of at most 5 nodes", founding.WaitReason, StringComparison.Ordinal);
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(4, 5), 1, 2, 3)));
         _now += Timing.MissingNodesTimeout.Ticks;
         Assert.Equal(BootstrapStep.Bind, Look(founding, Peers(Expected(4, 5), 1, 2, 3)));

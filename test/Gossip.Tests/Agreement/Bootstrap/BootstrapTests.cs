@@ -17,7 +17,7 @@ public sealed class BootstrapTests
         var founding = Of(Founder(0, Listed(3)));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding));
-        Assert.Contains("1 of 3 bootstrap nodes are present, 2 are needed; missing: 127.0.0.1:7001, 127.0.0.1:7002", founding.WaitReason, StringComparison.Ordinal);
+        Assert.Contains("1 of 3 initial nodes are present, and 2 are needed. Start the missing nodes: 127.0.0.1:7001, 127.0.0.1:7002", founding.WaitReason, StringComparison.Ordinal);
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(3))));
         _now += Timing.MissingNodesTimeout.Ticks;
         Assert.Equal(BootstrapStep.Bind, Look(founding, isBound: false, Peer(1, Listed(3))));
@@ -70,7 +70,7 @@ public sealed class BootstrapTests
         var founding = Of(Founder(0, Listed(3)));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(4))));
-        Assert.Contains("127.0.0.1:7001 has different bootstrap nodes", founding.WaitReason, StringComparison.Ordinal);
+        Assert.Contains("127.0.0.1:7001 has different initial nodes", founding.WaitReason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -218,7 +218,8 @@ public sealed partial class DiskStorageTests : IDisposable
         await MarkAsync();
         var advice = Assert.Throws<TableStoreException>(() => Open()).Message;
         var file = Path.Combine(_path, "use-anyway");
-        Assert.Contains($"'{file}'", advice, StringComparison.Ordinal);
+        Assert.Contains("docs/orleans/data-directories.md", advice, StringComparison.Ordinal);
+        Assert.Contains($"`{Path.GetFileName(file)}`", Wire.RepositoryFile.Read("docs", "orleans", "data-directories.md"), StringComparison.Ordinal);
 
         await File.WriteAllTextAsync(file, "", TestContext.Current.CancellationToken);
         await using (var store = Open())

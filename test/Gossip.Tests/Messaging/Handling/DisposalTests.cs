@@ -119,7 +119,7 @@ public class DisposalTests
         _cluster.Clock.Advance(_cluster.StopTimeout);
         await _cluster.Run(disposing);
 
-        Assert.Contains(lines, static line => line.Contains("the subscription to 't' was disposed, but a call of it is still running after 00:10:00", StringComparison.Ordinal));
+        Assert.Contains(lines, static line => line.Contains("the subscription to 't' was disposed, but one of its calls is still running after 00:10:00", StringComparison.Ordinal));
     }
 
     private static Task OnOwnThread(Action action) => Task.Factory.StartNew(action, Token, TaskCreationOptions.LongRunning, TaskScheduler.Default);

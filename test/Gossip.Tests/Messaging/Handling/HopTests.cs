@@ -182,7 +182,7 @@ public sealed class HopTests
         await PassAsync();
 
         Assert.Equal(Memory / (32 << 10), _begun);
-        Assert.Equal(1, log.Count("runs more than 512 calls"));
+        Assert.Equal(1, log.Count("is running more than 512 concurrent calls"));
     }
 
     [Fact]

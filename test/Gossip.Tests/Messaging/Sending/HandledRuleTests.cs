@@ -14,13 +14,13 @@ public sealed class HandledRuleTests
     {
         new SendResult(Dead, Handled, Restarted).EnsureHandled();
 
-        Assert.Contains("has ended", FailureOf(new(Dead, Restarted)), StringComparison.Ordinal);
+        Assert.Contains("has left or died", FailureOf(new(Dead, Restarted)), StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(SendOutcome.Sent, "Delivery.Reliable")]
     [InlineData(SendOutcome.NoHandler, "Add the missing handler")]
-    [InlineData(SendOutcome.Failed, "handler's error")]
+    [InlineData(SendOutcome.Failed, "handler's exception")]
     [InlineData(SendOutcome.Refused, "again")]
     [InlineData(SendOutcome.TimedOut, "again")]
     [InlineData(SendOutcome.Unreachable, "again")]
@@ -28,7 +28,7 @@ public sealed class HandledRuleTests
     {
         var failure = FailureOf(new(Handled, Dead, new(Node("living"), outcome, "why")));
 
-        Assert.StartsWith($"1 of 3 targets may lack the message: {Node("living")}: {outcome} (why). ", failure, StringComparison.Ordinal);
+        Assert.StartsWith($"1 of 3 targets may not have received the message: {Node("living")}: {outcome} (why). ", failure, StringComparison.Ordinal);
         Assert.Contains(advice, failure, StringComparison.Ordinal);
     }
 

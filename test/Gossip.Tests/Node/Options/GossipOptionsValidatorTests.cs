@@ -34,7 +34,7 @@ public sealed class GossipOptionsValidatorTests
         Assert.Empty(GossipOptionsValidator.Check(options));
 
         options.Tls.RequireClientCertificate = false;
-        Assert.Contains("anybody could join", Assert.Single(GossipOptionsValidator.Check(options)), StringComparison.Ordinal);
+        Assert.Contains("any machine could join, because Tls", Assert.Single(GossipOptionsValidator.Check(options)), StringComparison.Ordinal);
 
         options.EncryptionKeys.Add(GossipKeys.Generate());
         Assert.Empty(GossipOptionsValidator.Check(options));
@@ -84,7 +84,7 @@ public sealed class GossipOptionsValidatorTests
         { "AdvertiseNetwork", options => (options.BindAddress, options.AdvertiseNetwork) = ("127.0.0.1", "eth1") },
         { "Seeds", options => options.Seeds.Add("ftp://10.0.0.4/gossip") },
         { "BindAddress", options => options.BindAddress = "ws://127.0.0.1/gossip" },
-        { "Web.Address 'http://0.0.0.0:8080/gossip' is an address to listen at", options => (options.Web.Address, options.AllowPlaintext) = ("http://0.0.0.0:8080/gossip", true) },
+        { "Web.Address 'http://0.0.0.0:8080/gossip' is a listening address", options => (options.Web.Address, options.AllowPlaintext) = ("http://0.0.0.0:8080/gossip", true) },
         { "needs brackets", options => options.Web.Address = "https://fd00::12:8443/gossip" },
         { "Tls.CertificateFile", options => options.Tls = new TlsOptions { PeerName = "gossip.example" } },
         { "Tls.AuthoritiesFile", options => options.Tls = new TlsOptions { CertificateSelector = static () => TestAuthority.Common.Issue() } },

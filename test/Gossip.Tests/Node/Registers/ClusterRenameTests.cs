@@ -52,7 +52,7 @@ public sealed class ClusterRenameTests : IDisposable
 
         await cluster.AdvanceAsync(TimeSpan.FromMinutes(2), Token);
 
-        Assert.Contains("Start the missing voters", await RefusalAsync(cluster, "b"), StringComparison.Ordinal);
+        Assert.Contains("Restart the missing voters", await RefusalAsync(cluster, "b"), StringComparison.Ordinal);
         await MoveAsync(cluster, "green", "c");
         Assert.Equal("first", await GetAsync(cluster, "b"));
     }

@@ -176,7 +176,7 @@ public sealed class DamagedVoterTests : IAsyncLifetime
             await StartAsync("a");
             Assert.Equal(HealthStatus.Unhealthy, (await _cluster.HealthAsync("a")).Status);
             await _cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "cannot open the lock store");
-            await _cluster.UntilHealthAsync("b", HealthStatus.Degraded, "has not opened its store yet");
+            await _cluster.UntilHealthAsync("b", HealthStatus.Degraded, "has not opened its storage yet");
         }
 
         await _cluster.UntilHealthyAsync();

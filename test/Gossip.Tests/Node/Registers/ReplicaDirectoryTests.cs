@@ -154,7 +154,7 @@ public sealed class ReplicaDirectoryTests : IAsyncDisposable
         using var log = new LogLines();
         await using var cluster = await GossipTestCluster.StartAsync(["a", "b", "c"], options => options.Table!.DataDirectory = Root, log, Token);
         await cluster.AdvanceAsync(ReplicaKeeper.UnusedDelay * 2, Token);
-        Assert.Equal(0, log.Count("No running node uses"));
+        Assert.Equal(0, log.Count("belong to replicas that are not running"));
         foreach (var name in cluster.Nodes.Keys.ToList())
         {
             await cluster.KillAsync(name);
@@ -164,7 +164,7 @@ public sealed class ReplicaDirectoryTests : IAsyncDisposable
         await cluster.AdvanceAsync(ReplicaKeeper.UnusedDelay * 2, Token);
 
         var unused = $"data directories '{Path.Combine(Root, "replica-2")}', '{Path.Combine(Root, "replica-3")}'";
-        Assert.Contains(unused, await log.FirstAsync("No running node uses"), StringComparison.Ordinal);
+        Assert.Contains(unused, await log.FirstAsync("belong to replicas that are not running"), StringComparison.Ordinal);
         Assert.Contains(unused, (await node.GetTableStatusAsync(Token)).Diagnosis, StringComparison.Ordinal);
     }
 

@@ -37,7 +37,7 @@ public sealed class TableHealthTests
         var status = await node.GetTableStatusAsync(Token);
         Assert.True(status is { IsFounded: false, HasQuorum: false, IsVoter: false, IsCoordinator: false, Epoch: 0, KnownVersion: null }, status.ToString());
         Assert.Empty(status.Acceptors);
-        Assert.Contains("This node knows no table yet", status.Diagnosis, StringComparison.Ordinal);
+        Assert.Contains("No table is available to this node yet", status.Diagnosis, StringComparison.Ordinal);
         var health = await CheckAsync(node);
         Assert.Equal(HealthStatus.Unhealthy, health.Status);
         Assert.Contains(status.Diagnosis, health.Description, StringComparison.Ordinal);
@@ -67,7 +67,7 @@ public sealed class TableHealthTests
         Assert.True(status.HasQuorum, status.ToString());
         var missing = Assert.Single(status.Acceptors, acceptor => acceptor.State == TableAcceptorState.Missing);
         Assert.Equal(keepers[^1].Id, missing.Node);
-        Assert.Contains($"{missing.Address} is dead or cut off", status.Diagnosis, StringComparison.Ordinal);
+        Assert.Contains($"{missing.Address} is dead or unreachable", status.Diagnosis, StringComparison.Ordinal);
 
         await cluster.KillAsync(keepers[^2]);
         await Awaiting.UntilAsync(async () => (await CheckAsync(observer)).Status == HealthStatus.Unhealthy);

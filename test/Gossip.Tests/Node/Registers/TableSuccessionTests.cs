@@ -36,7 +36,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
     public async Task Two_of_three_expected_nodes_bootstrap_one_table()
     {
         var first = await FounderAsync(0);
-        await Awaiting.UntilAsync(async () => (await first.GetTableStatusAsync(Token)).Diagnosis.Contains("1 of 3 bootstrap nodes are present, 2 are needed", StringComparison.Ordinal));
+        await Awaiting.UntilAsync(async () => (await first.GetTableStatusAsync(Token)).Diagnosis.Contains("1 of 3 initial nodes are present, and 2 are needed", StringComparison.Ordinal));
 
         var second = await FounderAsync(1);
         await Awaiting.UntilAsync(async () => (await second.GetTableStatusAsync(Token)).IsFounded && (await first.GetTableStatusAsync(Token)).IsFounded);

@@ -5,7 +5,7 @@ namespace Gossip.Tests.Node.Registers;
 
 public sealed class VolatileMountsTests
 {
-    private const string Layer = "the container's own layer";
+    private const string Layer = "the container's writable layer";
     private const string EmptyDir = "an emptyDir volume";
     private const string InMemory = "a file system in memory";
     private const string Mounts = """

@@ -26,7 +26,7 @@ public sealed class SplitGuardTests
         await cluster.StopAsync(old);
         var replaced = await cluster.AddSiloAsync(Replace);
         Assert.IsType<GossipMembershipTable>(replaced.Get<IMembershipTable>());
-        Assert.Contains(cluster.Warnings.Lines, static line => line.Contains("lists no living silo", StringComparison.Ordinal));
+        Assert.Contains(cluster.Warnings.Lines, static line => line.Contains("lists no running silo", StringComparison.Ordinal));
 
         var seed = $"{replaced.Get<GossipNode>().View.Local.Address}";
         var back = await Assert.ThrowsAsync<OrleansConfigurationException>(() => cluster.AddSiloAsync(silo => silo.AddGossip(options =>
@@ -34,7 +34,7 @@ public sealed class SplitGuardTests
             options.Seeds.Add(seed);
             options.Profile = GossipProfile.Wan; // more time for the join
         })));
-        Assert.Contains("another membership table", back.Message, StringComparison.Ordinal);
+        Assert.Contains("a different membership table", back.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -118,7 +118,7 @@ public sealed class SiloAddressRuleTests
 
         SetupLog.Write(log.CreateLogger(SetupLog.Category), SiloSetup.Resolve(Ours, choice, new(choice.Address, []), node, Machine));
 
-        Assert.Equal(1, log.Count($"uses the address {Public}, where Orleans alone would take {Bridge}"));
+        Assert.Equal(1, log.Count($"uses the address {Public} instead of Orleans' default, {Bridge}"));
     }
 
     [Fact]
