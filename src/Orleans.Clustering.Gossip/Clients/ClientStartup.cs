@@ -7,22 +7,12 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>Makes one attempt to start a client's node, and lets Orleans' retry filter decide about each failure that may pass.</summary>
 /// <remarks>
-/// Orleans' default filter retries only Orleans' exceptions, so a failure is wrapped in one. A filter of the application may instead expect the exceptions of
-/// this library. So the filter first sees the failure itself, and gets no wrapper if it retries that.
+/// Orleans' default filter retries only Orleans' exceptions, so it gets the failure inside one. An application's own filter gets the failure itself.
 /// </remarks>
 internal sealed partial class ClientStartup(
     GossipNode node, ClientNode client, IOptions<GossipClusteringOptions> options, IServiceProvider services, ILogger<ClientStartup> logger)
 {
-    private FailureForm _form;
-
-    private enum FailureForm
-    {
-        Undecided,
-        Plain,
-        Wrapped,
-    }
-
-    private IClientConnectionRetryFilter? Filter => services.GetService<IClientConnectionRetryFilter>();
+    private bool HasDefaultFilter => services.GetService<IClientConnectionRetryFilter>()?.GetType().Name == "LinearBackoffClientConnectionRetryFilter";
 
     /// <exception cref="SiloUnavailableException">The attempt has failed, and a later one may succeed. The inner exception has the cause.</exception>
     public async Task AttemptAsync(CancellationToken cancellationToken)
@@ -31,30 +21,17 @@ internal sealed partial class ClientStartup(
         {
             await StartAndResolveAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (GossipException e) when (_form != FailureForm.Plain && MayPass(e) && Filter is { } filter)
+        catch (SeedUnresolvableException e) when (HasDefaultFilter)
         {
-            if (e is not SeedUnresolvableException)
-            {
-                LogFailed(e.Message); // the node itself logs its seeds
-            }
-
-            if (_form == FailureForm.Undecided)
-            {
-                var retries = await filter.ShouldRetryConnectionAttempt(e, cancellationToken).ConfigureAwait(false);
-                _form = retries ? FailureForm.Plain : FailureForm.Wrapped;
-            }
-
-            if (_form == FailureForm.Wrapped)
-            {
-                throw new SiloUnavailableException(e.Message, e);
-            }
-
-            await StartAndResolveAsync(cancellationToken).ConfigureAwait(false);
+            throw new SiloUnavailableException(e.Message, e); // the node itself logs its seeds
+        }
+        catch (GossipOptionsException e) when (HasDefaultFilter && node.State == GossipNodeState.Created)
+        {
+            // The options were valid when the node was created, so a certificate has become unreadable since, as during a rotation.
+            LogFailed(e.Message);
+            throw new SiloUnavailableException(e.Message, e);
         }
     }
-
-    /// <summary>A node that has opened nothing can start again, for example when its port is free or its certificate is mounted.</summary>
-    private bool MayPass(GossipException error) => error is SeedUnresolvableException || node.State == GossipNodeState.Created;
 
     private async Task StartAndResolveAsync(CancellationToken cancellationToken)
     {

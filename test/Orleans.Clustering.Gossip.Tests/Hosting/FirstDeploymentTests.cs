@@ -8,6 +8,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 using Samples;
+using Orleans.Messaging;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -33,30 +34,33 @@ public sealed class FirstDeploymentTests : IAsyncDisposable
     {
         var address = LocalCluster.NewAddress();
         await NewSilo(address, [address]).StartAsync(Token);
-        using var retries = new Warnings();
-        var client = NewClient(address, client => client.Services.AddSingleton<IClientConnectionRetryFilter>(new WatchedFilter(client.Services, retries)));
+        var client = NewClient(address);
 
-        var starting = client.StartAsync(Token);
-        await Awaiting.UntilAsync(() => starting.IsCompleted || retries.Lines.Contains(nameof(SiloUnavailableException)));
+        var error = await Assert.ThrowsAsync<SiloUnavailableException>(client.Get<IGatewayListProvider>().InitializeGatewayListProvider);
+        Assert.IsType<SeedUnresolvableException>(error.InnerException);
+        Assert.True(await client.Get<IClientConnectionRetryFilter>().ShouldRetryConnectionAttempt(error, Token));
         Assert.Contains(_warnings.Lines, static line => line.Contains("silo.example", StringComparison.Ordinal));
         _nameResolves = true;
-        await starting;
+        await client.StartAsync(Token);
 
         Assert.Single(await client.Get<IGrainFactory>().GetGrain<IManagementGrain>(0).GetHosts(onlyActive: true, Token));
     }
 
     [Theory]
-    [InlineData(typeof(SiloUnavailableException))]
-    [InlineData(typeof(SeedUnresolvableException))]
-    public async Task Retry_filter_gets_the_exception_that_it_expects_and_the_last_has_the_cause(Type expected)
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Own_retry_filter_gets_the_failure_itself_and_its_no_is_final(int attempts)
     {
         var asked = 0;
-        var client = NewClient("127.0.0.1:1", client => client.UseConnectionRetryFilter((error, _) => Task.FromResult(error.GetType() == expected && ++asked < 3)));
+        var client = NewClient("127.0.0.1:1", client => client.UseConnectionRetryFilter((error, _) =>
+        {
+            asked++;
+            return Task.FromResult(error is not SeedUnresolvableException || asked < attempts);
+        }));
 
-        var error = await Assert.ThrowsAsync(expected, () => client.StartAsync(Token));
+        await Assert.ThrowsAsync<SeedUnresolvableException>(() => client.StartAsync(Token));
 
-        Assert.Equal(3, asked);
-        Assert.IsType<SeedUnresolvableException>(error is SiloUnavailableException ? error.InnerException : error);
+        Assert.Equal(attempts, asked);
     }
 
     [Fact]
@@ -64,7 +68,6 @@ public sealed class FirstDeploymentTests : IAsyncDisposable
     {
         var isMounted = true;
         var client = NewClient("127.0.0.1:1", client => client
-            .UseConnectionRetryFilter(static (_, _) => Task.FromResult(false))
             .AddGossip(options => options.Tls = new TlsOptions
             {
                 AuthoritiesSelector = () => isMounted ? [TestAuthority.Common.Root] : throw new FileNotFoundException("Not mounted."),
@@ -72,7 +75,7 @@ public sealed class FirstDeploymentTests : IAsyncDisposable
         _ = client.Get<IClusterClient>();
         isMounted = false;
 
-        var error = await Assert.ThrowsAsync<SiloUnavailableException>(() => client.StartAsync(Token));
+        var error = await Assert.ThrowsAsync<SiloUnavailableException>(client.Get<IGatewayListProvider>().InitializeGatewayListProvider);
 
         Assert.IsType<GossipOptionsException>(error.InnerException);
         Assert.Contains(_warnings.Lines, static line => line.Contains("Not mounted.", StringComparison.Ordinal));
@@ -197,18 +200,5 @@ public sealed class FirstDeploymentTests : IAsyncDisposable
         builder.Services.Configure<ClusterOptions>(options => options.ClusterId = _id);
         _hosts.Add(builder.Build());
         return _hosts[^1];
-    }
-
-    /// <summary>Orleans' default filter, which notes the type of each failure.</summary>
-    private sealed class WatchedFilter(IServiceCollection services, Warnings failures) : IClientConnectionRetryFilter
-    {
-        private readonly IClientConnectionRetryFilter _default = (IClientConnectionRetryFilter)Activator.CreateInstance(
-            services.Single(static service => service.ServiceType == typeof(IClientConnectionRetryFilter)).ImplementationType!)!;
-
-        public Task<bool> ShouldRetryConnectionAttempt(Exception exception, CancellationToken cancellationToken)
-        {
-            failures.Lines.Enqueue(exception.GetType().Name);
-            return _default.ShouldRetryConnectionAttempt(exception, cancellationToken);
-        }
     }
 }
