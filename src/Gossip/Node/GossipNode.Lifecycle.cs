@@ -325,15 +325,20 @@ public sealed partial class GossipNode
 
         await runtime.StartAsync(NodeSetup.GetInitialMetadata(_options, runtime.Identity.Name, directory), cancellationToken).ConfigureAwait(false);
         await (presence?.PublishAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+        LogStarted(runtime, plan.Advertised);
+        OptionWarnings.Log(_options, plan.Advertised, Logger);
+        await runtime.JoinSeedsAsync(_options.SeedsMustResolve && !_options.ObeysNodeList, cancellationToken).ConfigureAwait(false);
+    }
+
+    private void LogStarted(NodeRuntime runtime, NodeEndpoint address)
+    {
         var (bound, advertised) = _options switch
         {
             { Client: true } => ("no port, because it is a client,", "no address"),
-            { WebOnly: true } => ("its web address only", plan.Advertised.ToString()),
-            _ => (runtime.Transport.LocalEndpoint.ToString(), plan.Advertised.ToString()),
+            { WebOnly: true } => ("its web address only", address.ToString()),
+            _ => (runtime.Transport.LocalEndpoint.ToString(), address.ToString()),
         };
         GossipLog.Started(Logger, Instance, bound, advertised, _options.ClusterName);
-        OptionWarnings.Log(_options, plan.Advertised, Logger);
-        await runtime.JoinSeedsAsync(_options.SeedsMustResolve && !_options.ObeysNodeList, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -7,8 +7,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
-using Samples;
 using Orleans.Messaging;
+using Samples;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Engine;
