@@ -40,7 +40,7 @@ internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
     public static string Describe(TimeSpan duration) => string.Create(
         CultureInfo.InvariantCulture,
         $"A flush to this node's data directory took {duration.TotalSeconds:0.0} s. Writes and locks wait for the disks of a majority of the voters. "
-        + $"Unless this process was paused, move the directory to a faster or less busy disk.");
+        + $"Unless this process was paused, give the directory a faster or less busy disk.");
 
     public void OnBegun()
     {

@@ -146,11 +146,11 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
     }
 
     private static SeedUnresolvableException CreateUnknownHostException(GossipAddress address, Exception? error) => new(
-        $"The seed's host name '{address.Host}' has no address. Check its spelling, and the DNS settings of this host"
+        $"The host name of seed '{address}' has no address. Check its spelling, and the DNS settings of this host"
             + FormatCause(error), error);
 
     private static SeedUnresolvableException CreateUnknownServiceException(GossipAddress address, Exception? error) => new(
-        $"The seed's service '{address.Host}' does not resolve to any node. "
+        $"The seed '{address}' does not resolve to any node. "
         + $"Check its spelling, and whether DNS has SRV records for it (dig {address.Host} SRV)" + FormatCause(error), error);
 
     private static string FormatCause(Exception? error) => error is null ? "." : $" (the lookup failed: {error.Message.TrimEnd('.')}).";

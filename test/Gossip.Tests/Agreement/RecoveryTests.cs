@@ -212,7 +212,7 @@ public sealed class RecoveryTests
         engine.Hears(lost);
         engine.Wait(1);
         engine.Survey(recovers: true);
-        Assert.Contains("about to create", Assert.Single(engine.Outbox.Surveys).Refusal, StringComparison.Ordinal);
+        Assert.Contains("an automatic recovery is about to run", Assert.Single(engine.Outbox.Surveys).Refusal, StringComparison.Ordinal);
 
         engine.Wait(100);
         engine.Survey(recovers: true);

@@ -54,7 +54,7 @@ internal static class MemberCheck
         var taken = string.Create(CultureInfo.InvariantCulture, $"flush to its data directory took {flush.TotalSeconds:0.0} s");
         return activity.IsSlowFlushSingle
             ? new(subject, Verdict.Note, $"One {taken}. A pause of its process looks the same. If it happens again, check the disk.")
-            : new(subject, Verdict.Problem, $"A {taken}. Move the directory to a faster or less busy disk.");
+            : new(subject, Verdict.Problem, $"A {taken}. Give the directory a faster or less busy disk.");
     }
 
     /// <summary>

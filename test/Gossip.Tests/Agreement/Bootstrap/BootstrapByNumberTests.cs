@@ -41,7 +41,7 @@ public sealed class BootstrapByNumberTests
 
         Assert.Equal(BootstrapStep.Bind, Look(founding, Peers(Expected(2, 3), 1, 2)));
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(2, 3), 1, 2, 3)));
-        Assert.Contains("more than 3 nodes are present", founding.WaitReason, StringComparison.Ordinal);
+        Assert.Contains("more than 3 initial nodes are present", founding.WaitReason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -30,7 +30,7 @@ public sealed class BootstrapTests
         var founding = Of(Founder(0, Listed(3), isDurable: false));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(3))));
-        Assert.Contains("missing: 127.0.0.1:7002", founding.WaitReason, StringComparison.Ordinal);
+        Assert.Contains("missing nodes: 127.0.0.1:7002", founding.WaitReason, StringComparison.Ordinal);
 
         _now += Timing.MissingNodesTimeout.Ticks - 1;
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(3))));

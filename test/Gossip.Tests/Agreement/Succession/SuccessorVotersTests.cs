@@ -75,7 +75,7 @@ public sealed class SuccessorVotersTests
 
         var away = Peer(3, Expected(2, 3)) with { Presence = PeerPresence.Dead };
         Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [.. here, away], isBound: false));
-        Assert.Contains("more than 3 nodes are known", foundation.WaitReason, StringComparison.Ordinal);
+        Assert.Contains("more than 3 initial nodes are known", foundation.WaitReason, StringComparison.Ordinal);
         Assert.Contains("recover the table", foundation.WaitReason, StringComparison.Ordinal);
 
         Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [.. here, away with { Presence = PeerPresence.Left }], isBound: false));
