@@ -105,7 +105,7 @@ public sealed class RecoveryTests
         string[] place = ["--cluster", cluster.Name, "--seed", cluster.Second.View.Local.Address.ToString()];
 
         var explanation = await new ToolRun(["explain", lost.Id.Prefix, .. place]).EndAsync();
-        Assert.Contains("did not respond", explanation.Output, StringComparison.Ordinal); // as the other member saw it
+        Assert.Contains("did not answer", explanation.Output, StringComparison.Ordinal); // as the other member saw it
         Assert.Equal(ExitCode.Unavailable, (await new ToolRun(["table", "rows", "--timeout", "1s", .. place]).EndAsync()).ExitCode);
 
         var status = await ToolCluster.RunUntilAsync("The table has no majority", ["table", "status", "--timeout", "1s", .. place]);

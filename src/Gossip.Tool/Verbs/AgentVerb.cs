@@ -167,7 +167,7 @@ internal sealed class AgentVerb
                 $"{context.Sender.Id.DisplayName}  {context.Topic ?? $"{context.Type}"}  exit code {exitCode}  {output.TrimEnd()}"));
         return exitCode == 0
             ? bytes
-            : throw new InvalidOperationException(string.Create(CultureInfo.InvariantCulture, $"the command exited with code {exitCode}"));
+            : throw new InvalidOperationException(string.Create(CultureInfo.InvariantCulture, $"the command failed with exit code {exitCode}"));
     }
 
     /// <summary>Replaces characters that could inject a command on Windows, where the shell expands variables before it parses a line.</summary>
