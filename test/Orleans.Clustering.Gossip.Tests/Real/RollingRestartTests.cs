@@ -13,7 +13,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 [Real]
 public sealed class RollingRestartTests
 {
-    private const string SeedAbsent = "which is normal while its node restarts";
+    private const string SeedAbsent = "normal while its node restarts";
 
     [Fact]
     public async Task Rolling_restart_logs_no_warning()
