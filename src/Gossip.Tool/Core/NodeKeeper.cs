@@ -223,7 +223,8 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
 
     private ToolException NoMemberReachedError()
     {
-        var problems = _logger.Problems.Distinct(StringComparer.Ordinal).ToList();
+        // The tool exits, so the log's promise of a retry would be untrue.
+        var problems = _logger.Problems.Select(static problem => problem.Split(" The node retries in ")[0]).Distinct(StringComparer.Ordinal).ToList();
         if (problems.Count == 0 && ReadClientOptions().Seeds is [_, ..] seeds) // a seed that refuses the client, or never answers, is a logged problem
         {
             problems.Add($"A member at {string.Join(" or ", seeds)} responded, and then stopped responding. It may be paused or overloaded. Try again.");

@@ -17,8 +17,8 @@ internal static class RecoveryAdvice
             return null;
         }
 
-        return "Restart the missing voters. If they are running, fix the network, because "
-            + $"a recovery would split the cluster. If they are permanently lost, {DescribeCommand(register)}.";
+        return "Restart the missing voters with their original data. If they are running but unreachable, fix the network: "
+            + $"a recovery would split the cluster. If they or their data are permanently lost, {DescribeCommand(register)}.";
     }
 
     /// <summary>Gets the advice for bootstrap nodes that cannot create a register. Null for a first register, which leaves nothing to recover.</summary>

@@ -30,8 +30,7 @@ internal sealed class ConfigureGossipOptions(IConfiguration? configuration, Func
     private static void MarkOtherKeys(OptionSection reader, GossipOptions options)
     {
         GossipConfiguration.WarnOfUnknownListenerKeys(reader);
-        var isOfProvider = options.GetType().FullName == "Orleans.Clustering.Gossip.GossipClusteringOptions"; // its package depends on this one
-        if (isOfProvider)
+        if (options.IsOfProvider)
         {
             foreach (var key in SiloOptionKeys.All)
             {

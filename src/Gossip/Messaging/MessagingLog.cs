@@ -14,7 +14,7 @@ internal static partial class MessagingLog
         402,
         LogLevel.Information,
         "The shutdown timed out with unfinished work (running handlers: {Handlers}, unanswered sends: {Pending}). Unanswered sends are reported as timed out. "
-            + "Check that handlers observe their cancellation token and that targets respond, or raise GossipOptions.StopTimeout.")]
+            + "If handlers or targets are slow, raise GossipOptions.StopTimeout.")]
     public static partial void DrainTimedOut(this ILogger logger, int handlers, int pending);
 
     [LoggerMessage(403, LogLevel.Error, "Could not send an acknowledgement or a reply. The sender will retry or time out.")]

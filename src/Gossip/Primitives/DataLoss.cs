@@ -4,7 +4,8 @@ namespace Gossip.Primitives;
 internal static class DataLoss
 {
     public const string OfDirectory =
-        "Keep the old files: they may hold the only copy of reminders, grain state or store entries. Leave replica-N subfolders in place";
+        "Keep the old files: they may hold the only copy of reminders, grain state or store entries. "
+        + "Any replica-N subfolders belong to other nodes, and must stay";
 
     /// <summary>The remedy for a node that is left behind with a register of which it has no copy on a disk.</summary>
     public const string BeginAnew = $"Stop this node, remove its data directory, and start it again. {DataLoss.OfDirectory}.";

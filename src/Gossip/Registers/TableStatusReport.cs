@@ -34,11 +34,12 @@ internal static class TableStatusReport
             return DescribeVoters(engine, setup, now);
         }
 
-        var join = $"This node could not join the cluster: {error.Message.TrimEnd('.')}.";
+        var join = $"{error.Message.TrimEnd('.')}.";
         var isRefused = failedJoin.Failure is JoinFailure.KeyMismatch or JoinFailure.ClusterMismatch or JoinFailure.VersionMismatch or JoinFailure.TokenRefused;
         if (!isRefused)
         {
-            return $"{DescribeVoters(engine, setup, now)} {join}";
+            // A node that knows its voters has joined before, and their diagnosis already says that they are unreachable.
+            return engine.Configuration is null ? $"{DescribeVoters(engine, setup, now)} {join}" : DescribeVoters(engine, setup, now);
         }
 
         var isOnlyCause = isAlone && engine.Configuration is null;

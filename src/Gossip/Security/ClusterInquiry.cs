@@ -109,7 +109,8 @@ internal sealed class ClusterInquiry(
         else
         {
             onAnswered(connection.RemoteEndpoint, other);
-            explanation = $"the key is right, but the node there belongs to another cluster: {difference}. Give both the same ClusterName and ServiceId.";
+            explanation = $"the key is right, but the node there belongs to another cluster: {difference}. "
+                + "Give both the same ClusterName (Orleans' ClusterId) and ServiceId.";
         }
 
         return true;

@@ -56,7 +56,7 @@ internal partial class GossipMembershipTable(
         try
         {
             await silo.StartAsync(deadline.Token).ConfigureAwait(false);
-            using (new StartupWait(logger, "the membership table", () => lastError?.Message ?? StartupWait.VotersAdvice))
+            using (new StartupWait(logger, "the membership table", () => DescribeAttempt(lastError)))
             {
                 while (!await TryOpenAsync(error => lastError = error, deadline.Token).ConfigureAwait(false))
                 {
@@ -229,6 +229,8 @@ internal partial class GossipMembershipTable(
         }
     }
 
+    private static string DescribeAttempt(TableUnavailableException? error) => error is null ? StartupWait.VotersAdvice : $"Last attempt: {error.Message}";
+
     private ValueTask EndTurnAsync(MembershipEntry entry, bool succeeded) =>
         entry.SiloAddress.Equals(silo.Silo) ? _turn.EndAsync(entry.Status, succeeded) : ValueTask.CompletedTask;
 
@@ -242,8 +244,8 @@ internal partial class GossipMembershipTable(
             : $"the node is {silo.Node.State}";
         var headline = silo.IsStopping
             ? "The host stopped before the membership table could be used"
-            : $"The membership table could not be used within {options.Value.InitializationTimeout}";
-        return $"{headline}. {seeds}; {found}. {lastError?.Message ?? "No node answered."}{addresses.Faults}";
+            : $"This silo could not start within {options.Value.InitializationTimeout}";
+        return $"{headline}. {seeds}; {found}. {DescribeAttempt(lastError)}{addresses.Faults}";
     }
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "Waiting for the membership table. {Reason}")]

@@ -112,7 +112,8 @@ internal static class MemberCheck
         var subject = Subject(member);
         yield return member.State switch
         {
-            MemberState.Alive or MemberState.Leaving or MemberState.Left => new(subject, Verdict.Good, $"It is {member.State}."),
+            MemberState.Alive or MemberState.Leaving => new(subject, Verdict.Good, $"It is {member.State}."),
+            MemberState.Left => new(subject, Verdict.Good, "It has left."),
             MemberState.Dead when successor is not null => new(subject, Verdict.Note, $"Its silo is dead, and was replaced by {Subject(successor)}."),
             MemberState.Dead =>
                 new(subject, Verdict.Problem, "It is dead: it crashed, or the others cannot reach that address. "

@@ -8,7 +8,7 @@ internal readonly record struct Answer(
     SendOutcome Outcome, string? Error = null, string? ErrorType = null, MessagePayload Reply = default, PartList Parts = default)
 {
     /// <summary>A sender cannot see why its target is silent. This is the one cause that an option explains.</summary>
-    public const string SlowHandlerHint = "If the target is running, its handler is slow, or is waiting for MessagingOptions.HandlerConcurrency";
+    public const string SlowHandlerHint = "The target is unreachable, or its handler is slow or waits for MessagingOptions.HandlerConcurrency";
 
     private const string NoHandlerPrefix = "no handler for message type ";
 

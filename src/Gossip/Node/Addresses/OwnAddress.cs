@@ -67,8 +67,9 @@ internal readonly record struct OwnAddress(NodeEndpoint Bind, NodeEndpoint Adver
         }
 
         List<IPAddress> all = [.. machine.Interfaces.Select(static each => each.Address)];
+        var known = all.Count > 0 ? string.Join(", ", all) : "only loopback";
         return options.AdvertiseNetwork is null ? all : throw new GossipAddressException(
-            $"This machine has no address in AdvertiseNetwork '{options.AdvertiseNetwork}'. Its addresses are: {string.Join(", ", all)}. "
+            $"This machine has no address in AdvertiseNetwork '{options.AdvertiseNetwork}'. Its addresses are: {known}. "
             + "Correct the option, or start the node after that network is up.");
     }
 

@@ -333,6 +333,9 @@ public class GossipOptions
     /// <summary>Whether the node runs beside another clustering provider of Orleans, with seeds from there or its own.</summary>
     internal bool IsBesideProvider { get; private set; }
 
+    /// <summary>Whether these are the options of a silo or an Orleans client. The provider's package depends on this one, so its type is only named.</summary>
+    internal bool IsOfProvider => GetType().FullName == "Orleans.Clustering.Gossip.GossipClusteringOptions";
+
     /// <summary>Whether the seeds list all nodes, and this node may vote. Other nodes often share the configuration, and need not be listed.</summary>
     internal bool ObeysNodeList => !Client && Table is { Votes: true }
         && (SeedsListAllNodes || SeedProviders.Any(static provider => provider is ICompleteSeedProvider or ServiceSeeds { IsComplete: true }));

@@ -35,7 +35,8 @@ internal sealed class MemberLog(ILogger logger)
         }
         else
         {
-            GossipLog.StateChanged(logger, change.Subject, change.Endpoint.ToString(), change.Before, change.After, change.Reason);
+            var address = change.Endpoint.IsNone ? "no address (a client)" : change.Endpoint.ToString();
+            GossipLog.StateChanged(logger, change.Subject, address, change.Before, change.After, change.Reason);
         }
 
         return true;

@@ -121,7 +121,8 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
                 "a process accepted the connection but did not respond. Check that the port belongs to a gossip node with the same EncryptionKeys. "
                 + "Its AllowedNetworks, if set, must contain this node's address."),
             JoinStatus.ClusterMismatch => (JoinFailure.ClusterMismatch,
-                $"the node there belongs to another cluster{(reason is null ? "" : $": {reason}")}. Give both the same ClusterName and ServiceId."),
+                $"the node there belongs to another cluster{(reason is null ? "" : $": {reason}")}. "
+                + "Give both the same ClusterName (Orleans' ClusterId) and ServiceId."),
             JoinStatus.OtherTable => (JoinFailure.ClusterMismatch,
                 "the node there has the same cluster name, but a different table. See the log or the health check for the side to stop."),
             JoinStatus.VersionMismatch => (JoinFailure.VersionMismatch,
@@ -151,7 +152,7 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
             return new JoinResult(address, failure, acceptedBy, null);
         }
 
-        var resolved = endpoint.ToString() == address ? null : endpoint.ToString();
+        var resolved = endpoint.ToString().StartsWith(address, StringComparison.Ordinal) ? null : endpoint.ToString(); // a seed may omit its port
         var seed = resolved is null ? UntrustedText.Clean(address) : $"{UntrustedText.Clean(address)} ({resolved})";
         var error = new GossipJoinException(failure, $"Cannot join through {seed}: {problem}");
         return new JoinResult(address, failure, null, error) { Problem = problem, Resolved = resolved };

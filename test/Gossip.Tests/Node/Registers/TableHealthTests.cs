@@ -37,7 +37,7 @@ public sealed class TableHealthTests
         var status = await node.GetTableStatusAsync(Token);
         Assert.True(status is { IsFounded: false, HasQuorum: false, IsVoter: false, IsCoordinator: false, Epoch: 0, KnownVersion: null }, status.ToString());
         Assert.Empty(status.Acceptors);
-        Assert.Contains("No table is available to this node yet", status.Diagnosis, StringComparison.Ordinal);
+        Assert.Contains("This node has not found the table yet", status.Diagnosis, StringComparison.Ordinal);
         var health = await CheckAsync(node);
         Assert.Equal(HealthStatus.Unhealthy, health.Status);
         Assert.Contains(status.Diagnosis, health.Description, StringComparison.Ordinal);
