@@ -25,7 +25,7 @@ internal sealed class GossipEngine
     private readonly BroadcastWindow _window;
     private readonly BroadcastRepair _repair;
     private readonly ClientContact _contact;
-    private readonly TableCalls _calls;
+    private readonly TableAnnouncer _announcer;
     private readonly PacketHandler _packets;
     private bool _isAnnouncingLeave;
     private byte _version;
@@ -55,9 +55,9 @@ internal sealed class GossipEngine
         _leave = new LeaveProtocol(_context);
         _broadcasts = new Broadcasts(_context, _window, _repair, broadcastTiming);
         _contact = new ClientContact(_context, _antiEntropy);
-        _calls = new TableCalls(_context, _join, _detector, _localMetadata);
+        _announcer = new TableAnnouncer(_context, _join, _detector, _localMetadata);
         _packets = new PacketHandler(
-            _context, _rules, _detector, _paths, _antiEntropy, _metadata, _join, responder, _leave, _introduction, _broadcasts, _repair, _contact, _calls);
+            _context, _rules, _detector, _paths, _antiEntropy, _metadata, _join, responder, _leave, _introduction, _broadcasts, _repair, _contact, _announcer);
         _rules.Revived = CatchUpWith;
         var self = _context.Table.TryAdd(options.Self, options.Endpoint, out _)!;
         self.Traits = options.Traits;
@@ -103,7 +103,7 @@ internal sealed class GossipEngine
             next = Math.Min(next, Math.Min(_metadata.NextDeadline, _join.NextDeadline));
             next = Math.Min(next, Math.Min(_leave.NextDeadline, _reaper.NextDeadline));
             next = Math.Min(next, Math.Min(_introduction.NextDeadline, _paths.NextDeadline));
-            next = Math.Min(next, _calls.NextDeadline);
+            next = Math.Min(next, _announcer.NextDeadline);
             return Math.Min(next, Math.Min(_repair.NextDeadline, _context.Rumours.NextDeadline));
         }
     }
@@ -146,7 +146,7 @@ internal sealed class GossipEngine
         _rules.OnTick();
         _contact.OnTick();
         _reconnector.OnTick();
-        _calls.OnTick();
+        _announcer.OnTick();
         _reaper.OnTick();
         _metadata.OnTick();
         _antiEntropy.OnTick();
@@ -199,7 +199,7 @@ internal sealed class GossipEngine
     public void OnSendFailed(in Moment now, in NodeEndpoint to = default)
     {
         _context.Now = now;
-        if (now.Ticks >= _nextSendFailurePenalty && !_paths.IsRetrying && !_calls.IsCalling(to))
+        if (now.Ticks >= _nextSendFailurePenalty && !_paths.IsRetrying && !_announcer.IsCalling(to))
         {
             // A burst of errors counts once.
             _nextSendFailurePenalty = now.Ticks + Options.Timing.ProbeInterval.Ticks;
@@ -297,7 +297,7 @@ internal sealed class GossipEngine
     public void SetTable(in Moment now, OwnTable? table)
     {
         _context.Now = now;
-        _calls.SetTable(table);
+        _announcer.SetTable(table);
     }
 
     public void AnnounceLeaving(in Moment now)
@@ -341,7 +341,7 @@ internal sealed class GossipEngine
         _context.Now = now;
         var edits = previous._context.Self.Metadata.ToChanges();
         _localMetadata.Change([.. edits.Where(static edit => edit is not { Kind: MetadataKind.System, Key: TableRivalry.MetadataKey })]);
-        _calls.SetTable(previous._context.Guard.Own);
+        _announcer.SetTable(previous._context.Guard.Own);
     }
 
     /// <summary>Joins the cluster through a few of the members that this node's previous generation knew.</summary>
@@ -419,7 +419,7 @@ internal sealed class GossipEngine
             if (member.Endpoint == endpoint && member.Slot != MemberTable.LocalSlot && member.State == MemberState.Alive)
             {
                 _detector.StartProbe(member);
-                _calls.OnConnectionEnded(member);
+                _announcer.OnConnectionEnded(member);
                 return true;
             }
         }

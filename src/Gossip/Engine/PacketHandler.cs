@@ -20,7 +20,7 @@ internal sealed class PacketHandler(
     Broadcasts broadcasts,
     BroadcastRepair repair,
     ClientContact contact,
-    TableCalls calls)
+    TableAnnouncer announcer)
 {
     private int _seenSyncKinds;
 
@@ -119,11 +119,11 @@ internal sealed class PacketHandler(
         {
             Refused++;
             HandleJoinOnly(header, source, body, hasOtherTable: true);
-            calls.OnForeign(mark, packet.Call, source);
+            announcer.OnForeign(mark, packet.Call, source);
             return false;
         }
 
-        calls.OnCompatible(mark, packet.Call, source, sender);
+        announcer.OnCompatible(mark, packet.Call, source, sender);
         if (packet.Call is not null)
         {
             return false;

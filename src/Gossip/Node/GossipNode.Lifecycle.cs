@@ -285,7 +285,8 @@ public sealed partial class GossipNode
         TablePresence? presence = null;
         if (_options.Table is { } table)
         {
-            var list = runtime.AllNodes is { } seeds ? new NodeListReader(_context, seeds, _options.Machine?.PortCheck ?? Vacancies.ConnectAsync) : null;
+            var portCheck = _options.Machine?.PortCheck ?? VacantAddressFinder.ConnectAsync;
+            var list = runtime.AllNodes is { } seeds ? new NodeListReader(_context, seeds, portCheck) : null;
             runtime.Add(list is null ? [] : [list]);
             var bootstrap = list is null
                 ? NodeSetup.CreateBootstrapPlan(_options, table, plan.Advertised) // throws before the directory is locked

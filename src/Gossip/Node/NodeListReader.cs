@@ -12,8 +12,8 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, Port
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly long _startedAt = node.TimeProvider.GetTicks();
-    private readonly Delistings _delistings = new();
-    private readonly Vacancies _vacancies = new(check);
+    private readonly DelistedMemberFinder _delistings = new();
+    private readonly VacantAddressFinder _vacancies = new(check);
     private volatile NodeList _list = new();
     private Task _reading = Task.CompletedTask;
 

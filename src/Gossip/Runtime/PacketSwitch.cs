@@ -12,7 +12,7 @@ internal sealed class PacketSwitch(
     Pump pump, ITransport transport, NodeIdentity identity, Feed<ClusterView> views, RuntimeReport report, IReadOnlyList<INodeService> services)
     : ITransportSink
 {
-    private readonly SilenceQuestions _questions = new(pump.Links, identity, views);
+    private readonly ConnectionPings _pings = new(pump.Links, identity, views);
     private readonly INodeService[] _services = [.. services];
     private readonly INodeService[][] _byKind = [.. Enum.GetValues<PacketKind>().Select(kind => services.Where(service => service.Packets == kind).ToArray())];
 
@@ -53,7 +53,7 @@ internal sealed class PacketSwitch(
         {
             if (header.Kind == PacketKind.Bypass && IsReadable(header))
             {
-                _questions.OnBypassFrame(header, packet.Span);
+                _pings.OnBypassFrame(header, packet.Span);
             }
 
             return pump.OnFrameAsync(connection, packet, cancellationToken);
@@ -92,7 +92,7 @@ internal sealed class PacketSwitch(
         }
     }
 
-    public SilentPeer? FindSilentPeer(ITransportConnection connection) => _questions.FindPeer(connection);
+    public SilentPeer? FindSilentPeer(ITransportConnection connection) => _pings.FindPeer(connection);
 
     public void OnReplaced(SilentPeer peer)
     {

@@ -8,7 +8,7 @@ namespace Gossip.Tables;
 
 /// <summary>
 /// Connects a member's table to the membership protocol, which keeps other tables out (<see cref="TableGuard"/>), and calls the nodes that could create a
-/// second one (<see cref="TableCalls"/>).
+/// second one (<see cref="TableAnnouncer"/>).
 /// </summary>
 internal sealed class TablePresence : INodeService, IAsyncDisposable
 {
@@ -130,7 +130,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
 
     /// <summary>Finds a node of another table that only other members have met. Otherwise the two sides would lose each other when one node stops.</summary>
     private static NodeEndpoint[] FindRival(ClusterView view) =>
-        !view.Local.SystemMetadata.ContainsKey(TableRivalry.MetadataKey) && Rivalries.FindOutside(view) is { } rivalry ? [rivalry.Other.Address] : [];
+        !view.Local.SystemMetadata.ContainsKey(TableRivalry.MetadataKey) && SplitBrainFinder.FindOutside(view) is { } rivalry ? [rivalry.Other.Address] : [];
 
     /// <summary>The call fails only if the node has stopped.</summary>
     private async Task PublishQuietlyAsync() => await PublishAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -68,7 +68,7 @@ public static class GossipClientBuilderExtensions
     public static IClientBuilder UseGossipClustering(this IClientBuilder builder)
     {
         var services = builder.AddGossip().Services;
-        TableCalls.Of(services).AddOurs<IGatewayListProvider, GossipGatewayListProvider>(isRequested: true);
+        ProviderChoice.Of(services).AddOurs<IGatewayListProvider, GossipGatewayListProvider>(isRequested: true);
 
         // First, so that the user's own value wins.
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<GatewayOptions>>(new ConfigureOptions<GatewayOptions>(ShortenGatewayRefreshPeriod)));

@@ -21,7 +21,7 @@ internal static class GossipClusteringServices
         }
 
         services.AddGossipNode().AddSingleton<NodeStop>();
-        TableCalls.Register(services);
+        ProviderChoice.Register(services);
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService, NodeStop>(static provider => provider.GetRequiredService<NodeStop>())); // stops last
         services.Insert(0, ServiceDescriptor.Singleton<IGeneralizedCodec, GossipExceptionCodec>()); // Orleans uses the first codec that accepts a type
         services.AddSingleton(static provider => new GossipSilos(provider.GetRequiredService<GossipNode>(), provider));

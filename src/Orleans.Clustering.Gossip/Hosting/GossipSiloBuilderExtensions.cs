@@ -25,7 +25,7 @@ public static class GossipSiloBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         SiloFeatures.AddTo(builder);
-        TableCalls.Of(builder.Services).IsImplied = false;
+        ProviderChoice.Of(builder.Services).IsImplied = false;
         return builder;
     }
 
@@ -59,7 +59,7 @@ public static class GossipSiloBuilderExtensions
     /// <returns>The silo builder.</returns>
     public static ISiloBuilder UseGossipClustering(this ISiloBuilder builder)
     {
-        TableCalls.Of(builder.AddGossip().Services).AddOurs<IMembershipTable, GossipMembershipTable>(isRequested: true);
+        ProviderChoice.Of(builder.AddGossip().Services).AddOurs<IMembershipTable, GossipMembershipTable>(isRequested: true);
         return builder;
     }
 

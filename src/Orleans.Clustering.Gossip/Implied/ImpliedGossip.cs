@@ -14,13 +14,13 @@ internal static class ImpliedGossip
 
     public static void Register(IServiceCollection services)
     {
-        var calls = TableCalls.Of(services);
-        calls.IsImplied = true;
+        var choice = ProviderChoice.Of(services);
+        choice.IsImplied = true;
         services.PostConfigure<HealthCheckServiceOptions>(ImpliedVotersHealthCheck.WrapNodeCheck);
         var other = services.LastOrDefault(static service => !service.IsKeyedService && service.ServiceType == typeof(IMembershipTable));
         if (other is null)
         {
-            calls.AddOurs<IMembershipTable, GossipMembershipTable>(isRequested: false);
+            choice.AddOurs<IMembershipTable, GossipMembershipTable>(isRequested: false);
             return;
         }
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Warns if a later clustering provider takes the place of <c>UseGossipClustering()</c>. Orleans uses the last one in silence.</summary>
-internal sealed partial class ReplacedClusteringWarning(TableCalls calls, IServiceProvider services, ILogger<ReplacedClusteringWarning> logger)
+internal sealed partial class ReplacedClusteringWarning(ProviderChoice choice, IServiceProvider services, ILogger<ReplacedClusteringWarning> logger)
     : IConfigurationValidator
 {
     /// <summary>Orleans' test clusters bring their own table, and their user has no call to remove.</summary>
@@ -11,7 +11,7 @@ internal sealed partial class ReplacedClusteringWarning(TableCalls calls, IServi
 
     public void ValidateConfiguration()
     {
-        if (calls.FindReplacement(services)?.GetType() is { } provider && provider.Assembly.GetName().Name != TestingHost)
+        if (choice.FindReplacement(services)?.GetType() is { } provider && provider.Assembly.GetName().Name != TestingHost)
         {
             LogReplaced(provider.Name);
         }

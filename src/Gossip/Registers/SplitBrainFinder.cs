@@ -5,7 +5,7 @@ using Gossip.Engine;
 namespace Gossip.Registers;
 
 /// <summary>Finds out from a view whether the cluster's name has two tables, or two lock stores. It works on any node, also on one without a table.</summary>
-internal static class Rivalries
+internal static class SplitBrainFinder
 {
     public static TableMark ToMark(this HistoryId historyId) => new(Shorten(historyId.Incarnation), Shorten(historyId.Parent), historyId.Ordinal);
 

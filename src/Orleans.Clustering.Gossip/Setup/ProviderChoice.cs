@@ -5,7 +5,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>
 /// Notes the builder's calls that choose a membership table. They come in any order, so only the built container has their <see cref="TableMode"/>.
 /// </summary>
-internal sealed class TableCalls(IServiceCollection services)
+internal sealed class ProviderChoice(IServiceCollection services)
 {
     private ServiceDescriptor? _ours;
     private bool _isRequested;
@@ -14,14 +14,14 @@ internal sealed class TableCalls(IServiceCollection services)
     /// <inheritdoc cref="TableMode.IsImplied"/>
     public bool IsImplied { get; set; }
 
-    public static TableCalls Of(IServiceCollection services) =>
-        (TableCalls)services.First(static service => service.ServiceType == typeof(TableCalls)).ImplementationInstance!;
+    public static ProviderChoice Of(IServiceCollection services) =>
+        (ProviderChoice)services.First(static service => service.ServiceType == typeof(ProviderChoice)).ImplementationInstance!;
 
     public static void Register(IServiceCollection services)
     {
-        var calls = new TableCalls(services);
-        services.AddSingleton(calls);
-        services.AddSingleton(_ => calls.Resolve());
+        var choice = new ProviderChoice(services);
+        services.AddSingleton(choice);
+        services.AddSingleton(_ => choice.Resolve());
         services.AddSingleton<TableInUse>();
         services.AddSingleton<IConfigurationValidator, ReplacedClusteringWarning>();
     }

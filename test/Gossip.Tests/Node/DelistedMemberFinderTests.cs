@@ -6,7 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Node;
 
 /// <summary>Node 1 reads the list, and knows the silo 2 and the member 3.</summary>
-public sealed class DelistingsTests
+public sealed class DelistedMemberFinderTests
 {
     private static readonly MetadataMap SiloMetadata = new(new Dictionary<string, MetadataValue> { ["orleans.silo"] = "127.0.0.1:11111@1" });
 
@@ -30,7 +30,7 @@ public sealed class DelistingsTests
 
     private static string Play(IEnumerable<string> answers)
     {
-        var (delistings, list, unlisted) = (new Delistings(), new NodeList(), "");
+        var (delistings, list, unlisted) = (new DelistedMemberFinder(), new NodeList(), "");
         foreach (var (second, answer) in answers.Index())
         {
             var (now, nodes) = (TimeSpan.FromSeconds(second), View.Members.Where(member => answer.Contains($"{member.Address.Port}", StringComparison.Ordinal)));

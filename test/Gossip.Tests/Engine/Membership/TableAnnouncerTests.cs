@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Engine.Membership;
 
-public sealed class TableCallsTests
+public sealed class TableAnnouncerTests
 {
     /// <summary>A call and a mark with all their fields.</summary>
     internal const string GoldenBody = "92011b" + "0a17" + "0a06c00002012cf7" + "1001" + "1803" + "2004" + "290500000000000000" + "1001"

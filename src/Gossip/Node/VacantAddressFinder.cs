@@ -17,7 +17,7 @@ internal delegate Task PortCheck(IPEndPoint port, CancellationToken cancellation
 /// A firewall that lacks the gossip port refuses too. Silos cannot work without their silo port, so that port must refuse as well, while it accepts at a
 /// member. Only Orleans' default port counts, because silos with different ports would each find the other's port closed.
 /// </remarks>
-internal sealed class Vacancies(PortCheck check)
+internal sealed class VacantAddressFinder(PortCheck check)
 {
     private const int SiloPort = 11111;
 

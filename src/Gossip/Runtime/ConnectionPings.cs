@@ -6,7 +6,7 @@ using Gossip.Wire;
 namespace Gossip.Runtime;
 
 /// <summary>Writes and recognizes the questions of a <see cref="SilenceWatch"/>. They are pings that nodes of all versions answer. Thread-safe.</summary>
-internal sealed class SilenceQuestions(PumpLinks links, NodeIdentity identity, Feed<ClusterView> views)
+internal sealed class ConnectionPings(PumpLinks links, NodeIdentity identity, Feed<ClusterView> views)
 {
     /// <inheritdoc cref="ITransportSink.FindSilentPeer"/>
     public SilentPeer? FindPeer(ITransportConnection connection)

@@ -4,7 +4,7 @@ using Gossip.Silos;
 namespace Gossip.Node;
 
 /// <summary>Finds the members that the platform has taken off its list. Pure.</summary>
-internal sealed class Delistings
+internal sealed class DelistedMemberFinder
 {
     private Dictionary<NodeInstance, TimeSpan?> _offSince = [];
     private HashSet<NodeInstance> _unlisted = [];
