@@ -16,7 +16,6 @@ internal sealed class GossipEngine
     private readonly Reconnector _reconnector;
     private readonly Reaper _reaper;
     private readonly AntiEntropy _antiEntropy;
-    private readonly MetadataExchange _metadata;
     private readonly LocalMetadata _localMetadata;
     private readonly JoinRequester _join;
     private readonly LeaveProtocol _leave;
@@ -27,6 +26,7 @@ internal sealed class GossipEngine
     private readonly ClientContact _contact;
     private readonly TableAnnouncer _announcer;
     private readonly PacketHandler _packets;
+    private readonly IEnginePart[] _parts; // in the order of their ticks
     private bool _isAnnouncingLeave;
     private byte _version;
     private long _nextSendFailurePenalty = long.MinValue;
@@ -40,7 +40,7 @@ internal sealed class GossipEngine
         Verdicts = new Verdicts(_context);
         _detector = new FailureDetector(_context, _rules, schedule, _paths, Verdicts);
         _antiEntropy = new AntiEntropy(_context);
-        _metadata = new MetadataExchange(_context, _antiEntropy);
+        var metadata = new MetadataExchange(_context, _antiEntropy);
         _localMetadata = new LocalMetadata(_context);
         var broadcastTiming = new BroadcastTiming(options.Timing, options.BroadcastWindow);
         _window = new BroadcastWindow(options.BroadcastWindow.Ticks, options.MaxBroadcastBytes, options.BroadcastCounters);
@@ -57,7 +57,12 @@ internal sealed class GossipEngine
         _contact = new ClientContact(_context, _antiEntropy);
         _announcer = new TableAnnouncer(_context, _join, _detector, _localMetadata);
         _packets = new PacketHandler(
-            _context, _rules, _detector, _paths, _antiEntropy, _metadata, _join, responder, _leave, _introduction, _broadcasts, _repair, _contact, _announcer);
+            _context, _rules, _detector, _paths, _antiEntropy, metadata, _join, responder, _leave, _introduction, _broadcasts, _repair, _contact, _announcer);
+        _parts =
+        [
+            _join, _introduction, _detector, _paths, _rules, _contact, _reconnector, _announcer, _reaper, metadata, _antiEntropy, _leave, _repair,
+            _context.Rumours,
+        ];
         _rules.Revived = CatchUpWith;
         var self = _context.Table.TryAdd(options.Self, options.Endpoint, out _)!;
         self.Traits = options.Traits;
@@ -98,13 +103,13 @@ internal sealed class GossipEngine
     {
         get
         {
-            var next = Math.Min(_detector.NextDeadline, Math.Min(_rules.NextDeadline, _contact.NextDeadline));
-            next = Math.Min(next, Math.Min(_reconnector.NextDeadline, _antiEntropy.NextDeadline));
-            next = Math.Min(next, Math.Min(_metadata.NextDeadline, _join.NextDeadline));
-            next = Math.Min(next, Math.Min(_leave.NextDeadline, _reaper.NextDeadline));
-            next = Math.Min(next, Math.Min(_introduction.NextDeadline, _paths.NextDeadline));
-            next = Math.Min(next, _announcer.NextDeadline);
-            return Math.Min(next, Math.Min(_repair.NextDeadline, _context.Rumours.NextDeadline));
+            var next = long.MaxValue;
+            foreach (var part in _parts)
+            {
+                next = Math.Min(next, part.NextDeadline);
+            }
+
+            return next;
         }
     }
 
@@ -139,20 +144,11 @@ internal sealed class GossipEngine
     public void OnTick(in Moment now)
     {
         _context.Now = now;
-        _join.OnTick();
-        _introduction.OnTick();
-        _detector.OnTick();
-        _paths.OnTick();
-        _rules.OnTick();
-        _contact.OnTick();
-        _reconnector.OnTick();
-        _announcer.OnTick();
-        _reaper.OnTick();
-        _metadata.OnTick();
-        _antiEntropy.OnTick();
-        _leave.OnTick();
-        _repair.OnTick();
-        _context.Rumours.OnTick();
+        foreach (var part in _parts)
+        {
+            part.OnTick();
+        }
+
         if (_context.Version != _version)
         {
             // The protocol version can change although no member has changed. After a join, the version range that the accepting node reported applies for a
@@ -311,16 +307,11 @@ internal sealed class GossipEngine
     {
         _context.Now = now;
         _isAnnouncingLeave = true;
-        _join.Stop();
-        _introduction.Stop();
-        _contact.Stop();
-        _detector.Stop();
-        _paths.Stop();
-        _reconnector.Stop();
-        _reaper.Stop();
-        _antiEntropy.Stop();
-        _metadata.Stop();
-        _repair.Stop();
+        foreach (var part in _parts)
+        {
+            part.Stop();
+        }
+
         _leave.Leave();
     }
 

@@ -12,7 +12,7 @@ namespace Gossip.Engine;
 /// after changes, and when it notices that it missed a change (a gap). It also starts one periodically with a random member. If the views are equal, an
 /// exchange costs one datagram.
 /// </remarks>
-internal sealed class AntiEntropy(EngineContext context)
+internal sealed class AntiEntropy(EngineContext context) : IEnginePart
 {
     private const int BucketCountField = 1;
     private const int BucketMaskField = 2;

@@ -7,7 +7,7 @@ namespace Gossip.Engine;
 /// are queued. System rumours (about members and their metadata) and users' broadcasts have separate queues. The two queues share the space in packets, so
 /// neither starves the other.
 /// </summary>
-internal sealed class Disseminator
+internal sealed class Disseminator : IEnginePart
 {
     /// <summary>The fraction of a packet's free space that is reserved for queued broadcasts when system rumours are written first.</summary>
     private const double UserShare = 0.4;
@@ -134,6 +134,11 @@ internal sealed class Disseminator
         _eagerRounds = Math.Max(0, _eagerRounds - 1);
         var interval = _eagerRounds > 0 ? EagerInterval : _context.Timing.GossipInterval.Ticks;
         _nextRound = _system.Count + _user.Count > 0 ? _lastRound + interval : long.MaxValue;
+    }
+
+    public void Stop()
+    {
+        // The rumour of the leave must still spread.
     }
 
     private long EagerInterval => _context.Timing.GossipInterval.Ticks / EagerIntervalDivisor;

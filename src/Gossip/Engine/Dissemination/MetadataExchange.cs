@@ -5,7 +5,7 @@ namespace Gossip.Engine;
 /// that earlier changes are missing, they are requested from the delta's sender. A statement (a report of a member's state) can also reveal a newer version of
 /// that member's metadata entries. If no delta follows, the changes are requested from the member itself.
 /// </summary>
-internal sealed class MetadataExchange(EngineContext context, AntiEntropy antiEntropy)
+internal sealed class MetadataExchange(EngineContext context, AntiEntropy antiEntropy) : IEnginePart
 {
     /// <summary>
     /// The number of gossip intervals to wait for a delta after learning that a member's metadata entries have a newer version. Then the delta is requested.

@@ -6,7 +6,7 @@ namespace Gossip.Engine;
 /// Applies statements (reports of a member's state) to this node's view (SWIM §4.2). Of two statements about the same member, the one with the higher
 /// (generation, incarnation, state) tuple wins. Only the member itself raises its incarnation, which is how it refutes a suspicion.
 /// </summary>
-internal sealed class MembershipRules(EngineContext context, ProbeSchedule schedule)
+internal sealed class MembershipRules(EngineContext context, ProbeSchedule schedule) : IEnginePart
 {
     private readonly SuspectList _suspects = new();
 
@@ -147,6 +147,11 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
                 SetDead(suspect, suspect.Incarnation, context.Self.Id, Now, "it did not respond in time after it was suspected");
             }
         }
+    }
+
+    public void Stop()
+    {
+        // Running suspicions still end in time.
     }
 
     private void ApplyAboutSelf(in MemberStatement statement)

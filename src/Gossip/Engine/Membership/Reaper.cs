@@ -3,7 +3,7 @@ namespace Gossip.Engine;
 /// <summary>
 /// Removes dead and left members when their retention period ends. Also removes expired tombstones, the records of tags and metadata that this node deleted.
 /// </summary>
-internal sealed class Reaper(EngineContext context, FormerMembers former)
+internal sealed class Reaper(EngineContext context, FormerMembers former) : IEnginePart
 {
     private long _next = long.MaxValue;
 

@@ -11,7 +11,7 @@ namespace Gossip.Engine;
 /// In each round, a node sends a digest to a random member and to one of its two neighbours on the <see cref="Ring"/>. The neighbours ensure that no member
 /// is left out for long. A node that keeps no broadcasts sends no digests, unless it has just joined.
 /// </remarks>
-internal sealed class BroadcastRepair
+internal sealed class BroadcastRepair : IEnginePart
 {
     private const int RangeField = 1;
     private const int AsksField = 2;

@@ -18,7 +18,7 @@ namespace Gossip.Engine;
 /// datagrams. The members of a large cluster therefore need not find that out one by one.
 /// </para>
 /// </remarks>
-internal sealed class DatagramPaths(EngineContext context, MembershipRules rules, Action<Member> onBlocked)
+internal sealed class DatagramPaths(EngineContext context, MembershipRules rules, Action<Member> onBlocked) : IEnginePart
 {
     /// <summary>The number of steps that use only datagrams. A few lost packets therefore open no connection.</summary>
     private const int QuietSteps = 4;

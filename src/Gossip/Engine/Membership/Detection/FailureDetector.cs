@@ -11,7 +11,7 @@ namespace Gossip.Engine;
 /// A helper that gets no answer from the target sends a nack (negative acknowledgement). If a helper sends nothing at all, this node itself may be
 /// unhealthy.
 /// </remarks>
-internal sealed class FailureDetector
+internal sealed class FailureDetector : IEnginePart
 {
     /// <summary>
     /// The maximum number of concurrent probes. Normally there is one scheduled probe, plus a few that were triggered by closed or broken connections.

@@ -11,7 +11,7 @@ namespace Gossip.Engine;
 /// If the contact stops answering, the client switches to another member that it knows. If none of the known members answers, the client forgets them and joins
 /// again through its seeds. A report of their deaths may never come, because a cluster that restarted at other addresses does not know the old members.
 /// </remarks>
-internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntropy)
+internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntropy) : IEnginePart
 {
     /// <summary>
     /// The number of consecutive unanswered pings after which the client switches to another contact. A short pause on the contact can delay one answer,

@@ -11,7 +11,7 @@ namespace Gossip.Engine;
 /// The node pings the host after each step of the view exchange. A connection preserves order, so the acknowledgement proves that the host's answers to
 /// that step have arrived. Members that are not greeted learn of the node by gossip a moment later.
 /// </remarks>
-internal sealed class Introduction(EngineContext context)
+internal sealed class Introduction(EngineContext context) : IEnginePart
 {
     /// <summary>
     /// The maximum number of members that a node greets. Any others learn of the node by gossip. Without a limit, the cost of many simultaneous joins would

@@ -9,6 +9,7 @@ namespace Gossip.Engine;
 /// </summary>
 internal sealed class JoinRequester(
     EngineContext context, JoinCompatibility compatibility, MembershipRules rules, FailureDetector detector, Action<NodeInstance, NodeEndpoint> onAdmitted)
+    : IEnginePart
 {
     private const int MaxPending = 4096;
 

@@ -6,7 +6,7 @@ namespace Gossip.Engine;
 /// Leaves the cluster in two steps. First the node announces that it is leaving, and finishes its work. Then it announces that it has left, and waits for a few
 /// members (the witnesses) to acknowledge. This way, the other members do not have to detect the node's absence by probing.
 /// </summary>
-internal sealed class LeaveProtocol
+internal sealed class LeaveProtocol : IEnginePart
 {
     /// <summary>The number of members that are asked to acknowledge. In a smaller cluster, all alive members are asked.</summary>
     private const int WitnessCount = 3;
@@ -73,6 +73,11 @@ internal sealed class LeaveProtocol
 
         _attempts++;
         _nextAttempt = _context.Now.Ticks + _context.Timing.ProbeTimeout.Ticks;
+    }
+
+    public void Stop()
+    {
+        // Its work begins when the others stop.
     }
 
     /// <summary>Handles an acknowledgement. Returns false if it is not for a pending announcement.</summary>

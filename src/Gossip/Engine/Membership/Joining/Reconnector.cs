@@ -7,7 +7,7 @@ namespace Gossip.Engine;
 /// A dead member is pinged for as long as it stays in the member table (<see cref="ProtocolTiming.TombstoneRetention"/>). After that,
 /// <see cref="FormerMembers"/> tries to join its address.
 /// </remarks>
-internal sealed class Reconnector(EngineContext context, FailureDetector detector, FormerMembers former)
+internal sealed class Reconnector(EngineContext context, FailureDetector detector, FormerMembers former) : IEnginePart
 {
     /// <summary>
     /// A member that has been dead for a time t is contacted again after t / 32, plus jitter. Attempts are frequent at first, and the interval always stays

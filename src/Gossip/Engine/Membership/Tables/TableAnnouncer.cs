@@ -8,7 +8,7 @@ namespace Gossip.Engine;
 /// A seed that restarts without its data knows no member, and could bootstrap a second table. The members therefore call its address without backoff while it
 /// is absent, and a starting node listens briefly before it bootstraps. Calls also track whether a cluster with another table (a rival) still runs.
 /// </remarks>
-internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, FailureDetector detector, LocalMetadata metadata)
+internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, FailureDetector detector, LocalMetadata metadata) : IEnginePart
 {
     /// <summary>In a larger cluster each member calls less often, so that an address gets no more calls than from this many.</summary>
     private const int MaxCallers = 8;
@@ -74,6 +74,11 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
         {
             CheckRival();
         }
+    }
+
+    public void Stop()
+    {
+        // The table stays announced until the node has left.
     }
 
     /// <summary>Handles a packet from outside the view, whose table is not foreign.</summary>

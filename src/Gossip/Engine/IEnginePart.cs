@@ -1,0 +1,13 @@
+namespace Gossip.Engine;
+
+/// <summary>A part of the <see cref="GossipEngine"/> that has timers.</summary>
+internal interface IEnginePart
+{
+    /// <summary>The time of the next required call to <see cref="OnTick"/>, or <see cref="long.MaxValue"/> if nothing is scheduled.</summary>
+    long NextDeadline { get; }
+
+    void OnTick();
+
+    /// <summary>Ends the work that a leaving node does not need.</summary>
+    void Stop();
+}
