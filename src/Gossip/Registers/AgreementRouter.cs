@@ -127,7 +127,7 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
         {
             if (to == self.Id)
             {
-                pump.Post((engine, now) => engine.OnTurn(now, to, message));
+                pump.Post((engine, now) => engine.Turns.OnMessage(now, to, message));
             }
             else
             {
@@ -175,7 +175,7 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
                 message.Further?.ForEach(further => engine.OnAnswer(now, from, (ProposalAnswer)further.Body));
                 break;
             case { Body: TurnMessage turn }:
-                engine.OnTurn(now, from, turn);
+                engine.Turns.OnMessage(now, from, turn);
                 break;
             case { Body: RegisterEvent registerEvent } when MaySendEvents(engine, from):
                 extension?.OnEvent(registerEvent.Body.Span);

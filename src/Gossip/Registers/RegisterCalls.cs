@@ -62,12 +62,12 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
     public async ValueTask<IAsyncDisposable> TakeTurnAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var turn = new TurnHandle(number => pump.Post((engine, _) => engine.EndTurn(number)));
+        var turn = new TurnHandle(number => pump.Post((engine, _) => engine.Turns.End(number)));
         pump.Post(
             (engine, now) =>
             {
                 _turns.Add(++_lastTicket, turn);
-                engine.TakeTurn(now, _lastTicket, now + timeout.Ticks);
+                engine.Turns.Request(now, _lastTicket, now + timeout.Ticks);
             },
             runInline: true);
         try
@@ -91,7 +91,7 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
             {
                 var isUnresolved = result.Status is ClientStatus.NotSent or ClientStatus.Unknown;
                 var diagnosis = isUnresolved ? Diagnose(result) : "";
-                var superseding = isUnresolved ? engine.DescribeSupersedingRegister() : null;
+                var superseding = isUnresolved ? engine.Diagnosis.DescribeSupersedingRegister() : null;
                 call.Complete(result, diagnosis, superseding);
             }
             else if (_changeCallbacks.Remove(result.Ticket, out var onResult))

@@ -9,7 +9,7 @@ internal static class TableStatusReport
     public static TableStatus Create(AgreementEngine engine, AgreementSetup setup, RegisterKeys keys, ClusterView view, JoinResult? failedJoin, long now)
     {
         var acceptors = engine.Configuration?.Acceptors ?? [];
-        var hasProblem = acceptors.IsEmpty || acceptors.Any(voter => engine.DiagnoseVoter(voter, now).State != TableVoterState.Serving);
+        var hasProblem = acceptors.IsEmpty || acceptors.Any(voter => engine.Diagnosis.DiagnoseVoter(voter, now).State != TableVoterState.Serving);
         return new TableStatus
         {
             Incarnation = engine.Configuration is null ? Guid.Empty : engine.HistoryId.Incarnation,
@@ -18,7 +18,7 @@ internal static class TableStatusReport
             IsVoter = engine.IsVoter,
             IsCoordinator = engine.IsLeading,
             KnownVersion = keys.HeightStep == 1 ? KnownVersion(engine, keys, view) : null, // otherwise gossip tells it only roughly
-            Diagnosis = hasProblem ? DescribeUnavailability(engine, setup, failedJoin, now) : engine.DescribeOwnTrouble(),
+            Diagnosis = hasProblem ? DescribeUnavailability(engine, setup, failedJoin, now) : engine.Diagnosis.DescribeOwnTrouble(),
             IsWaitingForNodes = hasProblem && WaitsForNodes(engine, setup, now),
             IsUnheardOf = IsUnheardOf(engine, setup),
             IsPreparing = engine.AwaitsCopy,
@@ -55,7 +55,7 @@ internal static class TableStatusReport
             + "On machines with several networks, set AdvertiseNetwork.";
         if (!setup.IsClient)
         {
-            return engine.DescribeUnavailability(now);
+            return engine.Diagnosis.DescribeUnavailability(now);
         }
 
         if (!RecoveryAdvice.MayComeFromClient(engine.Configuration, engine.Peers))
@@ -64,8 +64,8 @@ internal static class TableStatusReport
                 + $"{addresses}";
         }
 
-        var allServe = engine.Configuration?.Acceptors.All(voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving) == true;
-        return allServe ? $"{engine.DescribeUnavailability(now)} {addresses}" : engine.DescribeUnavailability(now);
+        var allServe = engine.Configuration?.Acceptors.All(voter => engine.Diagnosis.DiagnoseVoter(voter, now).State == TableVoterState.Serving) == true;
+        return allServe ? $"{engine.Diagnosis.DescribeUnavailability(now)} {addresses}" : engine.Diagnosis.DescribeUnavailability(now);
     }
 
     /// <summary>Describes a voter on another node. A restarted node may have a new replica, and its notice then says nothing about the listed voter.</summary>
@@ -100,7 +100,7 @@ internal static class TableStatusReport
 
         return voters.All(voter => IsServing(voter) || IsUnknown(voter) || AwaitsCopy(voter));
 
-        bool IsServing(AcceptorId voter) => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving;
+        bool IsServing(AcceptorId voter) => engine.Diagnosis.DiagnoseVoter(voter, now).State == TableVoterState.Serving;
 
         bool IsUnknown(AcceptorId voter) => voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node) && !UnlistedVoters.MayBeGivenUp(voter);
 
@@ -110,7 +110,7 @@ internal static class TableStatusReport
 
     private static TableVoter Describe(AgreementEngine engine, AgreementSetup setup, AcceptorId voter, long now)
     {
-        var state = engine.DiagnoseVoter(voter, now).State;
+        var state = engine.Diagnosis.DiagnoseVoter(voter, now).State;
         if (voter.Node == setup.Self.Id)
         {
             return new TableVoter(voter.Node, setup.Address.SocketPart.ToIPEndPoint(), setup.IsDurable, state) { Zone = setup.Zone };

@@ -27,7 +27,7 @@ public sealed class FullDiskTests
         ForAll(static (engine, now) => engine.OnStorageFailed(now, "the disk is full"));
         _cluster.Run(100);
         Assert.Null(_cluster.Read(1));
-        Assert.Contains("the disk is full", _cluster[1].Engine.DescribeUnavailability(_cluster.Now), StringComparison.Ordinal);
+        Assert.Contains("the disk is full", _cluster[1].Engine.Diagnosis.DescribeUnavailability(_cluster.Now), StringComparison.Ordinal);
 
         ForAll(static (engine, now) => engine.OnStorageRecovered(now));
         _cluster.Run(10);

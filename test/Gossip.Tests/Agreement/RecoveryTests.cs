@@ -109,11 +109,11 @@ public sealed class RecoveryTests
         _cluster.Run(5);
         Assert.True(_cluster.Saw(2, AgreementEventKind.RivalSuccessor) && _cluster.Saw(3, AgreementEventKind.RivalSuccessor));
         Assert.NotEqual(_cluster[2].Engine.HistoryId.Incarnation, _cluster[3].Engine.HistoryId.Incarnation);
-        Assert.Null(_cluster[2].Engine.DescribeSupersedingRegister());
+        Assert.Null(_cluster[2].Engine.Diagnosis.DescribeSupersedingRegister());
 
         _cluster[3].Engine.OnStorageFailed(_cluster.Now);
         _cluster.Run(1);
-        Assert.Contains("which has a majority", _cluster[3].Engine.DescribeSupersedingRegister(), StringComparison.Ordinal);
+        Assert.Contains("which has a majority", _cluster[3].Engine.Diagnosis.DescribeSupersedingRegister(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -228,7 +228,7 @@ public sealed class RecoveryTests
         engine.Hears(LonelyEngine.Gone(0), LonelyEngine.Gone(1));
         engine.Survey(recovers: true);
         engine.Wait(30); // the node's own store does not answer
-        Assert.Contains("has voted for a recovery that is not complete yet", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
+        Assert.Contains("has voted for a recovery that is not complete yet", engine.Engine.Diagnosis.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
 
         engine.Outbox.Clear();
         engine.Converse(5);
@@ -243,11 +243,11 @@ public sealed class RecoveryTests
         engine.Wait(60);
 
         engine.Hears(LonelyEngine.Here(0) with { Notice = null }, LonelyEngine.Gone(1));
-        Assert.Contains("has not opened its storage yet", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
-        Assert.DoesNotContain("recover", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
+        Assert.Contains("has not opened its storage yet", engine.Engine.Diagnosis.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
+        Assert.DoesNotContain("recover", engine.Engine.Diagnosis.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
 
         engine.Hears(LonelyEngine.Gone(0) with { Notice = null }, LonelyEngine.Gone(1));
-        Assert.Contains("recover the table", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
+        Assert.Contains("recover the table", engine.Engine.Diagnosis.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
     }
 
     /// <summary>The answer of a seed names only that seed, so the other voters seem to be gone.</summary>
@@ -276,8 +276,8 @@ public sealed class RecoveryTests
 
         var engine = new LonelyEngine(2, hasSeat: false, then: acceptor => acceptor.Apply(kept), life: 2);
         engine.Hears(LonelyEngine.Here(0), LonelyEngine.Gone(1));
-        Assert.Equal(TableVoterState.Lost, engine.Engine.DiagnoseVoter(Acceptor(2), engine.Now).State);
-        Assert.Contains("recover the table", engine.Engine.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
+        Assert.Equal(TableVoterState.Lost, engine.Engine.Diagnosis.DiagnoseVoter(Acceptor(2), engine.Now).State);
+        Assert.Contains("recover the table", engine.Engine.Diagnosis.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
         var request = engine.Survey(recovers: true)[0];
         engine.Engine.OnReply(engine.Now, request.To.Node, new LonelyEngine(0).Testimony() with { Tag = request.Tag });
         engine.Converse(10);
@@ -308,7 +308,7 @@ public sealed class RecoveryTests
 
         _cluster.Start(3, BootstrapPlan.Never, isDurable: true);
         _cluster.Run(10);
-        Assert.True(_cluster.Insert(0, "a"), _cluster[0].Engine.DescribeUnavailability(_cluster.Now));
+        Assert.True(_cluster.Insert(0, "a"), _cluster[0].Engine.Diagnosis.DescribeUnavailability(_cluster.Now));
         Assert.True(_cluster.Insert(3, "b"));
         return _cluster[0].Engine.HistoryId;
     }

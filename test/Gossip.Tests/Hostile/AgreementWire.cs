@@ -83,7 +83,7 @@ internal sealed class AgreementWire
                 node.Engine.OnAnswer(Now, sender, answer);
                 break;
             case TurnMessage turn:
-                node.Engine.OnTurn(Now, sender, turn);
+                node.Engine.Turns.OnMessage(Now, sender, turn);
                 break;
         }
 
@@ -148,10 +148,10 @@ internal sealed class AgreementWire
                 node.Engine.Read(Now, ++_ticket, Now + Timeout);
                 break;
             case 2:
-                node.Engine.TakeTurn(Now, ++_ticket, Now + Timeout);
+                node.Engine.Turns.Request(Now, ++_ticket, Now + Timeout);
                 break;
             case 3 when _turns[node.Node].TryDequeue(out var turn):
-                node.Engine.EndTurn(turn);
+                node.Engine.Turns.End(turn);
                 break;
             case 4:
                 node.Engine.Survey(Now, ++_ticket);
@@ -194,6 +194,6 @@ internal sealed class AgreementWire
             _turns[node.Node].Enqueue(number);
         }
 
-        _ = node.Engine.DescribeUnavailability(Now); // the diagnosis of such a state must not fail, either
+        _ = node.Engine.Diagnosis.DescribeUnavailability(Now); // the diagnosis of such a state must not fail, either
     }
 }

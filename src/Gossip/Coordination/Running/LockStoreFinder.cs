@@ -92,7 +92,7 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
         return VoterPolicy.ChooseFirst(candidates);
 
         bool HasServingMajority(Configuration voters) =>
-            voters.Acceptors.Count(voter => engine.DiagnoseVoter(voter, now).State == TableVoterState.Serving) >= voters.Majority;
+            voters.Acceptors.Count(voter => engine.Diagnosis.DiagnoseVoter(voter, now).State == TableVoterState.Serving) >= voters.Majority;
 
         bool MaySupport(NodeId id) => view.Find(id) is not { IsLocal: false } member || member.Capabilities.UsesStore;
     }

@@ -23,7 +23,7 @@ internal static class DifferingLists
 
         if (!all)
         {
-            throw new ViolationException(Rule, $"not all founders say why nothing is founded: {string.Join("; ", world.Nodes.Where(IsFounder).Select(founder => founder.Engine.DescribeUnavailability(founder.Clock.Now)))}");
+            throw new ViolationException(Rule, $"not all founders say why nothing is founded: {string.Join("; ", world.Nodes.Where(IsFounder).Select(founder => founder.Engine.Diagnosis.DescribeUnavailability(founder.Clock.Now)))}");
         }
 
         world.Counts.Count(world.Setup.Opening switch
@@ -74,5 +74,5 @@ internal static class DifferingLists
 
     private static bool SaysWhy(RegisterNode node) => Says(node, "has different initial nodes");
 
-    private static bool Says(RegisterNode node, string what) => node.Engine.DescribeUnavailability(node.Clock.Now).Contains(what, StringComparison.Ordinal);
+    private static bool Says(RegisterNode node, string what) => node.Engine.Diagnosis.DescribeUnavailability(node.Clock.Now).Contains(what, StringComparison.Ordinal);
 }

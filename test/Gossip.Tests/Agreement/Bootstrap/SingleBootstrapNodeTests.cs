@@ -35,7 +35,7 @@ public sealed class SingleBootstrapNodeTests
         var engine = Start(isDurable: false, Seed, Name);
         Pass(engine, Wait - Step);
         Assert.Null(engine.Configuration);
-        Assert.Contains($"{Seed}, {Name}", engine.DescribeUnavailability(_now), StringComparison.Ordinal);
+        Assert.Contains($"{Seed}, {Name}", engine.Diagnosis.DescribeUnavailability(_now), StringComparison.Ordinal);
 
         Pass(engine, TimeSpan.FromSeconds(1).Ticks);
         Assert.Equal(1, engine.Configuration?.Epoch);
@@ -59,7 +59,7 @@ public sealed class SingleBootstrapNodeTests
         engine.OnPeers(_now, [Peer(new AgreementNotice { ReplicaId = Seeds, HistoryId = Theirs })]);
         Pass(engine, 2 * Wait);
         Assert.Null(engine.Configuration);
-        Assert.Contains(Seed, engine.DescribeUnavailability(_now), StringComparison.Ordinal);
+        Assert.Contains(Seed, engine.Diagnosis.DescribeUnavailability(_now), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -113,7 +113,7 @@ public sealed class SuccessionTests
 
         _cluster.Run(30);
         Assert.Equal(parent.Incarnation, AllAgree(0, 1, 2, 3).Incarnation);
-        Assert.Contains("127.0.0.1:7004 cannot be reached", _cluster[0].Engine.DescribeUnavailability(_cluster.Now), StringComparison.Ordinal);
+        Assert.Contains("127.0.0.1:7004 cannot be reached", _cluster[0].Engine.Diagnosis.DescribeUnavailability(_cluster.Now), StringComparison.Ordinal);
 
         _cluster.Run(60);
         Assert.Equal(parent.Incarnation, AllAgree(0, 1, 2, 3).Parent);
@@ -211,7 +211,7 @@ public sealed class SuccessionTests
 
         Assert.Equal(isClient ? "new" : "?", _cluster.Keys(4));
         Assert.Equal(isClient, _cluster.Saw(4, AgreementEventKind.Adopted));
-        Assert.Equal(isClient, _cluster[4].Engine.DescribeSupersedingRegister() is null);
+        Assert.Equal(isClient, _cluster[4].Engine.Diagnosis.DescribeSupersedingRegister() is null);
     }
 
     [Fact]
@@ -298,7 +298,7 @@ public sealed class SuccessionTests
 
         _cluster.Start(3, BootstrapPlan.Never);
         _cluster.Run(10);
-        Assert.True(_cluster.Insert(0, "a"), _cluster[0].Engine.DescribeUnavailability(_cluster.Now));
+        Assert.True(_cluster.Insert(0, "a"), _cluster[0].Engine.Diagnosis.DescribeUnavailability(_cluster.Now));
         Assert.True(_cluster.Insert(3, "b"));
         Assert.Equal(3, _cluster[0].Engine.Configuration!.Acceptors.Length);
         return AllAgree(0, 1, 2, 3);

@@ -67,7 +67,7 @@ public sealed class SuccessorVoteTests
             acceptor.Apply(new PromiseRecord(Vote));
         });
         Assert.Equal(new RegisterId(Other.Id, 0), recovering.Engine.Acceptor.Register);
-        Assert.Contains("voted on another list", recovering.Engine.DescribeUnavailability(recovering.Now), StringComparison.Ordinal);
+        Assert.Contains("voted on another list", recovering.Engine.Diagnosis.DescribeUnavailability(recovering.Now), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class SuccessorVoteTests
         Assert.Equal(hasPromised, cluster[0].Engine.HistoryId.IsNone);
         if (hasPromised)
         {
-            Assert.Contains("remove its data directory", cluster[0].Engine.DescribeUnavailability(cluster.Now), StringComparison.Ordinal);
+            Assert.Contains("remove its data directory", cluster[0].Engine.Diagnosis.DescribeUnavailability(cluster.Now), StringComparison.Ordinal);
         }
     }
 

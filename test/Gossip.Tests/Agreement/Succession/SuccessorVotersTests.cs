@@ -42,7 +42,7 @@ public sealed class SuccessorVotersTests
 
         cluster.Run(120);
         Assert.All(cluster.Members.Values, member => Assert.Equal(parent.Incarnation, member.Engine.HistoryId.Incarnation));
-        Assert.Contains("has different initial nodes", cluster[0].Engine.DescribeUnavailability(cluster.Now), StringComparison.Ordinal);
+        Assert.Contains("has different initial nodes", cluster[0].Engine.Diagnosis.DescribeUnavailability(cluster.Now), StringComparison.Ordinal);
 
         // Corrected, the table is saved.
         cluster.Stop(3);

@@ -36,7 +36,7 @@ public sealed class VoterFailureTests
         WriteFor(Outage);
 
         Assert.Equal(before, _cluster[0].Engine.Configuration);
-        Assert.NotEqual(TableVoterState.Serving, _cluster[0].Engine.DiagnoseVoter(Acceptor(2), _cluster.Now).State);
+        Assert.NotEqual(TableVoterState.Serving, _cluster[0].Engine.Diagnosis.DiagnoseVoter(Acceptor(2), _cluster.Now).State);
     }
 
     [Theory]

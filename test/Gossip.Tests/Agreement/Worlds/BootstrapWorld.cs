@@ -161,7 +161,7 @@ internal sealed class BootstrapWorld
 
         if (Violation is null && IsFounded && !IsKnown)
         {
-            Break($"not all know the table: {string.Join("; ", Enumerable.Range(0, _nodes).Select(node => $"{node} {_cluster[node].Engine.HistoryId} {_cluster[node].Engine.DescribeUnavailability(_cluster.Now)}"))}");
+            Break($"not all know the table: {string.Join("; ", Enumerable.Range(0, _nodes).Select(node => $"{node} {_cluster[node].Engine.HistoryId} {_cluster[node].Engine.Diagnosis.DescribeUnavailability(_cluster.Now)}"))}");
         }
     }
 

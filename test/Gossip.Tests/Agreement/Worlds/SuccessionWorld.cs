@@ -250,9 +250,9 @@ internal sealed class SuccessionWorld
         Run(4 * CallSeconds);
         foreach (var node in Running.Where(node => _clients[node].SucceededAt < since))
         {
-            if (_cluster[node].Engine.DescribeSupersedingRegister() is null)
+            if (_cluster[node].Engine.Diagnosis.DescribeSupersedingRegister() is null)
             {
-                History.Break($"{node} is not served: {_cluster[node].Engine.DescribeUnavailability(_cluster.Now)}");
+                History.Break($"{node} is not served: {_cluster[node].Engine.Diagnosis.DescribeUnavailability(_cluster.Now)}");
             }
 
             Superseded++;

@@ -230,5 +230,5 @@ public sealed class TableSuccessionTests : IAsyncDisposable
 
     private static Task<HistoryId> HistoryIdAsync(GossipNode node) => node.TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.HistoryId, Token);
 
-    private static Task<string?> SupersessionAsync(GossipNode node) => node.TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.DescribeSupersedingRegister(), Token);
+    private static Task<string?> SupersessionAsync(GossipNode node) => node.TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.Diagnosis.DescribeSupersedingRegister(), Token);
 }

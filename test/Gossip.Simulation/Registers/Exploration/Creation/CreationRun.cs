@@ -175,8 +175,8 @@ internal sealed class CreationRun
         var rows = _nodes.Select(_cluster.Keys).ToList();
         States.RemoveRange(passed, States.Count - passed);
         var stuck = Running.Where(member => rows[Array.IndexOf(_nodes, member.Node)] == "?").Select(static member => member.Engine)
-            .FirstOrDefault(engine => !mayIgnoreOthers || engine.DescribeSupersedingRegister() is null);
-        Demand(stuck is null, "progress", stuck?.DescribeUnavailability(_cluster.Now));
+            .FirstOrDefault(engine => !mayIgnoreOthers || engine.Diagnosis.DescribeSupersedingRegister() is null);
+        Demand(stuck is null, "progress", stuck?.Diagnosis.DescribeUnavailability(_cluster.Now));
         Demand(mayIgnoreOthers || _holder is not { IsRunning: true } || rows.TrueForAll(static keys => keys == Row), "writes-stay", "a surviving copy is lost");
     }
 
