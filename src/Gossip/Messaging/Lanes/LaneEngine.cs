@@ -1,9 +1,4 @@
-using Gossip.Wire;
-
 namespace Gossip.Messaging;
-
-/// <summary>One transmission on a lane. Its bytes are valid until the host calls <see cref="LaneFrame.EndSending"/> or takes another packet.</summary>
-internal readonly record struct LanePacket(ReadOnlyMemory<byte> Bytes, LaneFrame? Frame, ulong Stamp);
 
 /// <summary>
 /// The protocol of reliable messaging with one generation of another node, as a state machine: a lane in each direction, and the pending calls. A lane is an
@@ -14,28 +9,20 @@ internal readonly record struct LanePacket(ReadOnlyMemory<byte> Bytes, LaneFrame
 /// </remarks>
 internal sealed class LaneEngine
 {
-    /// <summary>
-    /// The number of consecutive failed transmissions after which unacknowledged answers are dropped. That many failures take about a minute.
-    /// </summary>
-    private const int MaxFailures = 32;
-
     private readonly LaneContext _context;
-    private readonly NodeInstance _target;
     private readonly OutgoingLane _out;
     private readonly IncomingLane _in;
     private readonly SendWindow _window = new();
     private readonly LaneBackoff _backoff;
     private readonly AckRequests _ackRequests;
     private readonly StallDetector _stall;
-    private readonly byte[] _headers = new byte[LaneFrame.HeaderRoom];
+    private readonly LaneDelivery _delivery;
     private Answer? _closeReason;
     private long _lastUsedAt;
-    private bool _isTransmitting; // the host was asked to send, and has not finished
 
     public LaneEngine(LaneContext context, NodeInstance target)
     {
         _context = context;
-        _target = target;
         _out = new OutgoingLane(context.NextLane()) { OnAnswersCounted = context.TakeReplyBytes };
         _in = new IncomingLane(Outbox);
         _backoff = new LaneBackoff(Outbox);
@@ -43,6 +30,8 @@ internal sealed class LaneEngine
         _stall = new StallDetector(Outbox);
         Calls = new LaneCalls(context, target, _out, _window, Outbox, _stall);
         Answers = new AnswerBatch(_out, Outbox, context);
+        Transmitter = new LaneTransmitter(context, target, _out, _in, Answers, _backoff, _ackRequests, _stall, Outbox);
+        _delivery = new LaneDelivery(context, _out, Calls, _window, _backoff, _ackRequests, _stall);
     }
 
     public LaneOutbox Outbox { get; } = new();
@@ -51,8 +40,10 @@ internal sealed class LaneEngine
 
     public AnswerBatch Answers { get; }
 
+    public LaneTransmitter Transmitter { get; }
+
     /// <summary>The time of the last packet or call. Null while a call awaits its outcome or a transmission is in progress.</summary>
-    public long? IdleSince => Calls.IsEmpty && !_isTransmitting ? _lastUsedAt : null;
+    public long? IdleSince => Calls.IsEmpty && !Transmitter.IsTransmitting ? _lastUsedAt : null;
 
     /// <inheritdoc cref="LaneCalls.HasRoomToPost"/>
     public bool HasRoomToPost => !IsClosed && Calls.HasRoomToPost;
@@ -77,9 +68,6 @@ internal sealed class LaneEngine
 
     private bool IsClosed => _closeReason is not null;
 
-    /// <summary>Whether the other node owes an acknowledgement, or room in its window.</summary>
-    private bool AwaitsAcknowledgement => _out.HasFramesInFlight || !_window.HasSpace;
-
     private LaneUrgency UrgencyOfCalls => Calls.HasSeveralStarted ? LaneUrgency.Deferred : LaneUrgency.Inline;
 
     // Calls of this node.
@@ -95,7 +83,7 @@ internal sealed class LaneEngine
         else if (Calls.Begin(call, message, whenFull, time))
         {
             _backoff.OnNewMessage();
-            RequestTransmission(UrgencyOfCalls, time.Now);
+            Transmitter.Request(UrgencyOfCalls, time.Now);
         }
     }
 
@@ -109,7 +97,7 @@ internal sealed class LaneEngine
 
         _lastUsedAt = time.Now;
         _backoff.OnNewMessage();
-        RequestTransmission(LaneUrgency.Deferred, time.Now); // so that the next messages can share the frame
+        Transmitter.Request(LaneUrgency.Deferred, time.Now); // so that the next messages can share the frame
         return true;
     }
 
@@ -117,7 +105,7 @@ internal sealed class LaneEngine
     {
         if (Calls.Cancel(call, time, cancellationToken))
         {
-            RequestTransmission(LaneUrgency.Deferred, time.Now);
+            Transmitter.Request(LaneUrgency.Deferred, time.Now);
         }
     }
 
@@ -126,7 +114,7 @@ internal sealed class LaneEngine
     {
         if (Calls.StartWaiting(time))
         {
-            RequestTransmission(LaneUrgency.Deferred, time.Now);
+            Transmitter.Request(LaneUrgency.Deferred, time.Now);
         }
     }
 
@@ -134,7 +122,7 @@ internal sealed class LaneEngine
     public void Abandon()
     {
         EndAll(Answer.MemberLeft);
-        BeginLane();
+        _delivery.BeginLane();
     }
 
     /// <summary>
@@ -150,7 +138,9 @@ internal sealed class LaneEngine
     /// <summary>Ends all calls, and accepts no more.</summary>
     public void Close(in Answer reason)
     {
-        EndAll(_closeReason ??= reason);
+        _closeReason ??= reason;
+        Transmitter.Close();
+        EndAll(_closeReason.Value);
         _out.Drop();
     }
 
@@ -192,7 +182,7 @@ internal sealed class LaneEngine
         _backoff.OnArrival();
         if (header.AckedLane == _out.Id)
         {
-            OnAcknowledged(header, now);
+            _delivery.OnAcknowledged(header, now);
         }
 
         var arrival = _in.Accept(header, size, now);
@@ -210,7 +200,7 @@ internal sealed class LaneEngine
         _in.Finish(skipped);
         Calls.StartWaiting(time);
         Answers.End();
-        RequestTransmission(UrgencyOfCalls, time.Now);
+        Transmitter.Request(UrgencyOfCalls, time.Now);
     }
 
     /// <inheritdoc cref="AnswerPath.AddHandled"/>
@@ -232,7 +222,7 @@ internal sealed class LaneEngine
     {
         if (Answers.TryEnd(mayDefer, now))
         {
-            RequestTransmission(LaneUrgency.Inline, now); // waking another thread costs more than the write
+            Transmitter.Request(LaneUrgency.Inline, now); // waking another thread costs more than the write
         }
     }
 
@@ -240,7 +230,7 @@ internal sealed class LaneEngine
     public void SendAnswersSoon(long now)
     {
         Answers.End();
-        RequestTransmission(LaneUrgency.Deferred, now);
+        Transmitter.Request(LaneUrgency.Deferred, now);
     }
 
     /// <summary>Resends the answers that the other node has not acknowledged, because this node is stopping.</summary>
@@ -251,78 +241,19 @@ internal sealed class LaneEngine
             _out.Rewind();
         }
 
-        RequestTransmission(LaneUrgency.Complete, now);
+        Transmitter.Request(LaneUrgency.Complete, now);
     }
 
     // The network and the timer.
 
-    /// <summary>Takes the next packet to send. If it has a frame, call <see cref="LaneFrame.EndSending"/> afterwards.</summary>
-    public bool TryTakePacket(in PacketHeader header, long now, out LanePacket packet)
-    {
-        packet = default;
-        if (IsClosed)
-        {
-            return false;
-        }
-
-        Answers.Flush();
-        var frame = now >= _backoff.ResumeAt ? _out.Next() : null;
-        if (frame is null && !_in.MustAcknowledge && !_ackRequests.MustAsk)
-        {
-            return false;
-        }
-
-        var stamp = frame?.Stamp ?? _out.NextStamp();
-        var headers = WriteHeaders(_headers, header, frame, stamp, _ackRequests.MustAsk);
-        packet = new LanePacket(frame?.Pack(headers.Span) ?? headers, frame, stamp);
-        if (frame?.Attempts > 1)
-        {
-            _context.Counters.Retries.Add();
-        }
-
-        if (frame is not null || _ackRequests.MustAsk)
-        {
-            _stall.OnSent(stamp, now);
-        }
-
-        _in.OnAcknowledgementSent();
-        _ackRequests.OnPacketSent(frame is not null, now);
-        return true;
-    }
-
-    /// <summary>Writes a probe. It has no frame and no stamp (transmission number), so it may fail, or overtake frames, without any effect.</summary>
-    public byte[] WriteProbe(in PacketHeader header, PathProbe probe, bool isAckRequested) =>
-        WriteHeaders(new byte[LaneFrame.HeaderRoom], header, frame: null, stamp: 0, isAckRequested, probe).ToArray();
-
-    /// <summary>Returns true when the host must take more packets. Otherwise the engine asks again when it has some.</summary>
-    public bool EndTransmission(long now) => _isTransmitting = HasWork(now);
-
-    /// <summary>Handles a packet that did not reach the network. Returns false when that failure was already known from another packet.</summary>
-    public bool OnFailure(ulong stamp, long now)
-    {
-        var isNew = !IsClosed && _out.OnFailure(stamp);
-        if (isNew)
-        {
-            _backoff.OnFailure(now);
-            if (_backoff.Failures >= MaxFailures && Calls.IsEmpty)
-            {
-                BeginLane(); // only answers are left, and the other node stays unreachable
-            }
-        }
-
-        if (_backoff.Failures >= RetrySchedule.FailFastAttempts)
-        {
-            Calls.FailFast(_backoff.Failures);
-        }
-
-        return isNew;
-    }
+    /// <inheritdoc cref="LaneDelivery.OnFailure"/>
+    public bool OnFailure(ulong stamp, long now) => _delivery.OnFailure(stamp, IsClosed, now);
 
     /// <summary>Handles the loss of the connection, on which packets in flight may have been lost.</summary>
     public void OnDisconnected(long now)
     {
         _ackRequests.MustAsk = _out.HasFramesInFlight;
-        RequestTransmission(LaneUrgency.Deferred, now);
+        Transmitter.Request(LaneUrgency.Deferred, now);
     }
 
     /// <summary>Handles the move to a path that works. The answer to a request for an acknowledgement shows which frames the former path has lost.</summary>
@@ -332,7 +263,7 @@ internal sealed class LaneEngine
         _backoff.OnArrival();
         _ackRequests.OnArrival();
         _ackRequests.MustAsk = true;
-        RequestTransmission(LaneUrgency.Inline, now);
+        Transmitter.Request(LaneUrgency.Inline, now);
     }
 
     /// <summary>Runs the due deadlines and delays. Returns true when the other node is silent, so that the host should try another connection.</summary>
@@ -363,9 +294,9 @@ internal sealed class LaneEngine
             }
         }
 
-        var isSilent = now >= _ackRequests.AskAt && RequestAcknowledgement(now);
+        var isSilent = now >= _ackRequests.AskAt && _delivery.RequestAcknowledgement(now);
         Calls.StartWaiting(time);
-        RequestTransmission(LaneUrgency.Inline, now);
+        Transmitter.Request(LaneUrgency.Inline, now);
         Outbox.WakeBy(Calls.EarliestDeadline);
         Outbox.WakeBy(_in.AcknowledgeAt);
         Outbox.WakeBy(Answers.WakeAt);
@@ -374,102 +305,9 @@ internal sealed class LaneEngine
         return isSilent;
     }
 
-    private bool RequestAcknowledgement(long now)
-    {
-        if (!AwaitsAcknowledgement)
-        {
-            _ackRequests.Stop();
-            return false;
-        }
-
-        _context.Counters.Retries.Add();
-        return _ackRequests.Ask(now);
-    }
-
-    private void OnAcknowledged(in LaneHeader header, long now)
-    {
-        if (header.IsRefusal)
-        {
-            Calls.OnRefused(header.Acked, ifUnhandled: null);
-            _window.Restart(_out.Restart(_context.NextLane(), header.Acked));
-            return;
-        }
-
-        if (_out.OnAcknowledged(header.Acked, header.HighestStamp, out var isFrameLost))
-        {
-            _backoff.OnProgress();
-        }
-        else if (isFrameLost)
-        {
-            _backoff.OnLoss(now);
-        }
-
-        _window.OnAcknowledged(header);
-        _stall.OnAcknowledged(header.HighestStamp, now);
-        _ackRequests.Stop();
-        if (AwaitsAcknowledgement)
-        {
-            _ackRequests.Restart(now);
-        }
-    }
-
     private void EndAll(in Answer answer)
     {
         Calls.EndAll(answer);
         Answers.DropReceipts();
-    }
-
-    /// <summary>Discards all outgoing frames, and starts a new lane.</summary>
-    private void BeginLane()
-    {
-        _out.Drop();
-        _window.Restart(_out.Restart(_context.NextLane(), refused: 0));
-        _ackRequests.Stop();
-    }
-
-    private bool HasWork(long now)
-    {
-        if (IsClosed)
-        {
-            return false;
-        }
-
-        var hasControlWork = _in.MustAcknowledge || _ackRequests.MustAsk || Answers.HasDueReceipts;
-        return hasControlWork || (now >= _backoff.ResumeAt && _out.HasNext);
-    }
-
-    /// <summary>Asks the host to send, unless it is already doing so or there is nothing to send.</summary>
-    private void RequestTransmission(LaneUrgency urgency, long now)
-    {
-        if (!_isTransmitting && HasWork(now))
-        {
-            _isTransmitting = true;
-            Outbox.Effects.Transmit = urgency;
-        }
-    }
-
-    private ReadOnlyMemory<byte> WriteHeaders(
-        byte[] buffer, in PacketHeader header, LaneFrame? frame, ulong stamp, bool isAckRequested, PathProbe probe = PathProbe.None)
-    {
-        header.Write(buffer);
-        var writer = new WireWriter(buffer.AsSpan(PacketHeader.Size));
-        var lane = _in.Acknowledgement with
-        {
-            Target = _target,
-            Lane = _out.Id,
-            Number = frame?.Number ?? 0,
-            Stamp = stamp,
-            FirstCall = frame?.FirstCall ?? 0,
-            Created = frame?.Created ?? 0,
-            Skipped = frame?.Skipped ?? 0,
-            IsEstablished = _out.IsEstablished,
-            IsAckRequested = isAckRequested,
-            Probe = probe,
-            ReadsBundles = _context.AsksForBundles,
-            LetsMessagesWait = _context.Limits.LetsMessagesWait,
-            Window = _context.Limits.Window > SendWindow.MinSize ? _context.Limits.Window : 0,
-        };
-        lane.Write(ref writer);
-        return buffer.AsMemory(0, PacketHeader.Size + writer.Position);
     }
 }

@@ -267,7 +267,7 @@ public sealed class LaneEngineTests
         {
             do
             {
-                while (Lane.TryTakePacket(default, Now, out var packet))
+                while (Lane.Transmitter.TryTakePacket(default, Now, out var packet))
                 {
                     var isQueued = _world.TryCarry(packet.Bytes.ToArray(), Other);
                     packet.Frame?.EndSending();
@@ -277,7 +277,7 @@ public sealed class LaneEngineTests
                     }
                 }
             }
-            while (Lane.EndTransmission(Now));
+            while (Lane.Transmitter.End(Now));
         }
     }
 

@@ -164,7 +164,7 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
                     OnFailure(packet.Stamp);
                 }
 
-                if (count == MaxFramesPerWrite || !lane.Engine.TryTakePacket(header, table.Now, out packet))
+                if (count == MaxFramesPerWrite || !lane.Engine.Transmitter.TryTakePacket(header, table.Now, out packet))
                 {
                     break;
                 }
@@ -175,7 +175,7 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
 
         lane.Route.Flush();
         using var turn = lane.BeginTurn();
-        if (lane.Engine.EndTransmission(table.Now))
+        if (lane.Engine.Transmitter.End(table.Now))
         {
             return true;
         }

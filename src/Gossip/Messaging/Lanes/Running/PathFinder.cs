@@ -97,7 +97,7 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
     {
         lock (lane.Gate)
         {
-            return lane.Engine.WriteProbe(table.Host.Header(), probe, isAckRequested);
+            return lane.Engine.Transmitter.WriteProbe(table.Host.Header(), probe, isAckRequested);
         }
     }
 }
