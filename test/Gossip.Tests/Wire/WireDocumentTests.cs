@@ -75,7 +75,7 @@ public class WireDocumentTests
         return
         [
             .. from format in DeclaredFormat.All from _ in Enumerable.Range(0, 200) select (format.Key, format.Value.Encode(random)),
-            ("LogRecords", DiskStorage.Encode([random.Record()])),
+            ("LogRecords", RecordFormat.EncodeWrite([random.Record()])),
             ("AgreementNotice", (random.Notice() with { IsDamaged = true, IsStopping = true, Loopback = Guid.AllBitsSet, GoneEarlier = [new(node, Guid.AllBitsSet)] }).Encode()),
             ("RegisterCopy", AgreementFormat.Encode(new RegisterCopy(default, default, Position.None, 0, default, null, null) { Consent = Guid.AllBitsSet, Remoteness = 1, IsLeaving = true })),
             ("ReplicaIdentity", (random.Identity() with { ReplacesDamaged = true }).Encode()),

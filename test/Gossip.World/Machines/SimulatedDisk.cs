@@ -50,7 +50,7 @@ internal sealed class SimulatedDisk(SeededRandom random)
                 (end, next) = (end + LogFrame.HeaderSize + payload.Length, sequence + 1);
             }
 
-            var frame = LogFrame.Encode(next, DiskStorage.Encode([new PromiseRecord(default)]));
+            var frame = LogFrame.Encode(next, RecordFormat.EncodeWrite([new PromiseRecord(default)]));
             File.WriteAllBytes(log, [.. bytes[..end], .. frame[..random.Next(frame.Length)]]);
         }
 

@@ -34,4 +34,21 @@ internal sealed class RecordFormat(ValueFormat values, int frameBytes = RecordFo
     };
 
     public bool TryRead(ReadOnlySpan<byte> bytes, out AcceptorRecord record) => AcceptorRecord.TryRead(bytes, values.States, out record);
+
+    /// <summary>Encodes the records of one write.</summary>
+    public static byte[] EncodeWrite(IReadOnlyList<AcceptorRecord> records)
+    {
+        const int Overhead = 16;
+        var encoded = records.Select(Encode).ToList();
+        return WireEncoding.Encode(
+            encoded,
+            static (ref WireWriter writer, List<byte[]> items) =>
+            {
+                foreach (var item in items)
+                {
+                    writer.Bytes(RecordField, item);
+                }
+            },
+            encoded.Sum(item => item.Length + Overhead));
+    }
 }

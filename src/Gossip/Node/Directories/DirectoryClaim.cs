@@ -25,8 +25,8 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
         {
             Openings = (ulong)directory.ActiveOpening,
             EmptyOpenings = (ulong)(directory.Note?.EmptyOpening ?? 0),
-            Token = storage.OpenToken,
-            ReadToken = storage.ReadOpenToken,
+            Token = storage.Ownership.OpenToken,
+            ReadToken = storage.Ownership.ReadOpenToken,
         };
         if (directory.Note is not { Machine.Length: > 0 } lastUse) // the directory is new, or of an earlier release
         {
@@ -67,7 +67,7 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
                 + $"used at that process's address. Give one process an empty directory and its own {nameof(GossipOptions.NodeId)}. {DataLoss.OfDirectory}.");
         }
 
-        if (table.DurableStorage is { } storage && storage.IsTakenOver())
+        if (table.DurableStorage is { } storage && storage.Ownership.IsTakenOver())
         {
             return StorageErrors.TakenOver(directory.Path);
         }

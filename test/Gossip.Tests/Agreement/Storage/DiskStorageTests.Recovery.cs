@@ -6,7 +6,7 @@ namespace Gossip.Tests.Agreement.Storage;
 /// <content>What a crash leaves behind is repaired, and any other damage is refused.</content>
 public sealed partial class DiskStorageTests
 {
-    private static int PromiseFrameBytes => LogFrame.HeaderSize + DiskStorage.Encode([new PromiseRecord(Ballot(3))]).Length;
+    private static int PromiseFrameBytes => LogFrame.HeaderSize + RecordFormat.EncodeWrite([new PromiseRecord(Ballot(3))]).Length;
 
     [Theory]
     [InlineData(0)]

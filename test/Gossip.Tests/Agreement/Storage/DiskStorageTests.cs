@@ -30,7 +30,7 @@ public sealed partial class DiskStorageTests : IDisposable
     {
         var written = await WriteAsync(5);
         await using var store = Open();
-        Assert.Equal(3, store.OpenCount);
+        Assert.Equal(3, store.Ownership.OpenCount);
         Assert.Equal(ReplicaId, store.Id);
         Assert.Equal(written.PromisedBallot, Restore(store).PromisedBallot);
     }
@@ -208,7 +208,7 @@ public sealed partial class DiskStorageTests : IDisposable
         await using var store = Open();
 
         Assert.True(File.Exists(Path.Combine(lockStore, "use-anyway")));
-        Assert.False(new ReplicaObservation(store.Id, OpenCount: 500, Generation: 1).ProvesOutdated(store.Id, store.OpenCount, generation: 2));
+        Assert.False(new ReplicaObservation(store.Id, OpenCount: 500, Generation: 1).ProvesOutdated(store.Id, store.Ownership.OpenCount, generation: 2));
     }
 
     [Fact]
