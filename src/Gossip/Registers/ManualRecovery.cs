@@ -40,7 +40,9 @@ internal static class ManualRecovery
         catch (GossipException e) when (e is not GossipStateException)
         {
             // Other members already use a successor with a majority. A recovery would create a second one.
-            if (await host.Pump.InvokeAsync(static (engine, _) => engine.Diagnosis.DescribeSupersedingRegister(), cancellationToken).ConfigureAwait(false) is not null)
+            var rival = await host.Pump.InvokeAsync(static (engine, _) => engine.Diagnosis.DescribeSupersedingRegister(), cancellationToken)
+                .ConfigureAwait(false);
+            if (rival is not null)
             {
                 throw;
             }

@@ -11,6 +11,7 @@ internal sealed class RecordFormat(ValueFormat values, int frameBytes = RecordFo
     public const int UsualFrameBytes = 2 * 1024 * 1024;
 
     private const int Overhead = 256;
+    private const int FieldOverhead = 16;
 
     /// <summary>
     /// The size at which a frame of a <see cref="LargeRecord"/> is complete. Each frame is flushed alone, because a flush of another file on the same disk,
@@ -38,7 +39,6 @@ internal sealed class RecordFormat(ValueFormat values, int frameBytes = RecordFo
     /// <summary>Encodes the records of one write.</summary>
     public static byte[] EncodeWrite(IReadOnlyList<AcceptorRecord> records)
     {
-        const int Overhead = 16;
         var encoded = records.Select(Encode).ToList();
         return WireEncoding.Encode(
             encoded,
@@ -49,6 +49,6 @@ internal sealed class RecordFormat(ValueFormat values, int frameBytes = RecordFo
                     writer.Bytes(RecordField, item);
                 }
             },
-            encoded.Sum(item => item.Length + Overhead));
+            encoded.Sum(item => item.Length + FieldOverhead));
     }
 }

@@ -34,7 +34,7 @@ internal struct LaneEffects
     /// <summary>Whether the host should probe other paths, because the lane is stalled.</summary>
     public bool MustProbe;
 
-    /// <summary>Asks the host to call <see cref="LaneEngine.TryTakePacket"/> until <see cref="LaneEngine.EndTransmission"/> returns false.</summary>
+    /// <summary>Asks the host to call <see cref="LaneTransmitter.TryTakePacket"/> until <see cref="LaneTransmitter.End"/> returns false.</summary>
     public LaneUrgency Transmit;
 }
 
