@@ -103,7 +103,7 @@ public sealed partial class GossipNode
         }
 
         var runtime = await BeginJoinAsync(cancellationToken).ConfigureAwait(false);
-        return await runtime.JoinAsync(list, cancellationToken).ConfigureAwait(false);
+        return await runtime.Entry.JoinAsync(list, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -320,7 +320,7 @@ public sealed partial class GossipNode
             {
                 var claim = new DirectoryClaim(directory?.Own, TableOrNull.Agreement);
                 runtime.OpenClaim(claim.ReadGrounds(place, hasFixedSeeds: !NodeSetup.AddressMayChange(_options)), claim.Yield);
-                runtime.ConfirmDirectory = ConfirmDirectory;
+                runtime.Generations.ConfirmDirectory = ConfirmDirectory;
             }
         }
 

@@ -9,10 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip.Runtime;
 
-/// <summary>
-/// The running part of a node: the network, the membership engine on its pump, and the services that plug into them. A generation is one run of the engine:
-/// each start or rejoin begins a new, higher one.
-/// </summary>
+/// <summary>The running part of a node. It connects the network, the membership engine on its pump, and the services that plug into them.</summary>
 internal sealed class NodeRuntime : IAsyncDisposable
 {
     private readonly RuntimeSetup _setup;
@@ -24,9 +21,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stop = new();
     private TaskCompletionSource _leaveSettled = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile TaskCompletionSource _introduced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _seedLoop = Task.CompletedTask;
-    private volatile bool _leaving;
 
     public NodeRuntime(RuntimeSetup setup, Feed<ClusterView> views, ClientDirectory clients, TimeProvider time, ILogger logger)
     {
@@ -65,6 +60,8 @@ internal sealed class NodeRuntime : IAsyncDisposable
         {
             WarnsOnlyAfterGrace = setup.WarnsOfSeedsOnlyAfterGrace,
         };
+        Entry = new ClusterEntry(Pump, Joiner, Seeds, setup.Engine.Timing.JoinTimeout, time, logger);
+        Generations = new Generations(_setup, Identity, Pump, time, logger);
     }
 
     public NodeIdentity Identity { get; }
@@ -75,6 +72,10 @@ internal sealed class NodeRuntime : IAsyncDisposable
 
     public SeedRetry Seeds { get; }
 
+    public ClusterEntry Entry { get; }
+
+    public Generations Generations { get; }
+
     /// <summary>Null for a node that cannot vote. Such a node waits alone while another process has its id.</summary>
     public ClaimDriver? Claim { get; private set; }
 
@@ -83,9 +84,6 @@ internal sealed class NodeRuntime : IAsyncDisposable
 
     /// <summary>The latest names that <see cref="OtherNamesSeen"/> has got, or null.</summary>
     public ClusterNames? OtherNames { get; private set; }
-
-    /// <summary>Whether the data directory, if there is one, is still this process's. Set before <see cref="StartAsync"/>.</summary>
-    public Func<bool> ConfirmDirectory { get; set; } = static () => true;
 
     public Feed<ClusterView> Views { get; }
 
@@ -148,33 +146,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     /// <summary>Tries the seeds, starts the services, and keeps trying the seeds in the background.</summary>
     public async Task JoinSeedsAsync(bool seedsMustResolve, CancellationToken cancellationToken)
     {
-        var joining = Claim?.JoinAsync(Joiner, Seeds.All, cancellationToken) ?? Joiner.JoinAsync(Seeds.All, cancellationToken);
-        var results = await joining.ConfigureAwait(false);
-        if (seedsMustResolve && results.Count > 0 && results.All(static result => result.Failure == JoinFailure.Unresolvable))
-        {
-            throw results[0].Error!;
-        }
-
-        Seeds.LogResults(results, SeedRetry.InitialDelay);
-        if (results.Any(static result => result.Succeeded))
-        {
-            await WaitForIntroductionAsync(cancellationToken).ConfigureAwait(false);
-        }
-        else
-        {
-            var outlook = (Seeds.IsConfigured, results.Count) switch
-            {
-                (true, _) => "It keeps trying its seeds.",
-                (false, > 0) => "It has no seeds, and keeps looking on this machine.",
-                _ => "It has no seeds, and waits for other nodes to join it.",
-            };
-            GossipLog.Alone(_logger, outlook); // logged even without seeds, because the cause may be an unset environment variable
-            if (results.Count > 0)
-            {
-                await BecomeAliveAsync(cancellationToken).ConfigureAwait(false);
-            }
-        }
-
+        await Entry.JoinSeedsAsync(Claim, seedsMustResolve, cancellationToken).ConfigureAwait(false);
         foreach (var service in Services)
         {
             service.Start();
@@ -183,35 +155,11 @@ internal sealed class NodeRuntime : IAsyncDisposable
         _seedLoop = Task.Run(() => Seeds.RunAsync(Stopped), CancellationToken.None);
     }
 
-    /// <summary>Joins through more addresses, which become seeds.</summary>
-    public async Task<IReadOnlyList<JoinResult>> JoinAsync(string[] addresses, CancellationToken cancellationToken)
-    {
-        Seeds.Add(addresses, guessed: false);
-        await Pump.CallAsync(static (engine, now) => engine.AllowMerge(now), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var results = await Joiner.JoinAsync(addresses, cancellationToken).ConfigureAwait(false);
-        try
-        {
-            await BecomeAliveAsync(cancellationToken).ConfigureAwait(false);
-            if (results.Any(static result => result.Succeeded))
-            {
-                await WaitForIntroductionAsync(cancellationToken).ConfigureAwait(false);
-            }
-        }
-        catch (GossipStateException)
-        {
-            // The node stopped meanwhile. The results of the joins are still returned.
-        }
-
-        return results;
-    }
-
     /// <summary>Begins a new generation after the node has left.</summary>
     public Task RejoinAsync() => Pump.CallAsync(
         (_, now) =>
         {
-            _leaving = false;
-            Identity.AdvanceGeneration(_time.GetUtcNow(), above: 0, _setup.Random);
-            BeginNextGeneration(now, joining: true);
+            Generations.Rejoin(now);
             foreach (var service in Services)
             {
                 service.Rejoin();
@@ -228,7 +176,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     /// <summary>Leaves the cluster and waits until other members have been informed. The token only cancels the wait.</summary>
     public async Task LeaveAsync(CancellationToken cancellationToken)
     {
-        _leaving = true;
+        Generations.OnLeaving();
         _leaveSettled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await Pump.CallAsync(static (engine, now) => engine.Leave(now), CancellationToken.None).ConfigureAwait(false);
         try
@@ -263,19 +211,6 @@ internal sealed class NodeRuntime : IAsyncDisposable
         ReleaseWaiters();
         Views.Complete();
         _stop.Dispose();
-    }
-
-    /// <summary>Stops waiting for a join to succeed, and makes the node an alive member of a cluster of its own.</summary>
-    private Task BecomeAliveAsync(CancellationToken cancellationToken) => Pump.CallAsync(static (engine, now) => engine.BecomeAlive(now), cancellationToken);
-
-    /// <summary>
-    /// After a successful join, waits until this node and the other members (those that its seeds know) have learned of each other. Waits no longer than the
-    /// join timeout.
-    /// </summary>
-    private async Task WaitForIntroductionAsync(CancellationToken cancellationToken)
-    {
-        await _introduced.Task.WaitAsync(_setup.Engine.Timing.JoinTimeout, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        cancellationToken.ThrowIfCancellationRequested();
     }
 
     private void OnViewChanged(GossipEngine engine)
@@ -325,11 +260,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
 
                 break;
             case EngineEventKind.JoinSettled:
-                if (engineEvent.Status == JoinStatus.Accepted && _introduced.Task.IsCompleted)
-                {
-                    _introduced = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                }
-
+                Entry.OnJoinSettled(engineEvent.Status);
                 _joins.OnSettled(engineEvent);
                 break;
             case EngineEventKind.ClientSeen or EngineEventKind.ClientPolled:
@@ -344,7 +275,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
 
                 break;
             case EngineEventKind.Introduced:
-                _introduced.TrySetResult();
+                Entry.EndIntroduction();
                 break;
             case EngineEventKind.LeaveSettled:
                 _leaveSettled.TrySetResult();
@@ -355,7 +286,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
                 _setup.OnFailed();
                 break;
             case EngineEventKind.GenerationOutdated:
-                RaiseGeneration(engineEvent.Generation);
+                Generations.RaiseAbove(engineEvent.Generation);
                 break;
         }
     }
@@ -372,44 +303,9 @@ internal sealed class NodeRuntime : IAsyncDisposable
     private void ReleaseWaiters()
     {
         _leaveSettled.TrySetResult();
-        _introduced.TrySetResult();
+        Entry.EndIntroduction();
         _joins.Stop();
     }
-
-    /// <summary>
-    /// Starts a generation that is higher than <paramref name="known"/>, the one that other nodes remember for this node. The node keeps its tags and
-    /// metadata, and rejoins through the members that it knows.
-    /// </summary>
-    private void RaiseGeneration(ulong known)
-    {
-        if (known < Identity.Instance.Generation || _leaving)
-        {
-            return; // already raised, or the node is leaving or has left
-        }
-
-        if (!ConfirmDirectory())
-        {
-            return; // the later generation is that of the directory's new owner, which must stay the member
-        }
-
-        Identity.AdvanceGeneration(_time.GetUtcNow(), above: known, _setup.Random);
-        GossipLog.GenerationRaised(_logger, known, Identity.Instance);
-        BeginNextGeneration(Pump.Now, joining: false);
-    }
-
-    private void BeginNextGeneration(Moment now, bool joining) => Pump.ReplaceEngine((previous, outbox) =>
-    {
-        previous.Abandon(now);
-        var next = new GossipEngine(_setup.Engine with { Self = Identity.Instance, RandomSeed = _setup.Random.NextUInt64() }, outbox);
-        next.Start(now, joining);
-        next.InheritMetadata(now, previous);
-        if (!joining)
-        {
-            next.JoinThroughMembersOf(now, previous);
-        }
-
-        return next;
-    });
 
     private void Forget(IReadOnlySet<NodeInstance> nodes)
     {
