@@ -18,7 +18,7 @@ public sealed partial class GossipNode
     internal Func<CancellationToken, Task>? StartOnDemand { get; init; }
 
     /// <summary>The locks and the store, or null if the node has no table or has not started.</summary>
-    internal NodeCoordination? CoordinationOrNull { get; private set; }
+    internal NodeCoordination? CoordinationOrNull { get; set; }
 
     /// <summary>The cluster's locks and key-value store. The first use by any node creates the lock store that holds them.</summary>
     /// <exception cref="GossipStateException">The node was not started.</exception>

@@ -1,14 +1,8 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
-using Gossip.Agreement;
-using Gossip.Coordination;
-using Gossip.Discovery;
 using Gossip.Node;
 using Gossip.Primitives;
 using Gossip.Runtime;
-using Gossip.Silos;
-using Gossip.Tables;
-using Gossip.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip;
@@ -16,17 +10,6 @@ namespace Gossip;
 /// <content>Start, join, leave and stop.</content>
 public sealed partial class GossipNode
 {
-    /// <summary>
-    /// The fraction of the stop timeout that is spent on draining handlers and reliable messages. The rest is reserved for leaving the cluster.
-    /// </summary>
-    private const double DrainShare = 0.8;
-
-    /// <summary>The fraction of the stop timeout that work with a lock has for ending. It includes <see cref="DrainShare"/>.</summary>
-    private const double LockShare = 0.9;
-
-    /// <summary>The fraction of the stop timeout in which the node's clients move their subscriptions. It is part of <see cref="DrainShare"/>.</summary>
-    private const double ClientShare = 0.3;
-
     /// <summary>Null unless this is a member with <see cref="TableOptions.MinVoters"/>.</summary>
     internal JointStop? JointStop { get; }
 
@@ -122,12 +105,7 @@ public sealed partial class GossipNode
             var runtime = _context.GetRunningRuntime(nameof(LeaveAsync));
             _context.SetState(GossipNodeState.Left);
             using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
-            using var stopTimeout = new CancellationTokenSource(_options.StopTimeout, Time);
-            using var handover = CancellationTokenSource.CreateLinkedTokenSource(wait.Token, stopTimeout.Token);
-            await Topics.Handover.RunAsync(_options.StopTimeout * ClientShare, handover.Token).ConfigureAwait(false);
-            await Task.WhenAll(EndLockWorkAsync(Task.CompletedTask, handover.Token), HandOverAsync(runtime, handover.Token)).ConfigureAwait(false);
-            await CloseLeaseAsync(handover.Token).ConfigureAwait(false);
-            await runtime.LeaveAsync(wait.Token).ConfigureAwait(false);
+            await new NodeShutdown(this, runtime).LeaveAsync(wait.Token).ConfigureAwait(false);
         }
         finally
         {
@@ -164,7 +142,7 @@ public sealed partial class GossipNode
 
             var hasLeft = State == GossipNodeState.Left;
             _context.SetState(GossipNodeState.Stopping);
-            await DrainAndLeaveAsync(runtime, hasLeft, cancellationToken).ConfigureAwait(false);
+            await new NodeShutdown(this, runtime).DrainAndLeaveAsync(hasLeft, cancellationToken).ConfigureAwait(false);
             await runtime.DisposeAsync().ConfigureAwait(false);
             _context.SetState(GossipNodeState.Stopped);
             GossipLog.Stopped(Logger);
@@ -217,7 +195,7 @@ public sealed partial class GossipNode
             try
             {
                 using var start = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
-                await OpenAndJoinAsync(start.Token).ConfigureAwait(false);
+                await new NodeStartup(this, _registerMetrics).RunAsync(start.Token).ConfigureAwait(false);
                 _context.SetState(GossipNodeState.Running);
             }
             catch
@@ -256,168 +234,6 @@ public sealed partial class GossipNode
     /// <returns>A task that completes when the node has started.</returns>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task OpenAsync(CancellationToken cancellationToken = default) => StartAsync(cancellationToken);
-
-    private static Task HandOverAsync(NodeRuntime runtime, CancellationToken deadline) =>
-        Task.WhenAll(runtime.Services.Select(service => service.LeaveAsync(deadline)));
-
-    private async Task HandOverInTurnAsync(NodeRuntime runtime, CancellationToken deadline)
-    {
-        if (!NodeSetup.StopsInOrder(_options) || await StopOrder.WaitForTurnAsync(_context, _options.StopTimeout, deadline).ConfigureAwait(false))
-        {
-            await HandOverAsync(runtime, deadline).ConfigureAwait(false);
-        }
-    }
-
-    private void StopInBackground() => _ = Task.Run(() => StopAsync());
-
-    /// <summary>Opens the sockets and the registers' storage, plugs the features into the runtime, and tries the seeds once.</summary>
-    private async Task OpenAndJoinAsync(CancellationToken cancellationToken)
-    {
-        using var directory = await NodeDirectory.ChooseAsync(_options, Time, cancellationToken).ConfigureAwait(false);
-        var tlsLinks = _options.Tls is { } tls ? new TlsLinks(tls, Logger) : null;
-        var seedResolver = SeedLookup.CreateResolver(_options.DnsServers, Time, SeededRandom.Mix(RandomSeed));
-        var plan = await AddressPlan.OpenAsync(_options, seedResolver, Gate, tlsLinks, Time, cancellationToken).ConfigureAwait(false);
-        var random = new SeededRandom(RandomSeed);
-        var runtime = NodeSetup.CreateRuntime(_options, directory?.Own, plan, Keys, random, _context, StopInBackground);
-        runtime.OtherNamesSeen = OtherNamesSeen;
-        runtime.Add(Messages.Service, Topics, Streams.Service, new LifelineService(_context, Messages.Service.Silos, Messages.HostLink.OnDeathNotice));
-        _context.Attach(runtime);
-        TablePresence? presence = null;
-        if (_options.Table is { } table)
-        {
-            var portCheck = _options.Machine?.PortCheck ?? VacantAddressFinder.ConnectAsync;
-            var list = runtime.AllNodes is { } seeds ? new NodeListReader(_context, seeds, portCheck) : null;
-            runtime.Add(list is null ? [] : [list]);
-            var bootstrap = list is null
-                ? NodeSetup.CreateBootstrapPlan(_options, table, plan.Advertised) // throws before the directory is locked
-                : NodeSetup.CreateBootstrapPlan(table, list);
-            var settings = NodeSetup.CreateRegisterSettings(_options, table, directory, _registerMetrics);
-            TableOrNull = await NodeTable.OpenAsync(_context, table, settings, bootstrap, random, cancellationToken).ConfigureAwait(false);
-            var opener = new LockStoreOpener(_context, table, settings, TableOrNull, new SeededRandom(random.NextUInt64()))
-            {
-                MajorityFound = () => runtime.Claim?.OnMajority(),
-            };
-            var lockStore = new LockStoreService(_context, TableOrNull, opener);
-            CoordinationOrNull = new NodeCoordination(_context, opener, lockStore);
-            runtime.Add(TableOrNull.Agreement, lockStore);
-            if (!_options.Client)
-            {
-                runtime.Add(presence = new TablePresence(runtime, TableOrNull, settings, Time));
-            }
-
-            var place = new NodePlace(_options.Machine?.Name ?? Environment.MachineName, plan.Advertised.ToString());
-            if (directory is not null)
-            {
-                runtime.Add(directory.FinishOpening(
-                    _context,
-                    TableOrNull,
-                    place,
-                    takesPart: () => runtime.Claim is { IsHeld: true },
-                    knowsLockStore: () => CoordinationOrNull?.Host?.Agreement.Voters is not null));
-            }
-
-            if (settings.OffersVote || directory is not null)
-            {
-                var claim = new DirectoryClaim(directory?.Own, TableOrNull.Agreement);
-                runtime.OpenClaim(claim.ReadGrounds(place, hasFixedSeeds: !NodeSetup.AddressMayChange(_options)), claim.Yield);
-                runtime.Generations.ConfirmDirectory = ConfirmDirectory;
-            }
-        }
-
-        await runtime.StartAsync(NodeSetup.GetInitialMetadata(_options, runtime.Identity.Name, directory), cancellationToken).ConfigureAwait(false);
-        await (presence?.PublishAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-        LogStarted(runtime, plan.Advertised);
-        OptionWarnings.Log(_options, plan.Advertised, Logger);
-        await runtime.JoinSeedsAsync(_options.SeedsMustResolve && !_options.ObeysNodeList, cancellationToken).ConfigureAwait(false);
-    }
-
-    private void LogStarted(NodeRuntime runtime, NodeEndpoint address)
-    {
-        var (bound, advertised) = _options switch
-        {
-            { Client: true } => ("no port, because it is a client,", "no address"),
-            { WebOnly: true } => ("its web address only", address.ToString()),
-            _ => (runtime.Transport.LocalEndpoint.ToString(), address.ToString()),
-        };
-        GossipLog.Started(Logger, Instance, bound, advertised, _options.ClusterName);
-    }
-
-    /// <summary>
-    /// Drains running work and leaves the cluster. Leaving has its own timeout, so a hanging handler cannot use up the time that leaving needs.
-    /// </summary>
-    private async Task DrainAndLeaveAsync(NodeRuntime runtime, bool hasLeft, CancellationToken cancellationToken)
-    {
-        using var drainTimeout = new CancellationTokenSource(_options.StopTimeout * DrainShare, Time);
-        using var drain = CancellationTokenSource.CreateLinkedTokenSource(drainTimeout.Token, cancellationToken);
-        using var lockTimeout = new CancellationTokenSource(_options.StopTimeout * LockShare, Time);
-        using var lockWork = CancellationTokenSource.CreateLinkedTokenSource(lockTimeout.Token, cancellationToken);
-        using var stopTimeout = new CancellationTokenSource(_options.StopTimeout, Time);
-        var shouldLeave = !hasLeft && runtime.Failure is null;
-        try
-        {
-            if (shouldLeave)
-            {
-                await (JointStop?.BeginAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-                await Topics.Handover.RunAsync(_options.StopTimeout * ClientShare, drain.Token).ConfigureAwait(false);
-                await runtime.AnnounceLeavingAsync().ConfigureAwait(false);
-            }
-
-            var handlers = Task.WhenAll(runtime.Services.Select(service => service.DrainAsync(drain.Token)));
-            await Task.WhenAll(
-                handlers,
-                shouldLeave ? EndLockWorkAsync(handlers, lockWork.Token) : Task.CompletedTask,
-                shouldLeave ? HandOverInTurnAsync(runtime, drain.Token) : Task.CompletedTask).ConfigureAwait(false);
-            if (shouldLeave)
-            {
-                using var leavingTimeout = new CancellationTokenSource(_options.StopTimeout * (1 - DrainShare), Time);
-                using var leaving = CancellationTokenSource.CreateLinkedTokenSource(leavingTimeout.Token, stopTimeout.Token, cancellationToken);
-                await CloseLeaseAsync(leaving.Token).ConfigureAwait(false);
-                if (JointStop is null)
-                {
-                    await runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
-                }
-                else
-                {
-                    await LeaveWithOthersAsync(runtime, JointStop, drain.Token, cancellationToken).ConfigureAwait(false);
-                }
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            GossipLog.StopTimedOut(Logger, _options.StopTimeout);
-        }
-        catch (GossipStateException)
-        {
-            // The node's protocol loop (the pump) failed and has already logged the reason.
-        }
-    }
-
-    private async Task LeaveWithOthersAsync(NodeRuntime runtime, JointStop stop, CancellationToken deadline, CancellationToken cancellationToken)
-    {
-        await stop.FinishAsync(cancellationToken).ConfigureAwait(false);
-        Configuration?[] registers = [TableOrNull?.Agreement.Voters, CoordinationOrNull?.Host?.Agreement.Voters];
-        if (registers.Any(voters => voters?.HasVoterOn(Id) == true))
-        {
-            await stop.WaitForOthersAsync(deadline, cancellationToken).ConfigureAwait(false);
-        }
-
-        using var timeout = new CancellationTokenSource(_options.StopTimeout * (1 - DrainShare), Time);
-        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-        await runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
-    }
-
-    /// <summary>
-    /// Ends the work that holds locks. Leaders and handlers come first, because they may need locks in order to finish. They get half of the stop timeout
-    /// for that, so that work which watches only a lock's token has time to end too.
-    /// </summary>
-    private async Task EndLockWorkAsync(Task handlers, CancellationToken cancellationToken)
-    {
-        await Task.WhenAll(Locks.EndLeadershipsAsync(), handlers).WaitAsync(_options.StopTimeout / 2, Time, cancellationToken)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await (CoordinationOrNull?.Host?.Locks.DrainAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
-    }
-
-    private Task CloseLeaseAsync(CancellationToken cancellationToken) => CoordinationOrNull?.Host?.Locks.CloseAsync(cancellationToken) ?? Task.CompletedTask;
 
     /// <summary>Checks that the node may join. A node that left gets a new generation.</summary>
     private async Task<NodeRuntime> BeginJoinAsync(CancellationToken cancellationToken)

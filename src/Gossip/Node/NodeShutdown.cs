@@ -1,0 +1,121 @@
+using Gossip.Agreement;
+using Gossip.Runtime;
+
+namespace Gossip.Node;
+
+/// <summary>The steps by which a running node ends its work, hands over its votes and leaves its cluster, each within its share of the stop timeout.</summary>
+internal sealed class NodeShutdown(GossipNode node, NodeRuntime runtime)
+{
+    /// <summary>
+    /// The fraction of the stop timeout that is spent on draining handlers and reliable messages. The rest is reserved for leaving the cluster.
+    /// </summary>
+    private const double DrainShare = 0.8;
+
+    /// <summary>The fraction of the stop timeout that work with a lock has for ending. It includes <see cref="DrainShare"/>.</summary>
+    private const double LockShare = 0.9;
+
+    /// <summary>The fraction of the stop timeout in which the node's clients move their subscriptions. It is part of <see cref="DrainShare"/>.</summary>
+    private const double ClientShare = 0.3;
+
+    private TimeSpan Timeout => node.Options.StopTimeout;
+
+    /// <summary>Leaves the cluster, but lets handlers run. The token cancels only the wait for other members.</summary>
+    public async Task LeaveAsync(CancellationToken cancellationToken)
+    {
+        using var stopTimeout = new CancellationTokenSource(Timeout, node.Time);
+        using var handover = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stopTimeout.Token);
+        await node.Topics.Handover.RunAsync(Timeout * ClientShare, handover.Token).ConfigureAwait(false);
+        await Task.WhenAll(EndLockWorkAsync(Task.CompletedTask, handover.Token), HandOverAsync(handover.Token)).ConfigureAwait(false);
+        await CloseLeaseAsync(handover.Token).ConfigureAwait(false);
+        await runtime.LeaveAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Drains running work and leaves the cluster. Leaving has its own timeout, so a hanging handler cannot use up the time that leaving needs.
+    /// </summary>
+    public async Task DrainAndLeaveAsync(bool hasLeft, CancellationToken cancellationToken)
+    {
+        using var drainTimeout = new CancellationTokenSource(Timeout * DrainShare, node.Time);
+        using var drain = CancellationTokenSource.CreateLinkedTokenSource(drainTimeout.Token, cancellationToken);
+        using var lockTimeout = new CancellationTokenSource(Timeout * LockShare, node.Time);
+        using var lockWork = CancellationTokenSource.CreateLinkedTokenSource(lockTimeout.Token, cancellationToken);
+        using var stopTimeout = new CancellationTokenSource(Timeout, node.Time);
+        var shouldLeave = !hasLeft && runtime.Failure is null;
+        try
+        {
+            if (shouldLeave)
+            {
+                await (node.JointStop?.BeginAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+                await node.Topics.Handover.RunAsync(Timeout * ClientShare, drain.Token).ConfigureAwait(false);
+                await runtime.AnnounceLeavingAsync().ConfigureAwait(false);
+            }
+
+            var handlers = Task.WhenAll(runtime.Services.Select(service => service.DrainAsync(drain.Token)));
+            await Task.WhenAll(
+                handlers,
+                shouldLeave ? EndLockWorkAsync(handlers, lockWork.Token) : Task.CompletedTask,
+                shouldLeave ? HandOverInTurnAsync(drain.Token) : Task.CompletedTask).ConfigureAwait(false);
+            if (shouldLeave)
+            {
+                using var leavingTimeout = new CancellationTokenSource(Timeout * (1 - DrainShare), node.Time);
+                using var leaving = CancellationTokenSource.CreateLinkedTokenSource(leavingTimeout.Token, stopTimeout.Token, cancellationToken);
+                await CloseLeaseAsync(leaving.Token).ConfigureAwait(false);
+                if (node.JointStop is null)
+                {
+                    await runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
+                }
+                else
+                {
+                    await LeaveWithOthersAsync(node.JointStop, drain.Token, cancellationToken).ConfigureAwait(false);
+                }
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            GossipLog.StopTimedOut(node.Logger, Timeout);
+        }
+        catch (GossipStateException)
+        {
+            // The node's protocol loop (the pump) failed and has already logged the reason.
+        }
+    }
+
+    private async Task LeaveWithOthersAsync(JointStop stop, CancellationToken deadline, CancellationToken cancellationToken)
+    {
+        await stop.FinishAsync(cancellationToken).ConfigureAwait(false);
+        Configuration?[] registers = [node.TableOrNull?.Agreement.Voters, node.CoordinationOrNull?.Host?.Agreement.Voters];
+        if (registers.Any(voters => voters?.HasVoterOn(node.Id) == true))
+        {
+            await stop.WaitForOthersAsync(deadline, cancellationToken).ConfigureAwait(false);
+        }
+
+        using var timeout = new CancellationTokenSource(Timeout * (1 - DrainShare), node.Time);
+        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        await runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Ends the work that holds locks. Leaders and handlers come first, because they may need locks in order to finish. They get half of the stop timeout
+    /// for that, so that work which watches only a lock's token has time to end too.
+    /// </summary>
+    private async Task EndLockWorkAsync(Task handlers, CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(node.Locks.EndLeadershipsAsync(), handlers).WaitAsync(Timeout / 2, node.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (node.CoordinationOrNull?.Host?.Locks.DrainAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
+    }
+
+    private Task CloseLeaseAsync(CancellationToken cancellationToken) =>
+        node.CoordinationOrNull?.Host?.Locks.CloseAsync(cancellationToken) ?? Task.CompletedTask;
+
+    private Task HandOverAsync(CancellationToken deadline) =>
+        Task.WhenAll(runtime.Services.Select(service => service.LeaveAsync(deadline)));
+
+    private async Task HandOverInTurnAsync(CancellationToken deadline)
+    {
+        if (!NodeSetup.StopsInOrder(node.Options) || await StopOrder.WaitForTurnAsync(node.Context, Timeout, deadline).ConfigureAwait(false))
+        {
+            await HandOverAsync(deadline).ConfigureAwait(false);
+        }
+    }
+}
