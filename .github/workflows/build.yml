@@ -53,7 +53,7 @@ jobs:
       fail-fast: false
       matrix:
         stages:
-          - unit virtual
+          - unit slow virtual
           - sockets
           - silos scenes
           - releases
@@ -97,7 +97,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
-      - run: .ci/run unit virtual sockets native
+      - run: .ci/run unit slow virtual sockets native
       - uses: actions/upload-artifact@v5
         if: failure()
         with:

@@ -26,6 +26,7 @@ public partial class DocumentationTests
 
     [Theory]
     [MemberData(nameof(Pages))]
+    [Slow]
     public void Examples_compile(string page)
     {
         var text = RepositoryFile.Read(page);
@@ -73,6 +74,7 @@ public partial class DocumentationTests
     }
 
     [Fact]
+    [Slow]
     public void Readme_example_compiles_with_the_other_way_in()
     {
         var code = Example().Matches(RepositoryFile.Read("README.md"))[3].Groups["code"].Value;

@@ -15,6 +15,7 @@ public sealed class BootstrapRuleTests
     [Theory]
     [MemberData(nameof(Scenes))]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public void Each_way_gives_one_register_whenever_a_fault_strikes(string scene) =>
         Assert.Null(CreationExploration.Run(CreationScene.All[scene], faults: LongAttribute.Size(sample: 0, whole: 1)).Violation);
 

@@ -17,6 +17,7 @@ public sealed class ForgottenResultTests
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public void Increment_of_a_suspended_machine_counts_once()
     {
         var statuses = Enumerable.Range(1, Seeds).Select(seed => Run(seed).Suspend()).ToList();
@@ -26,6 +27,7 @@ public sealed class ForgottenResultTests
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public void Increment_whose_packets_arrive_again_minutes_later_counts_once() =>
         Assert.All(Enumerable.Range(1, Seeds), seed => Assert.Equal(ClientStatus.Done, Run(seed).Delay()));
 

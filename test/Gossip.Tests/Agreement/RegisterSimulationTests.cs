@@ -15,6 +15,7 @@ public sealed class RegisterSimulationTests
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public void Registers_keep_all_guarantees_in_random_simulations()
     {
         var seeds = LongAttribute.Size(sample: 4, whole: 150);
@@ -35,6 +36,7 @@ public sealed class RegisterSimulationTests
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public void Registers_whose_state_travels_in_chunks_keep_all_guarantees()
     {
         var campaign = RegisterCampaign.Play(1, LongAttribute.Size(sample: 2, whole: 24), Environment.ProcessorCount, isLarge: true);
@@ -48,6 +50,7 @@ public sealed class RegisterSimulationTests
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public void Any_two_of_three_nodes_write_after_faults_that_pass()
     {
         for (var seed = 1; seed <= LongAttribute.Size(sample: 2, whole: 30); seed++)
@@ -79,6 +82,7 @@ public sealed class RegisterSimulationTests
     [Theory]
     [InlineData(1016)]
     [InlineData(1216)]
+    [Slow]
     public void Seed_that_found_a_bug_keeps_all_guarantees(ulong seed) => AssertKept(RegisterRun.Play(RegisterRun.DrawPlain(seed)));
 
     /// <summary>Bootstrap nodes were restarted with another list, and one of them created the register with the former stores of the others.</summary>
@@ -127,6 +131,7 @@ public sealed class RegisterSimulationTests
     }
 
     [Fact]
+    [Slow]
     public void Same_seed_gives_the_same_run()
     {
         var (first, again, other) = (RegisterRun.Play(RegisterRun.Draw(3)), RegisterRun.Play(RegisterRun.Draw(3)), RegisterRun.Play(RegisterRun.Draw(4)));
@@ -199,6 +204,7 @@ public sealed class RegisterSimulationTests
     }
 
     [Fact]
+    [Slow]
     public void Exhaustive_exploration_of_a_reconfiguration_finds_no_violation()
     {
         var exploration = Exploration.Run(new ExplorationBounds { Proposers = 1, Operations = 1 });

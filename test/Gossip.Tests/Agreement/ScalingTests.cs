@@ -29,6 +29,7 @@ public sealed class ScalingTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Slow]
     public void Table_moves_to_three_new_nodes_when_the_first_three_leave(bool isDurable)
     {
         Start(isDurable, 0, 1, 2);
@@ -103,6 +104,7 @@ public sealed class ScalingTests
     }
 
     [Fact]
+    [Slow]
     public void Table_survives_a_stop_of_all_voters_at_the_same_time()
     {
         Start(isDurable: true, 0, 1, 2);

@@ -6,6 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Architecture;
 
+[Slow]
 public sealed class MessagingStructureTests
 {
     private static readonly string Source = Path.Combine(RepositoryFile.Folder, "src", "Gossip");

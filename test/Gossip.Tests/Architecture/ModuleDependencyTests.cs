@@ -11,6 +11,7 @@ namespace Gossip.Tests.Architecture;
 /// A module is a folder of <c>src/Gossip</c>. The table in <c>docs/internals/architecture.md</c> lists the modules that each module may use, and these tests compare
 /// it with the source. A type belongs to the module of its file, and <c>Legacy/Topics</c> is a part of the module <c>Topics</c>.
 /// </summary>
+[Slow]
 public sealed partial class ModuleDependencyTests
 {
     private const string ImplicitUsings = "global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq; "
@@ -20,11 +21,14 @@ public sealed partial class ModuleDependencyTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
+    /// <summary>The library as the compiler sees it. Parsing it takes seconds, so the tests share it.</summary>
+    internal static Lazy<CSharpCompilation> Library { get; } = new(Compile);
+
     [Fact]
     public void Module_uses_only_the_modules_that_the_table_allows()
     {
         var allowed = ReadTable();
-        var compilation = Compile();
+        var compilation = Library.Value;
         var modules = ModulesByName(compilation);
 
         var violations = new SortedSet<string>(StringComparer.Ordinal);
@@ -70,12 +74,12 @@ public sealed partial class ModuleDependencyTests
     }
 
     /// <summary>Compiles the source without the source generators. Their code adds no dependency between modules.</summary>
-    internal static CSharpCompilation Compile()
+    private static CSharpCompilation Compile()
     {
         var trees = Directory.EnumerateFiles(Source, "*.cs", SearchOption.AllDirectories)
             .Where(static path => !Path.GetRelativePath(Source, path).StartsWith("obj", StringComparison.Ordinal) && !Path.GetRelativePath(Source, path).StartsWith("bin", StringComparison.Ordinal))
             .AsParallel()
-            .Select(static path => CSharpSyntaxTree.ParseText(File.ReadAllText(path), path: path, cancellationToken: Token));
+            .Select(static path => CSharpSyntaxTree.ParseText(File.ReadAllText(path), path: path, cancellationToken: CancellationToken.None));
         var assemblies = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
             .Where(static path => Path.GetFileName(path) != "Gossip.dll")
             .Select(static path => MetadataReference.CreateFromFile(path));

@@ -197,6 +197,7 @@ public sealed class ObjectConverterTests
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public void Random_values_read_back_unchanged()
     {
         const int Seed = 8;

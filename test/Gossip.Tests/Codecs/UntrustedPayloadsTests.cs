@@ -38,6 +38,7 @@ public sealed class UntrustedPayloadsTests
     }
 
     [Fact]
+    [Slow]
     public void Half_a_million_small_objects_are_accepted()
     {
         List<Pair> pairs = [.. Enumerable.Range(0, 500_000).Select(static i => new Pair { X = i & 1 })];

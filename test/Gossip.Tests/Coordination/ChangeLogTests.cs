@@ -15,6 +15,7 @@ public sealed class ChangeLogTests
     [InlineData(2, Tiny, true)]
     [InlineData(3, Bulky, false)]
     [InlineData(4, Bulky, true)]
+    [Slow]
     public void Batch_leads_to_the_same_state_as_its_changes_one_by_one(int seed, int maxValue, bool isLarge)
     {
         var (random, values) = (new Random(seed), new byte[maxValue]);

@@ -43,6 +43,7 @@ public sealed class CutLinkTests
 
     /// <summary>An older write that is still unanswered keeps the voters from forgetting the request. Opening a lease ends the node's other ones.</summary>
     [Fact]
+    [Slow]
     public void Late_copy_of_a_request_for_a_lease_ends_no_lock() => Assert.All(Enumerable.Range(1, 20), static seed =>
     {
         var world = new CoordinationWorld(new CoordinationSetup { Seed = (ulong)seed, Users = 0 });

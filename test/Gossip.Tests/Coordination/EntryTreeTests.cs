@@ -9,6 +9,7 @@ public sealed class EntryTreeTests
     [InlineData(1, 1)]
     [InlineData(2, 40)]
     [InlineData(3, 3000)]
+    [Slow]
     public void Tree_that_grows_and_shrinks_agrees_with_a_sorted_dictionary(int seed, int mostEdits)
     {
         const int Steps = 200;

@@ -23,6 +23,7 @@ public sealed class LoadTests
     [Theory]
     [InlineData(2000, 0)]
     [InlineData(100, CoordinationLimits.SmallValueBytes)]
+    [Slow]
     public void Own_writes_wait_and_cost_no_lock(int count, int size)
     {
         _world.SlowFlush = TimeSpan.FromMilliseconds(200);
@@ -53,6 +54,7 @@ public sealed class LoadTests
     [Theory]
     [InlineData(70_000, 0)]
     [InlineData(600, CoordinationLimits.SmallValueBytes)]
+    [Slow]
     public void Full_queue_of_the_coordinator_costs_no_lock(int count, int size)
     {
         for (var step = 1; step <= 4; step++)

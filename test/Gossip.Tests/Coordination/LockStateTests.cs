@@ -153,6 +153,7 @@ public sealed class LockStateTests : CoordinationStateBench
     }
 
     [Fact]
+    [Slow]
     public void Locks_are_limited_and_leave_no_trace_when_refused()
     {
         var lease = Open(1);

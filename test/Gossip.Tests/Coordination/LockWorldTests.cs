@@ -10,6 +10,7 @@ public sealed class LockWorldTests
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public void Locks_exclude_each_other_and_every_user_gets_one()
     {
         var runs = Enumerable.Range(1, LongAttribute.Size(sample: 10, whole: AllSeeds)).AsParallel().Select(seed => CoordinationRun.Play(CoordinationRun.Draw((ulong)seed))).ToList();

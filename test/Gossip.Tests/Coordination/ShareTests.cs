@@ -105,6 +105,7 @@ public sealed class ShareTests : CoordinationStateBench
     }
 
     [Fact]
+    [Slow]
     public void Random_writes_keep_the_rules_of_the_shares() =>
         Assert.All(Enumerable.Range(1, 4), static seed => Assert.Null(FindViolation((ulong)seed, Plant.None)));
 
@@ -112,6 +113,7 @@ public sealed class ShareTests : CoordinationStateBench
     [InlineData(Plant.StaysSmall)]
     [InlineData(Plant.OneLimitForAll)]
     [InlineData(Plant.RestoreForgetsShares)]
+    [Slow]
     public void Random_writes_detect_a_planted_bug(Plant plant) => Assert.Contains(Enumerable.Range(1, 20), seed => FindViolation((ulong)seed, plant) is not null);
 
     /// <summary>Plays random writes against a model. A second voter, which now and then receives the state instead of the changes, must give the same results.</summary>

@@ -33,6 +33,7 @@ public sealed class StoreWorldTests
     });
 
     [Fact]
+    [Slow]
     public void Simulation_detects_a_refusal_whose_result_is_forgotten() => Assert.Contains(Enumerable.Range(1, 1000), seed =>
     {
         StoreRun.Play(CoordinationRun.Draw((ulong)seed), out var violation, new ForgottenRefusal());

@@ -88,6 +88,7 @@ public sealed class TakeoverTests
     [InlineData(300, 12)]
     [InlineData(600, 15)]
     [InlineData(1000, 15)]
+    [Slow]
     public void Crashed_holder_frees_its_lock_also_on_slow_disks(int flushMilliseconds, int seconds)
     {
         var world = Create(1);
@@ -108,6 +109,7 @@ public sealed class TakeoverTests
     [InlineData(2, true)]
     [InlineData(45, false)]
     [InlineData(45, true)]
+    [Slow]
     public void Crashed_holder_frees_its_lock_within_two_seconds_of_any_lease_time(int leaseSeconds, bool isCoordinator)
     {
         for (var seed = 1; seed <= 5; seed++)
@@ -128,6 +130,7 @@ public sealed class TakeoverTests
     [InlineData(0.3)]
     [InlineData(2.33)]
     [InlineData(4.66)]
+    [Slow]
     public void Crashed_holder_frees_its_lock_although_the_voters_stall(double offsetSeconds)
     {
         for (var seed = 1; seed <= 5; seed++)
@@ -192,6 +195,7 @@ public sealed class TakeoverTests
     [InlineData(16)]
     [InlineData(18.5)]
     [InlineData(19.9)]
+    [Slow]
     public void Time_to_live_survives_a_crash_of_the_coordinator(double crashSeconds)
     {
         for (var seed = 1; seed <= 5; seed++)

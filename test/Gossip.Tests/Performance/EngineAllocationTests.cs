@@ -13,6 +13,7 @@ public sealed class EngineAllocationTests
     private static readonly MemberStatement AboutTheFirst = TestNodes.Says('a', MemberState.Alive);
 
     [Fact]
+    [Slow]
     public void Probes_and_exchanges_of_equal_views_allocate_nothing()
     {
         var cluster = new LosslessEngines(Nodes, ProtocolTiming.Lan.SyncInterval);
@@ -26,6 +27,7 @@ public sealed class EngineAllocationTests
     }
 
     [Fact]
+    [Slow]
     public void Rumours_about_members_allocate_nothing()
     {
         // A view exchange at that time would find a difference, and allocate for the answer.

@@ -9,6 +9,7 @@ public class SequenceWindowTests
     [InlineData(64)]
     [InlineData(1024)]
     [InlineData(65_536)]
+    [Slow]
     public void Window_agrees_with_a_set_of_all_counters(int size)
     {
         for (var seed = 0; seed < 20; seed++)

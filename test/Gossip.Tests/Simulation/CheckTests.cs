@@ -143,6 +143,7 @@ public sealed class CheckTests
     }
 
     [Fact]
+    [Slow]
     public void Dropped_refutations_are_reported()
     {
         var discarding = PacketFilter.Discarding((kind, body, _) =>

@@ -16,6 +16,7 @@ public sealed class MessagingSimulationTests(WorldProcess world) : IClassFixture
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public async Task Simulated_messaging_violates_no_rule()
     {
         var (exitCode, output) = await PlayAsync(1, Seeds);

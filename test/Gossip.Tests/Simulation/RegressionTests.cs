@@ -31,6 +31,7 @@ public sealed class RegressionTests
         AssertConvergesWithin("flapping", 13054, TimeSpan.FromSeconds(100));
 
     [Fact]
+    [Slow]
     public void Nacks_of_slow_helpers_arrive_in_time() => AssertHolds("lone-crashes", 3);
 
     [Fact]

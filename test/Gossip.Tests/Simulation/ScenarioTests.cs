@@ -34,6 +34,7 @@ public sealed class ScenarioTests
     [Theory]
     [Long(IsPatient = true, IsSampled = true)]
     [MemberData(nameof(Names))]
+    [Slow]
     public void Scenario_violates_no_rule(string name)
     {
         var seeds = Seeds.GetValueOrDefault(name, UsualSeeds);
@@ -61,6 +62,7 @@ public sealed class ScenarioTests
     [Theory]
     [InlineData("crash")]
     [InlineData("broadcasts")]
+    [Slow]
     public void Same_seed_gives_the_same_run(string name)
     {
         const ulong Seed = 7;

@@ -6,11 +6,27 @@ namespace Gossip.Tests.Simulation;
 /// <summary>Whole nodes in simulated time, through what operators do to them. A failure prints the command that repeats it.</summary>
 public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
 {
+    [Theory]
+    [InlineData("deployments 1 1")]
+    [InlineData("checklist 1 1")]
+    [InlineData("pods 1 1")]
+    [InlineData("mounts 1 1 never")]
+    [InlineData("laptops 1 1")]
+    [InlineData("messages 1 1")]
+    [InlineData("silos 1 1")]
+    [InlineData("deaths 1 1")]
+    [InlineData("networks 1 1 takeovers")]
+    [InlineData("outages 1 1")]
+    [InlineData("caches 1 1")]
+    public Task One_seed_violates_no_rule(string command) => PlayAsync(command);
+
     [Fact]
+    [Slow]
     public Task Scripts_violate_no_rule() => PlayAsync("scripts");
 
     /// <summary>A script that passes shows a fix. Move it to <c>Scripts.All</c> then, and remove its limit from the manual.</summary>
     [Fact]
+    [Slow]
     public async Task Open_scripts_still_break_their_rules_at_a_known_limit()
     {
         (string Script, string Rule)[] open =
@@ -48,10 +64,12 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     }
 
     [Fact]
+    [Slow]
     public Task Healthy_nodes_of_the_cache_go_on_beside_a_sick_one_and_through_deployments() => PlayAsync("caches");
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public Task Cache_serves_no_old_value_and_loses_no_entry_under_overlapping_faults() => PlayAsync($"caches 1 {LongAttribute.Size(sample: 3, whole: 30)}");
 
     [Theory]
@@ -65,6 +83,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public Task Messages_reach_each_active_silo_through_rollouts_and_hiccups() => PlayAsync($"silos 1 {LongAttribute.Size(sample: 1, whole: 12)}");
 
     [Theory]
@@ -76,6 +95,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public Task Silos_are_reported_quickly_on_evidence_and_never_for_a_hiccup() => PlayAsync($"deaths 1 {LongAttribute.Size(sample: 1, whole: 12)}");
 
     [Fact]
@@ -84,14 +104,17 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public Task Lossy_and_slow_networks_fail_no_call_and_cost_no_lock() => PlayAsync($"networks 1 {LongAttribute.Size(sample: 5, whole: 25)}");
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public Task Failing_links_cost_no_healthy_member_its_lock_and_keep_the_coordinator() => PlayAsync($"outages 1 {LongAttribute.Size(sample: 2, whole: 28)}");
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public Task Unmounted_volumes_lose_no_write_with_Founding_Never() => PlayAsync($"mounts 1 {LongAttribute.Size(sample: 3, whole: 50)} never");
 
     [Fact]
@@ -120,18 +143,22 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public Task Listed_pods_heal_and_never_have_two_tables() => PlayAsync($"pods 1 {LongAttribute.Size(sample: 2, whole: 20)}");
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public Task Random_deployments_violate_no_rule() => PlayAsync($"deployments 1 {LongAttribute.Size(sample: 10, whole: 100)}");
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public Task Clusters_that_follow_the_checklist_heal_or_are_repaired() => PlayAsync($"checklist 1 {LongAttribute.Size(sample: 3, whole: 50)}");
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public Task Either_of_two_nodes_on_one_machine_may_be_killed() => PlayAsync($"laptops 1 {LongAttribute.Size(sample: 2, whole: 20)}");
 
     [Fact]

@@ -29,6 +29,7 @@ public class DeclaredFormatTests
     [InlineData("CoordinationEvent", "92e50e264bb7", "232be971f522")]
     [InlineData("SavedCoordination", "92574e61951c", "76316efc4915")]
     [InlineData("RegisterOrigin", "782a534d90d5", "e658c662bc14")]
+    [Slow]
     public void Random_and_mutated_values_give_the_recorded_bytes(string name, string samples, string mutants)
     {
         var format = DeclaredFormat.All[name];
@@ -61,6 +62,7 @@ public class DeclaredFormatTests
     [InlineData("Publication", "16d69ba5f7e4")]
     [InlineData("ShortEnvelope", "37b88a3c03a6")]
     [InlineData("Bundle", "4d1c4b6f01b6")]
+    [Slow]
     public void Mutants_of_a_described_format_give_the_recorded_bytes(string name, string mutants) =>
         Assert.Equal(mutants, DescribedFormats.HashMutants(name, 2000));
 

@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Wire;
 
 /// <summary>Compares the last part of gossip.proto with the declarations in the code.</summary>
+[Slow]
 public class DeclaredSchemaTests
 {
     private const string Variable = "GOSSIP_WRITE_SCHEMA";
@@ -13,7 +14,7 @@ public class DeclaredSchemaTests
     [Fact]
     public void Schema_ends_with_the_declared_messages()
     {
-        var types = ModuleDependencyTests.Compile().GetSymbolsWithName(static _ => true, SymbolFilter.Type, TestContext.Current.CancellationToken);
+        var types = ModuleDependencyTests.Library.Value.GetSymbolsWithName(static _ => true, SymbolFilter.Type, TestContext.Current.CancellationToken);
         var declared = ProtoSchema.Describe(types.Cast<INamedTypeSymbol>().OrderBy(static type => type.ToDisplayString(), StringComparer.Ordinal));
         var path = Path.Combine(RepositoryFile.Folder, "src", "Gossip", "Wire", "gossip.proto");
         var text = File.ReadAllText(path).ReplaceLineEndings("\n");

@@ -23,6 +23,7 @@ public class EngineFuzzTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Slow]
     public void Engine_stays_correct_and_bounded_under_random_packets(int seed)
     {
         var fuzzer = new PacketFuzzer(seed);

@@ -44,6 +44,7 @@ public class WireDocumentTests
     }
 
     [Fact]
+    [Slow]
     public void Written_fields_are_in_the_documented_schema_with_their_type()
     {
         HashSet<(string, int)> used = [];

@@ -6,6 +6,7 @@ using Xunit;
 namespace Gossip.Tests.Wire;
 
 /// <summary>Mistakes in declarations stop the build. <see cref="DeclaredFormatTests"/> covers the generated code.</summary>
+[Slow]
 public class WireGeneratorTests
 {
     private const string Kinds = "[WireMessage, KindField(1, typeof(int))] abstract partial record M;";

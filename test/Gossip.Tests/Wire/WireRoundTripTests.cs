@@ -50,6 +50,7 @@ public class WireRoundTripTests
         }).QuickCheckThrowOnFailure();
 
     [Fact]
+    [Slow]
     public void Truncated_fields_yield_only_the_complete_ones() =>
         Prop.ForAll(WireField.Sequences.ToArbitrary(), fields =>
         {

@@ -1,4 +1,5 @@
 using Gossip.Caching;
+using Gossip.Tests;
 using Xunit;
 
 namespace Gossip.WebFarm.Tests.Caching;
@@ -43,6 +44,7 @@ public sealed class CacheWireTests
     }
 
     [Fact]
+    [Slow]
     public void Mutated_statuses_are_refused_or_taken_without_an_exception()
     {
         var (random, refused) = (new Random(1), 0);

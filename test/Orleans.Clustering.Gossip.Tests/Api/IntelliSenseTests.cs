@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Tests;
 using Gossip.Tests.Wire;
 using Microsoft.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
@@ -6,6 +7,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests.Api;
 
+[Slow]
 public sealed class IntelliSenseTests
 {
     private static readonly Type[] Listed =

@@ -2,6 +2,7 @@ using System.Text;
 using Gossip;
 using Gossip.Coordination;
 using Gossip.Messaging;
+using Gossip.Tests;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 using Xunit;
@@ -105,6 +106,7 @@ public sealed class BundleTests
     }
 
     [Fact]
+    [Slow]
     public void Damaged_bundles_give_only_typed_errors()
     {
         var (random, bundle) = (new Random(1), _silo.Encode(new Circle("red", 2)).Payload.Bundle!);

@@ -1,3 +1,4 @@
+using Gossip.Tests;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Xunit;
@@ -5,6 +6,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Compiles the calls of released programs beside the short ones, with the usings of Orleans and MediatR.</summary>
+[Slow]
 public sealed class ShortCallNameTests
 {
     /// <summary>Declares the names of MediatR, which these tests do not load, and an extension that a released program may have written.</summary>

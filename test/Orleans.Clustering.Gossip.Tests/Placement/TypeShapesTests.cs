@@ -1,4 +1,5 @@
 using System.Runtime.Loader;
+using Gossip.Tests;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,6 +11,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Compiles two versions of an application, and asks whether the second one has all shapes that a <c>State</c> of the first one needs.</summary>
+[Slow]
 public sealed class TypeShapesTests
 {
     private const string Plain = "class State { [Id(0)] public long A { get; set; } [Id(1)] public long B { get; set; } }";

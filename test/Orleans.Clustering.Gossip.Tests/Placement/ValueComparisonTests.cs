@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
+using Gossip.Tests;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 using Xunit;
@@ -68,6 +69,7 @@ public sealed class ValueComparisonTests
     }
 
     [Fact]
+    [Slow]
     public void Long_chain_needs_no_deep_stack()
     {
         Assert.Null(Compare(Chain(), Chain()));

@@ -12,7 +12,6 @@ public sealed class RequireTagTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    [Smoke]
     public async Task Grain_is_placed_only_on_silos_with_all_required_tags()
     {
         await using var cluster = await SiloCluster.StartAsync(3);

@@ -7,6 +7,7 @@ namespace Gossip.Tests.Agreement.Storage;
 public sealed class DiskCrashTests
 {
     [Fact]
+    [Slow]
     public async Task Crash_at_any_step_leaves_the_acknowledged_state_or_the_next()
     {
         await using var voter = new StoredVoter();
@@ -33,6 +34,7 @@ public sealed class DiskCrashTests
     }
 
     [Fact]
+    [Slow]
     public async Task Error_at_any_step_is_reported_and_the_retry_loses_nothing()
     {
         List<DiskStep> steps = [];

@@ -27,6 +27,7 @@ public sealed class VoterFailureTests
 
     [Theory]
     [MemberData(nameof(Failures))]
+    [Slow]
     public void Failed_voter_keeps_its_seat_without_a_replacement(Failure failure, bool isDurable)
     {
         Start(3, isDurable);
@@ -41,6 +42,7 @@ public sealed class VoterFailureTests
 
     [Theory]
     [MemberData(nameof(Failures))]
+    [Slow]
     public void Failed_voter_is_replaced_when_a_node_arrives(Failure failure, bool isDurable)
     {
         Start(3, isDurable);

@@ -12,6 +12,7 @@ public sealed class BootstrapWorldTests
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public void Random_cluster_starts_create_at_most_one_table()
     {
         var worlds = PlayAll();
@@ -28,6 +29,7 @@ public sealed class BootstrapWorldTests
     /// <summary>If each node made a table without a look at the others, some of these worlds would have two.</summary>
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public void Nodes_without_options_create_one_table()
     {
         Assert.Contains(PlayAll(FoundingAdvice.NoOptions), world => world.Forgotten > 0);
@@ -43,6 +45,7 @@ public sealed class BootstrapWorldTests
     [InlineData(305)]
     [InlineData(366)]
     [InlineData(369)]
+    [Slow]
     public void Bootstrap_with_a_majority_instead_of_all_can_create_two_tables(ulong seed)
     {
         Assert.StartsWith("two first tables are known", BootstrapWorld.Play(seed, Weaken).Violation, StringComparison.Ordinal);

@@ -29,6 +29,7 @@ public sealed class ScaleWorldTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Slow]
     public void Stops_without_a_handover_can_lose_the_table(bool isDurable) =>
         Assert.Contains(Play(3, isDurable, asksFirst: false).Values, world => world.Violation?.StartsWith("no table", StringComparison.Ordinal) == true);
 

@@ -10,6 +10,7 @@ public sealed class SuccessionWorldTests
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public void Chain_of_successors_keeps_all_guarantees()
     {
         var worlds = new System.Collections.Concurrent.ConcurrentDictionary<ulong, SuccessionWorld>();

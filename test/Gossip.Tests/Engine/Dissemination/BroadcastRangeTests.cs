@@ -10,6 +10,7 @@ public sealed class BroadcastRangeTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Slow]
     public void Broadcast_range_reads_back_as_the_window_wrote_it(int seed)
     {
         TestContext.Current.TestOutputHelper?.WriteLine($"seed {seed}");

@@ -37,6 +37,7 @@ public sealed class RingTests
     }
 
     [Fact]
+    [Slow]
     public void Broadcast_reaches_sixty_nodes_before_the_next_gossip_round()
     {
         // By random choice alone, one in seven of them reaches some member only in the next regular round.

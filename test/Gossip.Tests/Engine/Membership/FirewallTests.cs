@@ -52,6 +52,7 @@ public sealed class FirewallTests
     }
 
     [Fact]
+    [Slow]
     public void Only_a_sample_asks_all_members_after_a_closed_connection() => Assert.InRange(Sampled().Count(), 16, 48);
 
     [Fact]

@@ -11,6 +11,7 @@ public sealed class MemberIndexTests
     [Theory]
     [InlineData(1, ulong.MaxValue)]
     [InlineData(2, 7)] // few hashes: long rows of places, and slots that share one
+    [Slow]
     public void Member_index_finds_the_same_slots_as_a_dictionary(ulong seed, ulong hashMask)
     {
         var random = new SeededRandom(seed);

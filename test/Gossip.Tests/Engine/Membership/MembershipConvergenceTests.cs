@@ -26,6 +26,7 @@ public class MembershipConvergenceTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Slow]
     public void Statements_in_any_order_converge_on_the_highest(int seed)
     {
         var random = new Random(seed);
@@ -43,6 +44,7 @@ public class MembershipConvergenceTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Slow]
     public void Statements_with_old_deaths_converge_when_suspicions_expire(int seed)
     {
         var random = new Random(seed);
@@ -63,6 +65,7 @@ public class MembershipConvergenceTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Slow]
     public void Forgotten_member_returns_only_with_a_higher_statement(int seed)
     {
         var random = new Random(seed);

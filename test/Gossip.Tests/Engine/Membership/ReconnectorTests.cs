@@ -49,6 +49,7 @@ public class ReconnectorTests
     }
 
     [Fact]
+    [Slow]
     public void Partition_longer_than_the_retention_heals_on_both_sides()
     {
         var a = EngineHarness.Started('a', 'b');
@@ -71,6 +72,7 @@ public class ReconnectorTests
     [Theory]
     [InlineData(MemberState.Left, false)]
     [InlineData(MemberState.Dead, true)]
+    [Slow]
     public void Member_that_left_or_that_Forget_removed_gets_no_join_requests(MemberState state, bool forgotten)
     {
         var a = EngineHarness.Started('a', 'b');

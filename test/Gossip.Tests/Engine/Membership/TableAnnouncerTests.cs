@@ -53,6 +53,7 @@ public sealed class TableAnnouncerTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Slow]
     public void Mutated_calls_add_no_member(bool hasTable)
     {
         var (node, random) = (EngineHarness.Started('a'), new SeededRandom(1));

@@ -17,6 +17,7 @@ public sealed class LaneEngineTests
     [Theory]
     [Long(IsPatient = true, IsSampled = true)]
     [MemberData(nameof(Seeds))]
+    [Slow]
     public void Calls_arrive_in_order_at_most_once_and_their_outcomes_are_true(int seed)
     {
         var world = new World(seed);

@@ -85,6 +85,7 @@ public class TagExpressionTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Slow]
     public void Random_text_parses_or_throws_with_a_position(int seed)
     {
         var random = new Random(seed);

@@ -11,6 +11,7 @@ public class HybridClockTests
     private const ulong StampsPerMicro = 1UL << HybridTimestamp.CounterBits;
 
     [Fact]
+    [Slow]
     public void Timestamps_rise_when_the_wall_clock_jumps() =>
         Prop.ForAll<uint[]>(walls =>
         {

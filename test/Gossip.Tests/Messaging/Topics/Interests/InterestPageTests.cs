@@ -17,6 +17,7 @@ public class InterestPageTests
     [InlineData(1)]
     [InlineData(3000)]
     [InlineData(Many)]
+    [Slow]
     public void Adding_and_removing_many_sends_each_change_at_most_once(int changesAtOnce)
     {
         ChangeAll(interest => _set.Add(interest));
@@ -73,6 +74,7 @@ public class InterestPageTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Slow]
     public void Late_and_repeated_pages_never_drop_a_confirmed_subscription(int seed)
     {
         var random = new Random(seed);
@@ -113,6 +115,7 @@ public class InterestPageTests
     }
 
     [Fact]
+    [Slow]
     public void Peer_cannot_make_a_copy_grow_without_bound()
     {
         const int Page = TopicLimits.MaxPageEntries;
