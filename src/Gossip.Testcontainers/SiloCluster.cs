@@ -51,8 +51,8 @@ public sealed class SiloCluster : IAsyncDisposable
         ?? throw new KeyNotFoundException($"The cluster has no silo '{name}'. Its silos are {string.Join(", ", Names)}.");
 
     /// <summary>
-    /// Starts the silos and the client. Returns when all silos are active, and the membership table and the store have their voters. With three silos or
-    /// more, any one may then fail. If the startup fails, the cluster is disposed.
+    /// Starts the silos and the client. Returns when all silos have started, and the membership table and the store have their voters. With three silos
+    /// or more, any one may then fail. If the startup fails, the cluster is disposed.
     /// </summary>
     /// <exception cref="SiloClusterException">The project does not build, a silo has exited, or the timeout has passed.</exception>
     public async Task StartAsync(CancellationToken cancellationToken = default)

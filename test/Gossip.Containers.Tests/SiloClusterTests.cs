@@ -64,6 +64,37 @@ public sealed class SiloClusterTests(NodeImage image)
 
     [Fact]
     [Full]
+    public async Task Startup_task_that_fails_after_the_silo_is_active_fails_the_start()
+    {
+        await using var cluster = image.ThreeSilos()
+            .WithSilo("dan", configure: static container => container.WithEnvironment("FailStartupAfter", "00:00:15"))
+            .Build();
+
+        var error = await Assert.ThrowsAsync<SiloClusterException>(() => cluster.StartAsync(Token));
+
+        Assert.Contains("The startup task has failed.", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Full]
+    public async Task Image_of_a_project_is_removed_with_the_cluster()
+    {
+        var project = Directory.CreateTempSubdirectory("gossip-project-");
+        const string Project = """<Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup></Project>""";
+        await File.WriteAllTextAsync(Path.Combine(project.FullName, "Empty.csproj"), Project, Token);
+        await using var cluster = image.ThreeSilos().Build();
+        using var docker = new DockerClientBuilder().Build();
+
+        var name = await cluster.BuildImageAsync(project.FullName, NodeImage.Machine, Token);
+        project.Delete(recursive: true);
+        Assert.NotNull(await docker.Images.InspectImageAsync(name, Token));
+        await cluster.DisposeAsync();
+
+        await Assert.ThrowsAsync<DockerImageNotFoundException>(() => docker.Images.InspectImageAsync(name, Token));
+    }
+
+    [Fact]
+    [Full]
     public async Task Timeout_says_what_is_missing()
     {
         await using var cluster = image.ThreeSilos()
@@ -111,7 +142,7 @@ public sealed class SiloClusterTests(NodeImage image)
         await cluster["ben"].PauseAsync(Token);
         var result = await cluster.Messages.SendAsync(Target.Silos("odd"), new global::Node.SiloNote("paused"), new SendOptions { Timeout = TimeSpan.FromSeconds(1) }, Token);
         await cluster["ben"].ResumeAsync(Token);
-        await cluster.WaitUntilServingAsync();
+        await cluster.WaitUntilSettledAsync(Token);
 
         Assert.False(result.Succeeded);
         await cluster.AssertAllCallsSucceedAsync();
@@ -123,7 +154,7 @@ public sealed class SiloClusterTests(NodeImage image)
     {
         await using var cluster = image.ThreeSilos().Build();
         await cluster.StartAsync(Token);
-        await cluster.WaitUntilServingAsync();
+        await cluster.WaitUntilSettledAsync(Token);
         await cluster.AssertAllCallsSucceedAsync();
 
         await using var partition = await cluster.PartitionAsync(["ana", "ben"], Token);

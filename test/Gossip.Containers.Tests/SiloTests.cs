@@ -60,7 +60,7 @@ public sealed class SiloTests(NodeImage image) : IAsyncDisposable
             {
                 await silo.StopAsync(Token);
                 await silo.StartAsync(Token);
-                await cluster.WaitUntilServingAsync();
+                await cluster.WaitUntilSettledAsync(Token);
             }));
             await cluster.AssertAllCallsSucceedAsync();
         }
@@ -81,7 +81,7 @@ public sealed class SiloTests(NodeImage image) : IAsyncDisposable
 
         // Bound: a message that is sent at once still reaches the other tagged silo. No call fails once the cluster has settled.
         await cluster.AssertReachesAsync("ben", "even", "cy");
-        await cluster.WaitUntilServingAsync();
+        await cluster.WaitUntilSettledAsync(Token);
         await cluster.AssertAllCallsSucceedAsync();
 
         // Gossip has detected the crash before Orleans' own probes.
@@ -89,7 +89,7 @@ public sealed class SiloTests(NodeImage image) : IAsyncDisposable
         Assert.Contains(logs, static log => log.Stdout.Contains("Its process has exited.", StringComparison.Ordinal));
 
         await cluster["ana"].StartAsync(Token);
-        await cluster.WaitUntilServingAsync();
+        await cluster.WaitUntilSettledAsync(Token);
         await cluster.AssertAllCallsSucceedAsync();
     }
 
@@ -111,7 +111,7 @@ public sealed class SiloTests(NodeImage image) : IAsyncDisposable
 
         await cluster["cy"].Container.GetExitCodeAsync(Token).WaitAsync(Patience, Token);
         await cluster["cy"].StartAsync(Token);
-        await cluster.WaitUntilServingAsync();
+        await cluster.WaitUntilSettledAsync(Token);
         await cluster.AssertAllCallsSucceedAsync();
     }
 
@@ -125,7 +125,7 @@ public sealed class SiloTests(NodeImage image) : IAsyncDisposable
 
         await Task.WhenAll(cluster.Silos.Select(static silo => silo.StopAsync(Token)));
         await Task.WhenAll(cluster.Silos.Select(static silo => silo.StartAsync(Token)));
-        await cluster.WaitUntilServingAsync();
+        await cluster.WaitUntilSettledAsync(Token);
 
         // Bound: no reminder is lost. Each fires in a new process, although no call has activated its grain.
         await Awaiting.UntilAsync(async () => (await cluster.ReadReceivedAsync()).IsSupersetOf(alarms), Patience);
@@ -155,7 +155,7 @@ public sealed class SiloTests(NodeImage image) : IAsyncDisposable
             .Build();
         await cluster.StartAsync(Token);
         _cluster = cluster;
-        await cluster.WaitUntilServingAsync();
+        await cluster.WaitUntilSettledAsync(Token);
         return cluster;
     }
 }

@@ -133,7 +133,7 @@ internal sealed class SettleCheck(SiloCluster cluster, TestClient client)
             // Silos before 0.11 report no digest.
             if (activity.SiloDigest is { } digest && digest != own.SiloDigest)
             {
-                return $"Silo {silo.Name} has a different view of the active silos or their tags.";
+                return $"Silo {silo.Name} has not finished its startup, or has a different view of the active silos or their tags.";
             }
         }
 

@@ -17,7 +17,7 @@ internal sealed class DockerEngine : IAsyncDisposable
 {
     private const string Label = "orleans.gossip.cluster";
     private const int NameDigits = 12;
-    private const string LogLines = "30";
+    private const string LogLines = "80";
 
     private readonly ConcurrentStack<IAsyncDisposable> _resources = new();
     private readonly string _cluster;
@@ -26,8 +26,8 @@ internal sealed class DockerEngine : IAsyncDisposable
     public DockerEngine(string cluster)
     {
         var endpoint = TestcontainersSettings.OS.DockerEndpointAuthConfig ?? throw new SiloClusterException(
-            "No Docker engine responds. Start Docker, or set DOCKER_HOST. If Docker is older than version 25, set DOCKER_API_VERSION to the "
-            + "API version that `docker version` shows for the server.");
+            "No Docker engine responds. Start Docker, or set DOCKER_HOST, and check that this user may use its socket. "
+            + "If Docker is older than version 25, set DOCKER_API_VERSION to the API version that `docker version` shows for the server.");
         _cluster = cluster;
         _isOnLoopback = TestcontainersSettings.DockerHostOverride is { Length: > 0 } host
             ? host is "localhost" or "127.0.0.1"

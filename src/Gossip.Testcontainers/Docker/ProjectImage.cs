@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using DotNet.Testcontainers.Builders;
+using DotNet.Testcontainers.Images;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Testcontainers;
@@ -53,7 +54,9 @@ internal static class ProjectImage
                 """;
             await File.WriteAllTextAsync(Path.Combine(context.FullName, "Dockerfile"), dockerfile, cancellationToken).ConfigureAwait(false);
             var builder = new ImageFromDockerfileBuilder().WithName(name).WithDockerfileDirectory(context.FullName).WithLogger(NullLogger.Instance);
-            await engine.Own(builder.Build()).CreateAsync(cancellationToken).ConfigureAwait(false);
+            var image = builder.Build();
+            engine.Own(new Removal(image));
+            await image.CreateAsync(cancellationToken).ConfigureAwait(false);
             return name;
         }
         finally
@@ -91,6 +94,16 @@ internal static class ProjectImage
         finally
         {
             Turn.Release();
+        }
+    }
+
+    /// <summary>Disposing an image of Testcontainers leaves it in the engine.</summary>
+    private sealed class Removal(IFutureDockerImage image) : IAsyncDisposable
+    {
+        public async ValueTask DisposeAsync()
+        {
+            await image.DeleteAsync().ConfigureAwait(false);
+            await image.DisposeAsync().ConfigureAwait(false);
         }
     }
 }

@@ -201,6 +201,7 @@ public static class GossipServiceCollectionExtensions
             StartOnDemand = cancellationToken => provider.GetService<ExternalLifecycle>()?.StartAsync(provider, cancellationToken)
                 ?? provider.GetRequiredService<HostedStart>().RunAsync(CancellationToken.None).WaitAsync(cancellationToken),
             StopHost = provider.GetService<IHostApplicationLifetime>() is { } host ? host.StopApplication : null,
+            HostStarted = provider.GetService<IHostApplicationLifetime>()?.ApplicationStarted,
         };
         if (node.JointStop is { } jointStop)
         {

@@ -17,6 +17,11 @@ public sealed partial class GossipNode
     /// <summary>Signals the node's host to stop. Null for a node without a host.</summary>
     internal Action? StopHost { get; init; }
 
+    /// <summary>Fires when all services of the node's host have started. Null for a node without a host.</summary>
+    internal CancellationToken? HostStarted { get; init; }
+
+    private bool IsHostStarting => HostStarted is { IsCancellationRequested: false };
+
     /// <summary>The host's <see cref="NodeRuntime.OtherNamesSeen"/>. Set before the node starts.</summary>
     internal Action<NodeEndpoint, ClusterNames>? OtherNamesSeen { get; set; }
 

@@ -4,7 +4,8 @@ using Gossip.Runtime;
 namespace Gossip.Operations;
 
 /// <summary>Asks members for their current activity, and answers their requests.</summary>
-internal sealed class Activities(NodeContext node, MessagingService messages, GossipProfile profile, Func<NodeActivity> describeDisk)
+internal sealed class Activities(
+    NodeContext node, MessagingService messages, GossipProfile profile, Func<NodeActivity> describeDisk, Func<bool> isHostStarting)
 {
     /// <summary>The reserved message type number for an activity request.</summary>
     private const int ActivityMessageType = 33;
@@ -42,7 +43,7 @@ internal sealed class Activities(NodeContext node, MessagingService messages, Go
             RoundTrip = runtime.Probes.RoundTrip,
             Time = node.TimeProvider.GetUtcNow(),
             Profile = profile,
-            SiloDigest = messages.Silos.Digest(),
+            SiloDigest = isHostStarting() ? 0 : messages.Silos.Digest(),
         };
     }
 }

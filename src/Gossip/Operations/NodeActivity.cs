@@ -70,8 +70,8 @@ public sealed partial record NodeActivity
     public bool KnowsTable { get; init; }
 
     /// <summary>
-    /// A hash of the active silos and their tags, as the node knows them. It is 0 while Orleans and gossip disagree on that node, and null before 0.11.
-    /// Orleans.Gossip.Testcontainers compares it between nodes.
+    /// A hash of the active silos and their tags, as the node knows them. It is 0 while its host is starting, or Orleans and gossip disagree there,
+    /// and null before 0.11. Orleans.Gossip.Testcontainers compares it between nodes.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [JsonIgnore]

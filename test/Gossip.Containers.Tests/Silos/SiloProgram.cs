@@ -3,7 +3,6 @@ using DotNet.Testcontainers.Containers;
 using Gossip.Containers.Tests.Images;
 using Gossip.Testcontainers;
 using Gossip.Tests;
-using Gossip.Tests.Transport;
 using Node;
 using Xunit;
 
@@ -62,30 +61,7 @@ internal static class SiloProgram
         using var answer = await PostAsync(silo, $"remind?name={name}");
     }
 
-    /// <summary>Waits until the cluster has settled, and then for the web servers, which start after their silos.</summary>
-    public static async Task WaitUntilServingAsync(this SiloCluster cluster)
-    {
-        await cluster.WaitUntilSettledAsync(Token);
-        foreach (var silo in cluster.Running())
-        {
-            await Awaiting.UntilAsync(() => IsListeningAsync(silo));
-        }
-    }
-
     public static SiloContainer[] Running(this SiloCluster cluster) => [.. cluster.Silos.Where(static silo => silo.Container.State == TestcontainersStates.Running)];
-
-    private static async Task<bool> IsListeningAsync(SiloContainer silo)
-    {
-        try
-        {
-            using var answer = await Http.GetAsync(Route(silo, "live"), Token);
-            return true;
-        }
-        catch (HttpRequestException)
-        {
-            return false;
-        }
-    }
 
     private static async Task<HttpResponseMessage> PostAsync(SiloContainer silo, string path) =>
         (await Http.PostAsync(Route(silo, path), null, Token)).EnsureSuccessStatusCode();

@@ -24,6 +24,15 @@ internal static class SiloRole
                 silo.Configure<Orleans.Configuration.ClusterOptions>(options => options.ClusterId = id);
             }
 
+            if (builder.Configuration.GetValue<TimeSpan?>("FailStartupAfter") is { } delay)
+            {
+                silo.AddStartupTask(async (_, token) =>
+                {
+                    await Task.Delay(delay, token);
+                    throw new InvalidOperationException("The startup task has failed.");
+                });
+            }
+
             if (builder.Configuration.GetValue<bool>("Reminders"))
             {
                 silo.UseGossipReminders();
