@@ -146,7 +146,7 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
     }
 
     private static SeedUnresolvableException CreateUnknownHostException(GossipAddress address, Exception? error) => new(
-        $"The host name of seed '{address}' has no address. Check its spelling, and the DNS settings of this host"
+        $"The seed's host name '{address.Host}' has no address. Check its spelling, and the DNS settings of this host"
             + FormatCause(error), error);
 
     private static SeedUnresolvableException CreateUnknownServiceException(GossipAddress address, Exception? error) => new(
