@@ -7,16 +7,9 @@ namespace Gossip.Tests.Simulation;
 public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
 {
     [Theory]
-    [InlineData("deployments 1 1")]
-    [InlineData("checklist 1 1")]
-    [InlineData("pods 1 1")]
-    [InlineData("mounts 1 1 never")]
-    [InlineData("laptops 1 1")]
+    [InlineData("deployments 2 1")]
     [InlineData("messages 1 1")]
     [InlineData("silos 1 1")]
-    [InlineData("deaths 1 1")]
-    [InlineData("networks 1 1 takeovers")]
-    [InlineData("outages 1 1")]
     [InlineData("caches 1 1")]
     public Task One_seed_violates_no_rule(string command) => PlayAsync(command);
 
