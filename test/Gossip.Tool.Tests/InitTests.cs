@@ -98,7 +98,7 @@ public sealed class InitTests : IAsyncDisposable
 
         Assert.NotEqual(ExitCode.Success, result.ExitCode);
         Assert.Matches("volumes are mounted.*Table.DataDirectory.*Only for a new, empty cluster, run `gossip table init`", result.Output);
-        Assert.DoesNotMatch("set Seeds|have not created", result.ToString());
+        Assert.DoesNotMatch("Set Seeds|have not created", result.ToString());
     }
 
     private static void AssertRefused(ToolResult result, int exitCode, string reason)
