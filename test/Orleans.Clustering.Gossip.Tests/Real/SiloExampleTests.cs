@@ -22,7 +22,7 @@ public sealed class SiloExampleTests
     public async Task Readme_silo_handles_the_message_of_its_grain_and_logs_plainly()
     {
         await using var network = await OwnNetwork.CreateAsync();
-        using var program = new ExampleProgram("README.md", number: 3);
+        using var program = new ExampleProgram("README.md", number: 4);
         await using var silo = network.Start(program.Dll, "--contentRoot", program.Folder); // the folder of the tests has the appsettings.json of a sample
 
         await silo.WhenAsync("tea now costs 3");
