@@ -8,8 +8,9 @@ namespace Gossip.Twins.Tests.Procedures;
 [Long]
 public sealed class PlacementRolloutTests(ITestOutputHelper output)
 {
-    /// <summary>A drain gets only half of the time to stop, which a busy machine can use up.</summary>
-    private const string HasMoved = @"The drain of this silo has finished: [1-9]\d* moved|timed out \(grains moved: [1-9]\d*\)";
+    /// <summary>A drain gets only half of the time to stop, which a busy machine can use up. Released silos log the former wording.</summary>
+    private const string HasMoved =
+        @"The drain of this silo has (finished|ended): [1-9]\d* moved|timed out \(grains moved: [1-9]\d*\)|has run out of time after [1-9]\d* grains";
 
     private static readonly Release Plain = new Release(ChosenIn.Code).Choose(Call.RedisClustering).Choose(Call.RedisStorage).Add(Call.AddGossip);
     private static readonly Release Draining = Plain.Add(Call.GossipPlacement).Set("Placement:DrainOnStop", "true").Set("Gossip:AllowLeaveRequests", "true");
