@@ -65,6 +65,7 @@ internal static class Scripts
         ["shutdown-awaits-spare"] = On(Copies.Three, Shutdowns.AwaitSpareWithoutCopyAsync),
         ["min-voters-any-two-resume"] = On(ThreeVoters.Machines, ThreeVoters.ResumeWithAnyTwoAsync),
         ["min-voters-all-stop"] = On(ThreeVoters.Machines, ThreeVoters.WriteWhileAllStopAsync, ThreeVoters.AddLastWriter),
+        ["min-voters-replaced-beside-unmounted"] = On(ThreeVoters.Machines, ThreeVoters.ReplaceBesideUnmountedAsync),
         ["min-voters-down-to-one"] = On(ThreeVoters.Machines, ThreeVoters.ScaleToOneAsync),
         ["pods-min-voters-all-stop"] = On(ThreeVoters.StatefulSet, ThreeVoters.WriteWhileAllStopAsync, ThreeVoters.AddLastWriter),
         ["pods-min-voters-through-zero"] = On(ThreeVoters.StatefulSet, ThreeVoters.ShrinkThroughZeroAsync),

@@ -77,6 +77,38 @@ internal static class ThreeVoters
         await cluster.ScaleAsync(3);
     }
 
+    /// <summary>A voter loses its disk, and the two others run without their volumes for a while. It must get its vote back, even as the coordinator.</summary>
+    public static async Task ReplaceBesideUnmountedAsync(Deployment cluster)
+    {
+        var world = cluster.World;
+        foreach (var replaced in cluster.Wanted)
+        {
+            var others = cluster.Wanted.FindAll(instance => instance != replaced);
+            var volumes = others.ConvertAll(static instance => instance.Disk);
+            var unmountedAt = world.Time.Now;
+            await cluster.CrashAsync(others[0]);
+            await cluster.CrashAndStartAsync([replaced], isReplaced: true);
+            await world.PassAsync(2);
+            foreach (var other in others)
+            {
+                await RestartAsync(other, world.CreateDisk());
+            }
+
+            cluster.Registers.OnVolumeReturned(unmountedAt);
+            await RestartAsync(others[0], volumes[0]);
+            await RestartAsync(others[1], volumes[1]);
+            await Recovery.DemandWorkingAsync(cluster);
+        }
+
+        async Task RestartAsync(Instance instance, SimulatedDisk? disk)
+        {
+            await cluster.CrashAsync(instance);
+            instance.Disk = disk;
+            await cluster.StartAsync(instance);
+            await world.PassAsync(10);
+        }
+    }
+
     public static void AddLastWriter(IServiceCollection services) =>
         services.AddSingleton<LastWriter>().AddHostedService(static provider => provider.GetRequiredService<LastWriter>());
 

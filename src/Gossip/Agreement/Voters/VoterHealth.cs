@@ -1,8 +1,8 @@
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Tracks the health of the current voters: which are serving, which are missing and since when, and which are lost for good. Pure (no I/O or clocks): the
-/// owner passes in the time from a monotonic clock.
+/// Tracks the health of the current voters: which are serving, which are missing and since when, and which have lost their storage. Pure (no I/O or clocks):
+/// the owner passes in the time from a monotonic clock.
 /// </summary>
 internal sealed class VoterHealth
 {
@@ -20,8 +20,11 @@ internal sealed class VoterHealth
     public void SetMissing(AcceptorId voter, long now, TimeSpan timeout, bool hasDeparted) =>
         _missing[voter] = new Absence(_missing.TryGetValue(voter, out var before) ? before.Since : now, timeout, hasDeparted);
 
-    /// <summary>Records that the voter will never vote again, because its node has a different replica id.</summary>
+    /// <summary>Records that the voter cannot vote, because its node has a different replica id.</summary>
     public void SetLost(AcceptorId voter) => _lost.Add(voter);
+
+    /// <summary>Records that the voter's node has the voter's replica id again.</summary>
+    public void SetFound(AcceptorId voter) => _lost.Remove(voter);
 
     /// <summary>Gets the current state of each voter.</summary>
     public Dictionary<AcceptorId, VoterState> GetStates(Configuration configuration, long now)

@@ -47,16 +47,27 @@ internal sealed class VoterMonitor(AgreementContext context)
 
     public void OnUnreachable(long now, NodeId node) => _takeover.OnUnreachable(now, node);
 
-    /// <summary>Forgets the requests that returning members missed while they were away, which would make them look silent.</summary>
+    /// <summary>Forgets what would make returning members look failed: the requests that they missed, and that they ran with other storage.</summary>
     /// <param name="view">The new view, before it replaces <see cref="AgreementContext.Peers"/>.</param>
     public void ResetReturningPeers(List<AgreementPeer> view)
     {
         foreach (var peer in view)
         {
-            var wasAway = context.Peers.GetValueOrDefault(peer.Id) is not { IsPresent: true, Notice: not null };
-            if (wasAway && peer is { IsPresent: true, Notice: { } notice })
+            if (peer is not { IsPresent: true, Notice: { } notice })
             {
-                context.Proposer.Responses.OnReply(new AcceptorId(peer.Id, notice.ReplicaId));
+                continue;
+            }
+
+            var acceptor = new AcceptorId(peer.Id, notice.ReplicaId);
+            var before = context.Peers.GetValueOrDefault(peer.Id);
+            if (before is not { IsPresent: true, Notice: not null })
+            {
+                context.Proposer.Responses.OnReply(acceptor);
+            }
+
+            if (before?.Notice is not { } earlier || earlier.ReplicaId != notice.ReplicaId || earlier.OpenCount != notice.OpenCount)
+            {
+                context.Selection.OnStorageOpened(acceptor);
             }
         }
     }

@@ -30,6 +30,9 @@ internal sealed class VoterSelection(AgreementSetup setup)
     /// <summary>Handles an acceptor whose node has restarted with a different replica id.</summary>
     public void OnLost(AcceptorId voter) => _health.SetLost(voter);
 
+    /// <summary>Handles a node that has opened the storage of an acceptor. It may have run without it before, for example on an unmounted volume.</summary>
+    public void OnStorageOpened(AcceptorId acceptor) => _health.SetFound(acceptor);
+
     /// <summary>Chooses the next voters. Returns null if the current voters should stay, or if there is no better choice at present.</summary>
     public ImmutableArray<AcceptorId>? Choose(
         long now,
