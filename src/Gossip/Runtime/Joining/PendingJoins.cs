@@ -9,8 +9,11 @@ namespace Gossip.Runtime;
 /// <summary>The join requests that wait for their outcome, which comes from the engine or from a link that was refused. Thread-safe.</summary>
 internal sealed class PendingJoins
 {
-    /// <summary>The number of high bits that are cleared in the first join token (request id), so that incrementing the token never overflows.</summary>
-    private const int TokenHeadroomBits = 2;
+    /// <summary>The number of high bits that are not random in the first join token (request id), so that incrementing the token never overflows.</summary>
+    private const int TokenHeadroomBits = 3;
+
+    /// <summary>Gives all tokens one length on the wire. Otherwise the duration of a simulated join would not follow from the seed.</summary>
+    private const long LowestToken = 1L << (64 - TokenHeadroomBits);
 
     private readonly ConcurrentDictionary<long, Waiter> _pending = new();
     private long _lastToken = CreateFirstToken();
@@ -85,7 +88,7 @@ internal sealed class PendingJoins
     /// Generates the first join token, the number that ties an answer to its join request. It is random, so that a replayed answer to an earlier run's
     /// request does not match.
     /// </summary>
-    private static long CreateFirstToken() => (long)(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) >> TokenHeadroomBits);
+    private static long CreateFirstToken() => LowestToken + (long)(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) >> TokenHeadroomBits);
 
     /// <summary>A caller that waits for the outcome of a join through an endpoint.</summary>
     private sealed record Waiter(NodeEndpoint Endpoint)

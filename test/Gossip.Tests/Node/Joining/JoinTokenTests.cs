@@ -19,6 +19,26 @@ public sealed class JoinTokenTests
         }
     }
 
+    /// <summary>A shorter token arrives sooner on a simulated link. If one in 64 were shorter, this test would miss that once in seven million runs.</summary>
+    [Fact]
+    public async Task Join_tokens_have_one_length_on_the_wire()
+    {
+        const long FirstOfNineBytes = 1L << 56;
+        for (var i = 0; i < 1000; i++)
+        {
+            var joins = new PendingJoins();
+            var settled = await joins.RequestAsync(TestNodes.Endpoint('b'), StopAsync, TestContext.Current.CancellationToken);
+
+            Assert.InRange(settled.Token, FirstOfNineBytes, long.MaxValue);
+
+            Task StopAsync(long token)
+            {
+                joins.Stop();
+                return Task.CompletedTask;
+            }
+        }
+    }
+
     private static async Task<long> FirstTokenAsync()
     {
         long token = 0;
