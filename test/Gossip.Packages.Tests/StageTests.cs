@@ -12,7 +12,7 @@ namespace Gossip.Packages.Tests;
 public sealed partial class StageTests
 {
     /// <summary><c>dotnet test</c> leaves these projects out, unless long tests are wanted.</summary>
-    private static readonly string[] OnlyLong = ["Gossip.Containers.Tests", "Gossip.Packages.Tests"];
+    private static readonly string[] OnlyLong = ["Gossip.Containers.Tests", "Gossip.Packages.Tests", "Gossip.Twins.Tests"];
 
     public static TheoryData<string> Projects =>
         [.. Directory.GetDirectories(Path.Combine(Build.Checkout, "test"), "*.Tests").Select(static folder => Path.GetFileName(folder))];

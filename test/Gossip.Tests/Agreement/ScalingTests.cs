@@ -134,6 +134,7 @@ public sealed class ScalingTests
     }
 
     [Fact]
+    [Slow]
     public void Nonvoters_that_start_first_create_no_second_table()
     {
         Start(isDurable: true, 0, 1, 2);

@@ -38,6 +38,7 @@ public sealed class LoadTests
     }
 
     [Fact]
+    [Slow]
     public void Release_of_many_locks_costs_no_other_lock()
     {
         var requests = Enumerable.Range(0, 1500).Select(i => Request($"{i}")).ToList();

@@ -56,6 +56,7 @@ public sealed class StoreWorldTests
     }
 
     [Fact]
+    [Slow]
     public void Simulation_detects_a_reply_before_the_flush() => Assert.Contains(Enumerable.Range(1, 200), seed =>
     {
         StoreRun.PlayPowerFailures(CoordinationRun.Draw((ulong)seed), out var violation, new EarlyReply());

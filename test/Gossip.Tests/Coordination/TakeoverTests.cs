@@ -42,6 +42,7 @@ public sealed class TakeoverTests
     [InlineData(8, false, 2)]
     [InlineData(9, false, 2)]
     [InlineData(10, false, 2)]
+    [Slow]
     public void Crashed_coordinator_frees_its_lock_soon_after_the_lease_time(int seed, bool closes, double extraSeconds)
     {
         var world = Create((ulong)seed);

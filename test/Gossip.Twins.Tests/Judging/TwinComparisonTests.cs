@@ -1,7 +1,9 @@
+using Gossip.Tests;
 using Xunit;
 
 namespace Gossip.Twins.Tests;
 
+[Slow]
 public sealed class TwinComparisonTests
 {
     private static readonly RoundResult Unharmed = new();

@@ -1,7 +1,9 @@
+using Gossip.Tests;
 using Xunit;
 
 namespace Gossip.Twins.Tests.Procedures;
 
+[Slow]
 public sealed class CallFailuresTests
 {
     private const string Conflict = "InconsistentStateException: Version conflict (WriteStateAsync): ServiceId=shop";

@@ -1,8 +1,10 @@
 using System.Reflection;
+using Gossip.Tests;
 using Xunit;
 
 namespace Gossip.Twins.Tests.Procedures;
 
+[Slow]
 public sealed class ManualTests
 {
     /// <summary>The tests of the provider and of the packages follow this page.</summary>

@@ -1,7 +1,9 @@
+using Gossip.Tests;
 using Xunit;
 
 namespace Gossip.Twins.Tests;
 
+[Slow]
 public sealed class RandomSceneTests
 {
     private static readonly TwinScene[] Scenes = [.. Enumerable.Range(1, 500).Select(RandomScene.Draw)];

@@ -56,6 +56,7 @@ public sealed class SuccessionTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Slow]
     public void Third_voter_saves_the_table_when_two_of_three_restart(ulong seed)
     {
         var parent = Found(seed);
@@ -85,6 +86,7 @@ public sealed class SuccessionTests
     }
 
     [Fact]
+    [Slow]
     public void Partition_is_not_taken_for_a_loss()
     {
         var parent = Found(1);
@@ -141,6 +143,7 @@ public sealed class SuccessionTests
     }
 
     [Fact]
+    [Slow]
     public void Successor_voters_return_to_a_register_that_proves_to_be_alive()
     {
         var parent = Found(3);

@@ -42,6 +42,7 @@ public sealed class FirewallTests
     }
 
     [Fact]
+    [Slow]
     public void Roll_calls_of_a_large_cluster_rest_after_a_crash()
     {
         foreach (var (a, _) in Sampled())

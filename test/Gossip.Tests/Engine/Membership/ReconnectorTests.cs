@@ -35,6 +35,7 @@ public class ReconnectorTests
     }
 
     [Fact]
+    [Slow]
     public void Forgotten_dead_member_gets_join_requests_less_and_less_often()
     {
         var a = EngineHarness.Started('a', 'b');
