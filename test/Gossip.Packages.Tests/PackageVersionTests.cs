@@ -41,8 +41,8 @@ public sealed class PackageVersionTests(Workshop workshop) : IClassFixture<Works
         string[] different = [first, later, otherBranch, sameSecond, shallow, edited, editedOtherwise, added, archive, archiveOfTwin];
         var versions = await NumberAsync([.. different, shallowTwin, built, builtArchive]);
 
-        Assert.Equal(new Version(0, 10, Time), versions[first]);
-        Assert.Equal(new Version(0, 10, Time + 1), versions[later]);
+        Assert.Equal(new Version(1, 0, Time), versions[first]);
+        Assert.Equal(new Version(1, 0, Time + 1), versions[later]);
         Assert.Equal(versions[first], versions[built]);
         Assert.Equal(versions[archive], versions[builtArchive]);
         Assert.Equal(Time + 1, versions[shallow].Build);
@@ -104,6 +104,6 @@ public sealed class PackageVersionTests(Workshop workshop) : IClassFixture<Works
             """);
         await workshop.SdkAsync(folder, "msbuild", "-t:Number");
         var numbers = await File.ReadAllLinesAsync(Path.Combine(folder, "numbers.txt"), TestContext.Current.CancellationToken);
-        return folders.Zip(numbers).ToDictionary(static pair => pair.First, static pair => Version.Parse($"0.11.{pair.Second}"), StringComparer.Ordinal);
+        return folders.Zip(numbers).ToDictionary(static pair => pair.First, static pair => Version.Parse($"1.0.{pair.Second}"), StringComparer.Ordinal);
     }
 }
