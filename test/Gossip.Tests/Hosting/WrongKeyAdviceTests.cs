@@ -42,7 +42,7 @@ public sealed class WrongKeyAdviceTests
     public async Task Log_says_where_the_first_key_comes_from(bool isInherited, string expected)
     {
         var log = new LogLines();
-        var (inherited, own) = (GossipKeys.Generate(), GossipKeys.Generate());
+        var (inherited, own) = (SealBench.Key, SealBench.OtherKey); // two random keys can have the same id, which a node refuses
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(isInherited ? [new("Gossip:EncryptionKeys:0", inherited)] : []).Build();
         await using var services = new ServiceCollection().AddSingleton<IConfiguration>(configuration).AddSingleton<ILoggerFactory>(log)
             .AddGossip(options => options.EncryptionKeys.Add(own)).BuildServiceProvider();
