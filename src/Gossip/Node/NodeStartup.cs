@@ -56,7 +56,10 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
         var bootstrap = list is null
             ? NodeSetup.CreateBootstrapPlan(_options, options, advertised) // throws before the directory is locked
             : NodeSetup.CreateBootstrapPlan(options, list);
-        var settings = NodeSetup.CreateRegisterSettings(_options, options, directory, metrics);
+        var settings = NodeSetup.CreateRegisterSettings(_options, options, directory, metrics) with
+        {
+            KnowsLockStore = () => node.CoordinationOrNull is { IsKnown: true },
+        };
         var table = await NodeTable.OpenAsync(_context, options, settings, bootstrap, _random, cancellationToken).ConfigureAwait(false);
         node.TableOrNull = table;
         var opener = new LockStoreOpener(_context, options, settings, table, new SeededRandom(_random.NextUInt64()))

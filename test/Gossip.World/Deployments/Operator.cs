@@ -65,6 +65,7 @@ internal sealed class Operator(Deployment cluster)
         new("`gossip table recover`", _ => RecoverAsync()),
         new("`gossip table init`", _ => InitializeAsync()),
         new("start the missing nodes", _ => StartMissingAsync()),
+        new("start the nodes once without Table.Founding", _ => StartWithoutNeverAsync()),
         new("raise Table.InitialNodes", _ => RaiseInitialNodesAsync()),
     ];
 
@@ -98,9 +99,21 @@ internal sealed class Operator(Deployment cluster)
 
     private Task StartMissingAsync() => cluster.ScaleAsync(Math.Max(cluster.Layout.Nodes, cluster.Instances.Count));
 
-    private async Task RaiseInitialNodesAsync()
+    /// <summary>The setting stays off, because further remedies may be needed before the table exists.</summary>
+    private Task StartWithoutNeverAsync()
+    {
+        cluster.Founding = TableFounding.Seeds;
+        return RestartAllAsync();
+    }
+
+    private Task RaiseInitialNodesAsync()
     {
         cluster.InitialNodes = cluster.Wanted.Count;
+        return RestartAllAsync();
+    }
+
+    private async Task RestartAllAsync()
+    {
         await Task.WhenAll(cluster.Wanted.Select(cluster.StopAsync));
         await Task.WhenAll(cluster.Wanted.Select(cluster.StartAsync));
     }

@@ -99,6 +99,7 @@ internal static class Scripts
         ["worker-restarts-beside-empty-list"] = On(new(3, Seeds: 0, Directories.All), RestartWorkerBesideEmptyListAsync),
         ["recovery-on-new-node"] = On(new(2, Seeds: 0, Directories.All), RecoverOnNewNodeAsync),
         ["advice-beside-damaged-log"] = static world => AdviseBesideDamagedLogAsync(world, new(2, Seeds: 2)),
+        ["advice-beside-store-without-table"] = On(new(1, Seeds: 0, Directories.All) { NeedsInit = true }, AdviseBesideStoreWithoutTableAsync),
         ["advice-on-new-node"] = AdviseNewNodeAsync,
         ["cache-through-rolling-update"] = On(new(3, Seeds: 3), RollWithCacheAsync, static services => services.AddGossipCache()),
         ["slow-disks"] = On(Copies.Three, SlowDisks.PlayAsync),
@@ -410,6 +411,22 @@ internal static class Scripts
         cluster.Registers.OnDamaged(disk, isTable: true);
         await cluster.ScaleAsync(3);
         await Recovery.DemandWorkingOrAdviceAsync(cluster);
+    }
+
+    /// <summary>The only copy of the table is damaged, but the store is intact. <c>gossip table init</c> refuses such a cluster.</summary>
+    private static async Task AdviseBesideStoreWithoutTableAsync(Deployment cluster)
+    {
+        var disk = cluster[0].Disk!;
+        await cluster[0].Node.Store.SetAsync("color", "blue");
+        await cluster.CrashAsync(cluster[0]);
+        _ = disk.DamageLog(SearchOption.TopDirectoryOnly) ?? throw new InvalidOperationException("The table has no log.");
+        cluster.Registers.OnDamaged(disk, isTable: true);
+        await cluster.ScaleAsync(3);
+        await Recovery.DemandWorkingOrAdviceAsync(cluster);
+        if (await cluster[0].Node.Store.GetAsync("color") is null)
+        {
+            throw new ViolationException("remedy", "the advice for a lost table has emptied the store");
+        }
     }
 
     private static async Task RollWithCacheAsync(Deployment cluster)
