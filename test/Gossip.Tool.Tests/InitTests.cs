@@ -101,10 +101,38 @@ public sealed class InitTests : IAsyncDisposable
         Assert.DoesNotMatch("Set Seeds|have not created", result.ToString());
     }
 
+    [Theory]
+    [InlineData("doctor")]
+    [InlineData("table status")]
+    public async Task Store_beside_a_damaged_table_is_a_problem_for_which_init_is_not_offered(string command)
+    {
+        var members = await StartAsync("a", "b", "c");
+        Assert.Equal(ExitCode.Success, (await RunAsync("table", "init")).ExitCode);
+        await Awaiting.UntilAsync(async () => await members[0].GetTableStatusAsync(Token) is { IsVoter: true, Coordination.IsVoter: true, Diagnosis: "" });
+        await Task.WhenAll(members.Select(_nodes.KillAsync));
+        DamageTable("a");
+        await StartAsync("a", "new-b", "new-c");
+
+        var result = await RunAsync([.. command.Split(' '), "--timeout", "2s"]);
+
+        Assert.NotEqual(ExitCode.Success, result.ExitCode);
+        Assert.Contains("The cluster has a store, so it is not new", result.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("gossip table init", result.ToString(), StringComparison.Ordinal);
+    }
+
     private static void AssertRefused(ToolResult result, int exitCode, string reason)
     {
         Assert.True(result.ExitCode == exitCode, result.ToString());
         Assert.Contains(reason, result.Error, StringComparison.Ordinal);
+    }
+
+    /// <summary>Changes a bit in the first record of the table's log. The store is in a folder below.</summary>
+    private void DamageTable(string directory)
+    {
+        var log = Path.Combine(_nodes.DirectoryOf(directory), "log-0");
+        var bytes = File.ReadAllBytes(log);
+        bytes[16] ^= 1;
+        File.WriteAllBytes(log, bytes);
     }
 
     private Task<ToolResult> RunAsync(params string[] words) => new ToolRun([.. words, "--cluster", _nodes.Name, "--seed", _seeds[0]]).EndAsync();
