@@ -48,6 +48,47 @@ public sealed class OutagePageTests
         await last.ExpectAsync(Verb.CountReminders, ShopProtocol.Grains);
     }
 
+    [Fact(Explicit = true)]
+    [Follows("outage.md", "Only the table is lost", 6)]
+    public async Task Reminders_outlive_damage_to_every_copy_of_the_table()
+    {
+        const string Damaged = "this node's copy was damaged";
+        await using var site = await ShopSite.CreateAsync();
+        var release = Release.WithoutDatabase(ChosenIn.Configuration).ForProduction();
+        var withoutNever = release.Unset("Gossip:Table:Founding");
+        var silos = await site.InitializeWithRemindersAsync(release);
+        await silos.CrashAsync();
+        Array.ForEach(silos, static silo => silo.DamageTable());
+
+        // Step 1
+        await silos.LaunchAsync(release);
+        await Task.WhenAll(silos.Select(static silo => silo.Process.WhenAsync(Damaged)));
+        Assert.Contains("The cluster has a store", await silos[0].RunFailingToolAsync("doctor"), StringComparison.Ordinal);
+
+        // Step 2
+        await silos[0].RunToolAsync("store", "export", "shop.backup");
+
+        // Step 3
+        await silos.CrashAsync();
+        await silos.LaunchAsync(withoutNever);
+        await Task.WhenAll(silos.Select(static silo => silo.Process.WhenAsync(Damaged)));
+
+        // Step 4
+        await silos.CrashAsync();
+        Array.ForEach(silos, static silo => silo.MoveDataAway());
+        await silos.StartAsync(withoutNever);
+
+        // Step 5
+        await silos[0].ExpectAsync(Verb.CountReminders, 0);
+        await silos[0].RunToolAsync("store", "import", "shop.backup");
+
+        // Step 6
+        await silos.RollOutAsync(release);
+
+        await silos.WaitForRemindersAsync();
+        await silos[0].ExpectAsync(Verb.CountReminders, ShopProtocol.Grains);
+    }
+
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code)]
     [InlineData(ChosenIn.Configuration)]

@@ -63,6 +63,15 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
 
     public void MoveDataAway() => Directory.Move(DataDirectory, Path.Combine(folder, $"data-{Process.Id}"));
 
+    /// <summary>Changes a bit in the first record of the table's log. The store is in a folder below, and stays intact.</summary>
+    public void DamageTable()
+    {
+        var log = Path.Combine(DataDirectory, "log-0");
+        var bytes = File.ReadAllBytes(log);
+        bytes[16] ^= 1;
+        File.WriteAllBytes(log, bytes);
+    }
+
     public void Unmount() => Directory.Move(DataDirectory, Path.Combine(folder, "volume"));
 
     public void Mount()
