@@ -77,6 +77,84 @@ public sealed class LockAgentTests
     }
 
     [Fact]
+    public void Answer_to_a_replaced_renewal_keeps_the_lock()
+    {
+        Request("a");
+        _isCut = true;
+        Pass(3.34);
+        var replaced = Assert.Single(_held);
+        Pass(4);
+
+        Assert.Contains(replaced, _held);
+        Answer(replaced);
+        Pass(4.9);
+        Assert.Equal(LockUpdateKind.Granted, Assert.Single(_news).Kind);
+        Pass(0.2);
+        Assert.Equal(LockUpdateKind.Lost, _news[^1].Kind);
+    }
+
+    [Fact]
+    public void Overtaken_answer_does_not_shorten_the_lease()
+    {
+        Request("a");
+        _isCut = true;
+        Pass(6.7);
+        var (older, newer) = (_held[0], _held[1]);
+
+        Answer(newer);
+        Answer(older);
+
+        Assert.InRange(_agent.Validity!.GetRemaining(Now).TotalSeconds, 8.9, 9);
+    }
+
+    [Fact]
+    public void Confirmation_needs_a_renewal_that_was_sent_after_it()
+    {
+        var request = Request("a");
+        _isCut = true;
+        Pass(4);
+        _agent.Confirm(Now, 1, request);
+        Pass(2.7);
+
+        Answer(_held[0]);
+        CarryOut();
+        Assert.Empty(_confirmed);
+        Answer(_held[0]);
+        CarryOut();
+        Assert.Equal((1, true), Assert.Single(_confirmed));
+    }
+
+    [Fact]
+    public void Confirmation_fails_when_its_renewal_is_replaced()
+    {
+        var request = Request("a");
+        _isCut = true;
+        _agent.Confirm(Now, 1, request);
+        CarryOut();
+
+        Pass(3.3);
+        Assert.Empty(_confirmed);
+        Pass(0.1);
+        Assert.Equal((1, false), Assert.Single(_confirmed));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(10)]
+    [InlineData(300)]
+    public void At_most_two_renewals_are_unanswered(int leaseSeconds)
+    {
+        _agent = new LockAgent(Self, "here", TimeSpan.FromSeconds(leaseSeconds), _outbox);
+        _agent.Watch(Now, watches: true);
+        CarryOut();
+        _isCut = true;
+
+        Pass(60.5);
+
+        Assert.Equal(2, _held.Count(item => item.Change is RenewLease));
+    }
+
+    [Fact]
     public void Renewal_after_a_loss_begins_another_series()
     {
         Request("a");

@@ -106,6 +106,11 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     public Task Failing_links_cost_no_healthy_member_its_lock_and_keep_the_coordinator() => PlayAsync($"outages 1 {LongAttribute.Size(sample: 2, whole: 28)}");
 
     [Fact]
+    [Long(IsPatient = true)]
+    [Slow]
+    public Task Late_answer_to_a_renewal_keeps_the_lock() => PlayAsync("outages 12 1 bursts");
+
+    [Fact]
     [Long(IsPatient = true, IsSampled = true)]
     [Slow]
     public Task Unmounted_volumes_lose_no_write_with_Founding_Never() => PlayAsync($"mounts 1 {LongAttribute.Size(sample: 3, whole: 50)} never");

@@ -6,6 +6,9 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
     /// <summary>The ticket of the empty change that the client itself sends after an inconclusive read.</summary>
     public const long ConfirmationTicket = 0;
 
+    /// <summary>The number of urgent changes that overlap while no answer comes. Their caller sends the next one after that part of a timeout.</summary>
+    public const int UrgentOverlap = 2;
+
     /// <summary>
     /// The maximum number of redirects before the client pauses. It prevents a busy loop among nodes that redirect to each other, or that are all down.
     /// </summary>
@@ -35,6 +38,9 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
     /// <summary>Whether the change goes ahead of all others, as the renewal of a lease does.</summary>
     public bool IsUrgent { get; init; }
 
+    /// <summary>The ticks within which the caller wants the answer. The waits before a takeover are parts of them.</summary>
+    public long Budget => (Deadline - BeganAt) / (IsUrgent ? UrgentOverlap : 1);
+
     public bool IsSent { get; set; }
 
     /// <summary>When the current attempt began.</summary>
@@ -53,7 +59,7 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
     public long RetryAt { get; set; }
 
     /// <summary>The least time that each target gets. It does not double, because a change may have to pass several silent voters.</summary>
-    public TimeSpan MinTimeout { get; init; }
+    public TimeSpan MinTimeout { get; set; }
 
     /// <summary>The timeout that doubles after each unanswered attempt.</summary>
     public TimeSpan Backoff { get; set; }
@@ -74,6 +80,9 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
     public void MarkOverdue(long now) => OverdueSince = Math.Min(OverdueSince, now);
 
     public void ClearOverdue() => OverdueSince = long.MaxValue;
+
+    /// <summary>Whether the caller has sent the next urgent change, whose duration then covers the further wait.</summary>
+    public bool IsReplaced(long now) => IsUrgent && now - BeganAt >= Budget;
 
     public bool IsWaitingFor(NodeId node) => Target == node && !IsPausing;
 

@@ -29,7 +29,10 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
     /// <summary>Whether no lease may be requested: an <see cref="OpenLease"/> is in flight, or the node backs off until <see cref="_retryOpenAt"/>.</summary>
     private bool _isOpening;
     private long _retryOpenAt = long.MaxValue;
-    private bool _isRenewing;
+
+    /// <summary>The latest renewal, until it is answered or replaced.</summary>
+    private AwaitedRenewal? _awaited;
+    private long _lastAnsweredTicket;
     private bool _watches;
     private bool _isWatchSent;
     private long _renewAt = long.MaxValue;
@@ -59,7 +62,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
                 return Math.Min(_nextCheck, _retryOpenAt);
             }
 
-            var renewal = _isRenewing ? long.MaxValue : _renewAt;
+            var renewal = _awaited?.ReplaceAt ?? _renewAt;
             var expiry = _validity?.ExpiresAt ?? long.MaxValue;
             return Math.Min(_nextCheck, Math.Min(renewal, expiry));
         }
@@ -102,6 +105,11 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
             _retryOpenAt = long.MaxValue;
         }
 
+        if (_awaited?.ReplaceAt <= now.Ticks)
+        {
+            StopAwaiting(isConfirmed: false);
+        }
+
         var needsLease = _watches || claims.IsAnyWanted;
         if (needsLease || claims.Count > 0)
         {
@@ -119,7 +127,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
         {
             Close(now); // so that a node without locks sends no renewals
         }
-        else if (!_isRenewing && IsRenewalDue(now))
+        else if (_awaited is null && IsRenewalDue(now))
         {
             Renew(now);
         }
@@ -149,7 +157,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
         Invalidate();
         Number = 0;
         _renewAt = long.MaxValue;
-        _isRenewing = false;
+        _awaited = null;
         claims.Restart();
     }
 
@@ -204,19 +212,20 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
     {
         var sentAt = now;
         var lease = Number;
-        _isRenewing = true;
+        var ticket = operations.NextTicket;
+        _awaited = new AwaitedRenewal(ticket, now.Ticks + _timing.ReplacementDelay.Ticks);
         _inFlightConfirmations.AddRange(_queuedConfirmations);
         _queuedConfirmations.Clear();
         operations.Send(now, new RenewLease(lease, _listedThrough), _timing.RenewalTimeout, (completedAt, result) =>
         {
-            if (lease != Number)
+            if (lease != Number || ticket < _lastAnsweredTicket)
             {
-                return; // the answer belongs to an earlier lease
+                return; // the answer belongs to an earlier lease, or a later one has overtaken it
             }
 
-            _isRenewing = false;
             if (result?.Outcome == CoordinationOutcome.Done)
             {
+                _lastAnsweredTicket = ticket;
                 OnRenewed(completedAt, sentAt);
                 OnGrantsListed(result);
             }
@@ -225,8 +234,17 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
                 End();
             }
 
-            CompleteConfirmations(isConfirmed: result?.Outcome == CoordinationOutcome.Done);
+            if (ticket == _awaited?.Ticket)
+            {
+                StopAwaiting(isConfirmed: result?.Outcome == CoordinationOutcome.Done);
+            }
         });
+    }
+
+    private void StopAwaiting(bool isConfirmed)
+    {
+        _awaited = null;
+        CompleteConfirmations(isConfirmed);
     }
 
     /// <summary>Handles the grants in the answer to a renewal. A grant is listed again until it is known to be held or released.</summary>
@@ -265,4 +283,6 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
         outbox.Confirmed.AddRange(_inFlightConfirmations.Select(ticket => (ticket, isConfirmed)));
         _inFlightConfirmations.Clear();
     }
+
+    private readonly record struct AwaitedRenewal(long Ticket, long ReplaceAt);
 }

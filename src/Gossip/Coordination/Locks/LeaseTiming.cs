@@ -1,3 +1,5 @@
+using Gossip.Agreement;
+
 namespace Gossip.Coordination;
 
 /// <summary>The intervals at which a holder renews and checks its lease. They affect only availability, not correctness.</summary>
@@ -16,7 +18,10 @@ internal readonly record struct LeaseTiming(TimeSpan Duration)
     public TimeSpan RenewalPeriod => Min(Duration / 3, MaxRenewalPeriod);
 
     /// <summary>How long a renewal may take before a new one replaces it. Renewals slower than half of the duration cannot keep a lease valid.</summary>
-    public TimeSpan RenewalTimeout => Min(Duration / 2, MaxRenewalPeriod);
+    public TimeSpan ReplacementDelay => Min(Duration / 2, MaxRenewalPeriod);
+
+    /// <summary>How long the answer to a renewal counts. After an outage, a replaced renewal is often answered first, and can still save the locks.</summary>
+    public TimeSpan RenewalTimeout => ReplacementDelay * PendingChange.UrgentOverlap;
 
     /// <summary>The interval at which the holder reads its clocks, to notice that its machine slept. It is at most half of the safety margin.</summary>
     public TimeSpan CheckPeriod => Min(Duration * (1 - LeaseValidity.UsableFraction) / 2, MaxCheckPeriod);

@@ -368,6 +368,23 @@ public sealed class RegisterClientTests
     }
 
     [Fact]
+    public void Urgent_change_asks_for_a_takeover_as_soon_as_another_one_with_half_its_time()
+    {
+        var second = TimeSpan.FromSeconds(1).Ticks;
+
+        Assert.Equal(FindRetryTime(second, isUrgent: false), FindRetryTime(2 * second, isUrgent: true));
+        Assert.NotEqual(FindRetryTime(second, isUrgent: false), FindRetryTime(2 * second, isUrgent: false));
+
+        static long FindRetryTime(long deadline, bool isUrgent)
+        {
+            var test = new RegisterClientTests();
+            test.Follow();
+            test._client.Change(0, 1, new byte[1], deadline, isUrgent);
+            return test._client.NextDeadline;
+        }
+    }
+
+    [Fact]
     public void Stop_ends_all_waiting_calls()
     {
         Follow();
