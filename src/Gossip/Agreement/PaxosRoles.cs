@@ -43,7 +43,15 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
     /// <summary>Passes an acceptor's promise, acceptance or refusal to the proposer.</summary>
     public void OnVote(long now, AcceptorReply reply) => context.Proposer.OnReply(now, reply);
 
-    public void OnAnswer(long now, NodeId from, ProposalAnswer answer) => context.Client.OnAnswer(now, from, answer);
+    public void OnAnswer(long now, NodeId from, ProposalAnswer answer)
+    {
+        if (answer.Verdict == Verdict.NotLeader)
+        {
+            context.Proposer.OnRedirect(from, answer.Leader);
+        }
+
+        context.Client.OnAnswer(now, from, answer);
+    }
 
     /// <summary>Tells the proposer that a node is fetching a large state, which delays that node's vote.</summary>
     public void OnFetching(long now, NodeId node)

@@ -111,6 +111,11 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     public Task Late_answer_to_a_renewal_keeps_the_lock() => PlayAsync("outages 12 1 bursts");
 
     [Fact]
+    [Long(IsPatient = true)]
+    [Slow]
+    public Task Proposers_that_yield_to_each_other_cost_no_lock() => PlayAsync("outages 1066 1 bursts");
+
+    [Fact]
     [Long(IsPatient = true, IsSampled = true)]
     [Slow]
     public Task Unmounted_volumes_lose_no_write_with_Founding_Never() => PlayAsync($"mounts 1 {LongAttribute.Size(sample: 3, whole: 50)} never");

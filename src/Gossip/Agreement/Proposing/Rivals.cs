@@ -43,6 +43,15 @@ internal sealed class Rivals(NodeInstance self, ProposerTiming timing, SeededRan
         Rival = promised.Proposer;
     }
 
+    /// <summary>Stops yielding to a rival that yields to this proposer. Both would otherwise send the clients to each other until a timeout.</summary>
+    public void OnRedirect(NodeId from, NodeInstance to)
+    {
+        if (from == Leader.Id && to == self)
+        {
+            Leader = self;
+        }
+    }
+
     public void OnElected() => Leader = self;
 
     public void OnChosen() => _backoff = timing.BackoffMin;

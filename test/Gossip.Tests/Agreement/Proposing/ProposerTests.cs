@@ -120,6 +120,24 @@ public sealed class ProposerTests
         Assert.Equal(Verdict.NotLeader, _cluster.Submit(first, AgreementCluster.Change(10, 2, "c"), insist: false).Verdict);
     }
 
+    [Theory]
+    [InlineData(11, 10, true)]
+    [InlineData(11, 12, false)]
+    [InlineData(12, 10, false)]
+    public void Proposer_stops_yielding_only_to_a_rival_that_yields_to_it(int from, int to, bool isDecided)
+    {
+        var (first, second) = (_cluster.Proposer(10), _cluster.Proposer(11));
+        Submit(first, 1, "a");
+        _cluster.Insist(second, AgreementCluster.Change(11, 1, "b"));
+        Assert.Equal(Verdict.NotLeader, Submit(first, 2, "c").Verdict);
+        _cluster.Pass(AgreementCluster.Timing.BackoffMax);
+
+        first.OnRedirect(AgreementCluster.Life(from).Id, AgreementCluster.Life(to));
+
+        var outcome = _cluster.Submit(first, AgreementCluster.Change(10, 2, "c"), insist: false);
+        Assert.Equal(isDecided ? Verdict.Decided : Verdict.NotLeader, outcome.Verdict);
+    }
+
     [Fact]
     public void Takeover_completes_a_change_that_one_acceptor_accepted()
     {
