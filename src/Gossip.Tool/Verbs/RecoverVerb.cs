@@ -51,7 +51,7 @@ internal static class RecoverVerb
             await TableVerb.ProbeAsync(call, client, isLocksOnly: false);
         }
 
-        return !await TableVerb.AreSilosWithoutStoreAsync(call, client) || await TableVerb.AreMembersWaitingAsync(call, client);
+        return !await TableVerb.AreSilosWithoutStoreAsync(call, client) || await TableVerb.DoMembersExpectTableAsync(call, client);
     }
 
     private static async Task<int> SurveyAsync(Call call, bool isLocksOnly)

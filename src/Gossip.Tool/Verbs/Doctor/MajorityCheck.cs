@@ -10,7 +10,7 @@ internal static class MajorityCheck
     {
         await SiloWait.UntilMembersAreKnownAsync(call, node);
         var hasTable = (await node.GetTableStatusAsync(call.Token)).IsFounded;
-        if (!expectsTable && !hasTable && !await TableVerb.AreMembersWaitingAsync(call, node))
+        if (!expectsTable && !hasTable && !await TableVerb.DoMembersExpectTableAsync(call, node))
         {
             return [new(TableVerb.Table, Verdict.Note, "No member has a table. That is fine unless you use locks, the store or UseGossipClustering().")];
         }
