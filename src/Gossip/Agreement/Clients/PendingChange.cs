@@ -6,7 +6,7 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
     /// <summary>The ticket of the empty change that the client itself sends after an inconclusive read.</summary>
     public const long ConfirmationTicket = 0;
 
-    /// <summary>The number of urgent changes that overlap while no answer comes. Their caller sends the next one after that part of a timeout.</summary>
+    /// <summary>The number of urgent changes that may overlap. The holder of a lease sends the next renewal after that part of a timeout.</summary>
     public const int UrgentOverlap = 2;
 
     /// <summary>
@@ -81,7 +81,7 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
 
     public void ClearOverdue() => OverdueSince = long.MaxValue;
 
-    /// <summary>Whether the caller has sent the next urgent change, whose duration then covers the further wait.</summary>
+    /// <summary>Whether an urgent change has used up its budget. The duration of the next renewal then covers the further wait.</summary>
     public bool IsReplaced(long now) => IsUrgent && now - BeganAt >= Budget;
 
     public bool IsWaitingFor(NodeId node) => Target == node && !IsPausing;
