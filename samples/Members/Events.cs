@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Gossip;
 
 namespace Members;
@@ -9,7 +10,8 @@ internal static class Events
     {
         await using var watcher = await StartAsync(null);
         var seed = watcher.View.Local.Address.ToString();
-        var watching = Task.WhenAll(WatchMembersAsync(watcher), WatchLoadAsync(watcher));
+        var printed = Channel.CreateUnbounded<ClusterChange>();
+        var watching = Task.WhenAll(WatchMembersAsync(watcher, printed.Writer), WatchLoadAsync(watcher));
 
         // A hook receives the same events as a callback.
         using var hook = watcher.Hook<MemberChanged>(static (changed, _) =>
@@ -22,14 +24,14 @@ internal static class Events
             return ValueTask.CompletedTask;
         });
 
-        // Gossip spreads only the latest state, so each change gets time to arrive before the next one.
+        // Gossip and watches combine changes that follow each other quickly, so each step waits until its change is printed.
         await using var other = await StartAsync(seed);
-        await watcher.WaitForMembersAsync(2);
+        await WaitUntilPrintedAsync(static change => change.Member.State == MemberState.Alive);
         await other.AddTagAsync("worker");
         await other.SetMetadataAsync("load", 0.25);
-        await watcher.WaitForViewAsync(static view => view.WithTag("worker").Any(static member => member.Metadata.ContainsKey("load")));
+        await WaitUntilPrintedAsync(static change => change.Member.Metadata.ContainsKey("load"));
         await other.LeaveAsync();
-        await watcher.WaitForViewAsync(view => view.Find(other.Id)?.State == MemberState.Left);
+        await WaitUntilPrintedAsync(static change => change.Member.State == MemberState.Left);
 
         await foreach (var view in watcher.TicksAsync(TimeSpan.FromMilliseconds(200)).Take(3))
         {
@@ -37,18 +39,21 @@ internal static class Events
         }
 
         await other.JoinAsync([seed]);
-        await watcher.WaitForMembersAsync(2);
+        await WaitUntilPrintedAsync(static change => change.Kind == ClusterChangeKind.Restarted);
         await watcher.StopAsync();
         await watching; // the watches end with their node
+
+        ValueTask<ClusterChange> WaitUntilPrintedAsync(Func<ClusterChange, bool> isAwaited) => printed.Reader.ReadAllAsync().FirstAsync(isAwaited);
     }
 
-    private static async Task WatchMembersAsync(GossipNode node)
+    private static async Task WatchMembersAsync(GossipNode node, ChannelWriter<ClusterChange> printed)
     {
         await foreach (var change in node.WatchAsync())
         {
             if (!change.Member.IsLocal)
             {
                 Console.WriteLine($"{change.Kind}: {change.Member.State}, tags [{string.Join(", ", change.Member.Tags)}]");
+                await printed.WriteAsync(change);
             }
         }
     }
