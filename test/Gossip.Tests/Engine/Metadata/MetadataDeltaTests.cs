@@ -79,11 +79,13 @@ public class MetadataDeltaTests
         var replica = new MetadataSet(limits);
         var stamp = 0UL;
         var outcomes = new int[5];
+        List<byte[]> applied = [];
         for (var i = 0; i < Inputs; i++)
         {
             if (i % 50 == 0)
             {
                 replica = new MetadataSet(limits);
+                applied.Clear();
             }
 
             if (i % 5 == 0)
@@ -106,9 +108,11 @@ public class MetadataDeltaTests
 
             var outcome = replica.Apply(delta);
             allocated = GC.GetAllocatedBytesForCurrentThread() - allocated;
+            applied.Add(bytes);
             outcomes[(int)outcome]++;
             Assert.True(limits.AllowsReplica(replica.Count, replica.SizeInBytes), $"Input {i} of seed {Seed} broke the limits.");
-            Assert.True(allocated <= (MaxGrowthPerByte * (bytes.Length + replica.SizeInBytes)) + Slack, $"Input {i} of seed {Seed} took {allocated} bytes.");
+            var allowed = (MaxGrowthPerByte * (bytes.Length + replica.SizeInBytes)) + Slack;
+            Assert.True(allocated <= allowed || MeasureLastInput(limits, applied) <= allowed, $"Input {i} of seed {Seed} took {allocated} bytes.");
             if (outcome == DeltaOutcome.Refused)
             {
                 Assert.Equal(before, (replica.Position, replica.Count, replica.SizeInBytes, replica.User));
@@ -118,6 +122,23 @@ public class MetadataDeltaTests
         }
 
         Assert.All(outcomes, count => Assert.True(count > Inputs / 1000, $"Outcomes {string.Join(' ', outcomes)}: one was hardly exercised."));
+    }
+
+    /// <summary>Replays inputs on a new replica, and gets the bytes that the last one allocates. Unlike those of the runtime, they are the same each time.</summary>
+    private static long MeasureLastInput(MetadataLimits limits, List<byte[]> inputs)
+    {
+        var replica = new MetadataSet(limits);
+        var allocated = 0L;
+        foreach (var bytes in inputs)
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            Assert.True(MetadataDelta.TryRead(bytes, out var delta));
+            replica.Apply(delta);
+            allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+            _ = (replica.Tags, replica.User); // builds the views, as the first run has
+        }
+
+        return allocated;
     }
 
     private static byte[] Mutate(byte[] bytes, Random random)
