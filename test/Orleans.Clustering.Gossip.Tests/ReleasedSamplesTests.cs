@@ -32,13 +32,14 @@ public class ReleasedSamplesTests
     [InlineData("22ef1546")]
     [InlineData("8eea0a82")]
     [InlineData("ea7afca1")]
+    [InlineData("0fecc956")]
     public async Task Samples_of_the_released_version_compile_with_this_library(string commit)
     {
         var files = await ReadAsync(commit);
         var shared = files.Where(static file => file.Folder == Shared).ToList();
         var samples = files.Where(static file => file.Folder != Shared && !LeftOut.Contains(file.Folder)).GroupBy(static file => file.Folder).ToList();
 
-        Assert.True(samples.Count >= (commit is "89310ef3" or "22ef1546" or "8eea0a82" or "ea7afca1" ? 10 : 11), $"There are only {samples.Count} samples."); // 0.7 has merged some
+        Assert.True(samples.Count >= (commit is "89310ef3" or "22ef1546" or "8eea0a82" or "ea7afca1" or "0fecc956" ? 10 : 11), $"There are only {samples.Count} samples."); // 0.7 has merged some
         var errors = samples.SelectMany(sample => Compiler.Errors([.. sample.UnionBy(shared, static file => file.Name).Select(static file => Compiler.Parse(WithoutAlias(file.Text))), Compiler.Parse(Usings)])
             .Select(error => $"{sample.Key}: {error}")).ToList();
         Assert.True(errors.Count == 0, string.Join(Environment.NewLine, errors));

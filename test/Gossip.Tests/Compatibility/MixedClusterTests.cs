@@ -22,7 +22,8 @@ public sealed class MixedClusterTests
     private const string ReleasedWithDrains = "89310ef3"; // version 0.7
     private const string ReleasedWithSingleForms = "22ef1546"; // version 0.8
     private const string ReleasedWithoutBypass = "8eea0a82"; // version 0.9
-    private const string LastReleased = "ea7afca1"; // version 0.10
+    private const string ReleasedWithCrowdedZones = "ea7afca1"; // version 0.10
+    private const string LastReleased = "0fecc956"; // version 0.11
     private const string ReleasedTag = "released";
     private const string OurTag = "ours";
     private const int Voters = 3;
@@ -72,6 +73,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithDrains)]
     [FullData(ReleasedWithSingleForms)]
     [FullData(ReleasedWithoutBypass)]
+    [FullData(ReleasedWithCrowdedZones)]
     [InlineData(LastReleased)]
     public async Task Released_nodes_share_locks_and_the_store_and_are_replaced_one_by_one(string commit)
     {
@@ -123,6 +125,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithDrains, true)]
     [FullData(ReleasedWithSingleForms, true)]
     [FullData(ReleasedWithoutBypass, true)]
+    [FullData(ReleasedWithCrowdedZones, true)]
     [InlineData(LastReleased, true)]
     public async Task Released_client_that_has_only_joined_answers_in_the_format_it_announced(string commit, bool hasLanes)
     {
@@ -145,6 +148,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithDrains, DateTimeKind.Unspecified)]
     [FullData(ReleasedWithSingleForms, DateTimeKind.Unspecified)]
     [FullData(ReleasedWithoutBypass, DateTimeKind.Unspecified)]
+    [FullData(ReleasedWithCrowdedZones, DateTimeKind.Unspecified)]
     [InlineData(LastReleased, DateTimeKind.Unspecified)]
     public async Task Request_and_reply_keep_the_form_of_Orleans_from_0_5_on(string commit, DateTimeKind expected)
     {
@@ -197,6 +201,7 @@ public sealed class MixedClusterTests
     [FullData(ReleasedWithDrains)]
     [FullData(ReleasedWithSingleForms)]
     [FullData(ReleasedWithoutBypass)]
+    [FullData(ReleasedWithCrowdedZones)]
     [InlineData(LastReleased)]
     public async Task Released_and_current_listed_nodes_heal_together_with_their_store(string commit)
     {
@@ -223,9 +228,10 @@ public sealed class MixedClusterTests
 
     /// <summary>Version 0.10 leaves two votes in one zone. Its nodes and ours must not undo each other's choice.</summary>
     [Fact]
+    [Full]
     public async Task Vote_leaves_a_crowded_zone_at_most_once_beside_released_nodes()
     {
-        var assembly = await ReleasedSource.BuildAsync(LastReleased);
+        var assembly = await ReleasedSource.BuildAsync(ReleasedWithCrowdedZones);
         await using var cluster = new LocalCluster();
         await using var first = await ReleasedNode.StartInZoneAsync(assembly, cluster.Name, "a");
         await using var second = await ReleasedNode.StartInZoneAsync(assembly, cluster.Name, "a", first.Address);

@@ -16,6 +16,7 @@ public sealed class ReleasedApiTests
     [InlineData("22ef1546")]
     [InlineData("8eea0a82")]
     [InlineData("ea7afca1")]
+    [InlineData("0fecc956")]
     public async Task Every_public_member_of_a_release_is_still_shipped(string commit)
     {
         var (exitCode, released, errors) = await TestProcess.RunAsync(

@@ -77,6 +77,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
     [InlineData("22ef1546")]
     [InlineData("8eea0a82")]
     [InlineData("ea7afca1")]
+    [InlineData("0fecc956")]
     public async Task Values_in_the_format_of_Orleans_and_the_keys_of_a_named_application_open_whole(string commit)
     {
         var cookie = Assert.Single(Unpack(commit)).Split(' ')[1];
@@ -98,6 +99,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
     [InlineData("22ef1546")]
     [InlineData("8eea0a82")]
     [InlineData("ea7afca1")]
+    [InlineData("0fecc956")]
     public async Task Value_in_two_forms_opens_in_each_of_them(string commit)
     {
         Unpack(commit);
