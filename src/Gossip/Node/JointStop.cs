@@ -1,3 +1,4 @@
+using Gossip.Agreement;
 using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Runtime;
@@ -6,7 +7,8 @@ namespace Gossip.Node;
 
 /// <summary>
 /// Keeps a majority for nodes that are stopped together, while <see cref="TableOptions.MinVoters"/> keeps the votes from moving to the slowest of them. Each
-/// node announces that it stops, and then that its work is done. A voter leaves when no other member is between the two.
+/// node announces that it stops, and then that its work is done. A voter leaves when no other member is between the two. A voter whose exit
+/// would end the majority also waits for silos that drain.
 /// </summary>
 internal sealed class JointStop(INodeContext node)
 {
@@ -25,6 +27,8 @@ internal sealed class JointStop(INodeContext node)
     private Task? _announcement;
     private long _begunAt;
     private long _hostDeadline = Never;
+
+    public RecentDrains Drains { get; } = new(node.TimeProvider);
 
     public static bool IsDone(ClusterMember member) => StateOf(member) == Done;
 
@@ -61,19 +65,30 @@ internal sealed class JointStop(INodeContext node)
     }
 
     /// <summary>Waits for the other members that stop.</summary>
+    /// <param name="registers">Gets the voters of each register on which this node votes.</param>
     /// <param name="nodeDeadline">Ends the wait, unless the node's host has time left.</param>
     /// <param name="cancellationToken">Ends the wait at once.</param>
-    public async Task WaitForOthersAsync(CancellationToken nodeDeadline, CancellationToken cancellationToken)
+    public async Task WaitForOthersAsync(Func<IEnumerable<Configuration>> registers, CancellationToken nodeDeadline, CancellationToken cancellationToken)
     {
-        while (node.View.Present.Any(MayNeedMajority) && HasTime() && !cancellationToken.IsCancellationRequested)
+        while (IsNeeded(node.View) && HasTime() && !cancellationToken.IsCancellationRequested)
         {
             await Task.Delay(StopOrder.Pause, node.TimeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+
+        bool IsNeeded(ClusterView view) =>
+            view.Present.Any(MayNeedMajority) || (view.Present.Any(IsDrainingBeforeSignal) && registers().Any(voters => !KeepsMajority(voters, view)));
 
         bool HasTime() => !nodeDeadline.IsCancellationRequested || node.TimeProvider.GetTicks() < Volatile.Read(ref _hostDeadline);
     }
 
     private static string? StateOf(ClusterMember member) => member.SystemMetadata.TryGet(Key, out string? state) ? state : null;
+
+    private static bool HasAnnouncedNoStop(ClusterMember member) => !member.IsLocal && member.State != MemberState.Leaving && StateOf(member) is null;
+
+    private static bool KeepsMajority(Configuration voters, ClusterView view) =>
+        voters.Acceptors.Count(voter => view.Find(voter.Node) is { IsPresent: true } member && HasAnnouncedNoStop(member)) >= voters.Majority;
+
+    private bool IsDrainingBeforeSignal(ClusterMember member) => HasAnnouncedNoStop(member) && Drains.Contains(member);
 
     private bool MayNeedMajority(ClusterMember member) => StateOf(member) switch
     {

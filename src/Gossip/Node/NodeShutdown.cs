@@ -83,15 +83,21 @@ internal sealed class NodeShutdown(GossipNode node, NodeRuntime runtime)
     private async Task LeaveWithOthersAsync(JointStop stop, CancellationToken deadline, CancellationToken cancellationToken)
     {
         await stop.FinishAsync(cancellationToken).ConfigureAwait(false);
-        Configuration?[] registers = [node.TableOrNull?.Agreement.Voters, node.CoordinationOrNull?.Host?.Agreement.Voters];
-        if (registers.Any(voters => voters?.HasVoterOn(node.Id) == true))
+        if (FindOwnVotes().Any())
         {
-            await stop.WaitForOthersAsync(deadline, cancellationToken).ConfigureAwait(false);
+            await stop.WaitForOthersAsync(FindOwnVotes, deadline, cancellationToken).ConfigureAwait(false);
         }
 
         using var timeout = new CancellationTokenSource(Timeout * (1 - DrainShare), node.Time);
         using var leaving = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         await runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>Gets the voters of each register on which this node votes.</summary>
+    private IEnumerable<Configuration> FindOwnVotes()
+    {
+        Configuration?[] registers = [node.TableOrNull?.Agreement.Voters, node.CoordinationOrNull?.Host?.Agreement.Voters];
+        return registers.OfType<Configuration>().Where(voters => voters.HasVoterOn(node.Id));
     }
 
     /// <summary>

@@ -42,6 +42,7 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
         var messages = node.Messages;
         var lifelines = new LifelineService(_context, messages.Service.Silos, messages.HostLink.OnDeathNotice);
         runtime.Add(messages.Service, node.Topics, node.Streams.Service, lifelines);
+        runtime.Add(node.JointStop is { } jointStop ? [jointStop.Drains] : []);
         _context.Attach(runtime);
         return runtime;
     }

@@ -1,3 +1,4 @@
+using Gossip.Silos;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -49,6 +50,70 @@ internal static class ThreeVoters
             await cluster.ScaleAsync(cluster.Layout.Nodes);
             await Recovery.DemandWorkingAsync(cluster);
         }
+    }
+
+    /// <summary>
+    /// All nodes are deleted, but one first drains in a hook, which delays its signal. Its grains save during the drain. Those that are left when the drain
+    /// reaches its time limit save after the signal.
+    /// </summary>
+    public static async Task DrainWhileAllStopAsync(Deployment cluster)
+    {
+        var world = cluster.World;
+        foreach (var slow in cluster.Wanted)
+        {
+            var gap = world.Pick(0, 0.3, 3);
+            var others = cluster.Wanted.FindAll(instance => instance != slow);
+            slow.Process.Get<LastWriter>().Work = () => DemandWriteAsync(cluster, slow);
+            await Task.WhenAll([DrainAndStopAsync(slow), .. others.Select((other, index) => StopLaterAsync(other, index * gap))]);
+            await cluster.ScaleAsync(cluster.Layout.Nodes);
+            await Recovery.DemandWorkingAsync(cluster);
+        }
+
+        async Task DrainAndStopAsync(Instance slow)
+        {
+            await slow.Node.SetMetadataAsync(SiloMetadata.CordonKey, SiloMetadata.Draining);
+            await world.PassAsync(world.Pick(0.1, 5, 20));
+            await DemandWriteAsync(cluster, slow);
+            await slow.Node.SetMetadataAsync(SiloMetadata.CordonKey, world.Pick(SiloMetadata.Drained, SiloMetadata.Cordoned));
+            await world.PassAsync(world.Pick(0.5, 4));
+            await StopInTimeAsync(cluster, slow, seconds: 12);
+        }
+
+        async Task StopLaterAsync(Instance instance, double delay)
+        {
+            await world.PassAsync(delay);
+            await StopInTimeAsync(cluster, instance, seconds: 30);
+        }
+    }
+
+    /// <summary>A drain must delay no stop that leaves a majority. An old drain must delay no stop at all.</summary>
+    public static async Task RollBesideDrainedAsync(Deployment cluster)
+    {
+        var drained = cluster[0];
+        await drained.Node.SetMetadataAsync(SiloMetadata.CordonKey, SiloMetadata.Draining);
+        await RestartAsync(cluster[1]);
+        await drained.Node.SetMetadataAsync(SiloMetadata.CordonKey, SiloMetadata.Drained);
+        await RestartAsync(cluster[2]);
+        await cluster.ScaleAsync(2);
+        await cluster.World.PassAsync(40);
+        await RestartAsync(cluster[1]);
+        await RestartAsync(cluster[1]); // this process has not seen the drain
+        await cluster.ScaleAsync(3);
+
+        async Task RestartAsync(Instance instance)
+        {
+            await StopInTimeAsync(cluster, instance, seconds: 3);
+            await cluster.StartAsync(instance);
+            await Recovery.DemandWorkingAsync(cluster);
+        }
+    }
+
+    /// <summary>A drain that never ends must not keep the other voters beyond the timeout of their hosts.</summary>
+    public static async Task StopBesideEndlessDrainAsync(Deployment cluster)
+    {
+        await cluster[0].Node.SetMetadataAsync(SiloMetadata.CordonKey, SiloMetadata.Draining);
+        await Task.WhenAll(cluster.Wanted.Skip(1).Select(instance => StopInTimeAsync(cluster, instance, seconds: 31)));
+        await cluster.ScaleAsync(3);
     }
 
     /// <summary>A StatefulSet is scaled to zero, and then to three. The votes must have gone to the lowest numbers.</summary>
