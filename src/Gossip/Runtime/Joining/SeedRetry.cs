@@ -126,6 +126,7 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
                 continue;
             }
 
+            ExcuseNamesWithMembers(missing);
             delay = delay * 2 < maxDelay ? delay * 2 : maxDelay;
             LogResults(await Task.WhenAll(missing.Select(seed => JoinSeedAsync(seed, cancellationToken))).ConfigureAwait(false), delay);
         }
@@ -209,6 +210,15 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
         }
     }
 
+    /// <summary>A name at which other members answer is not absent. Some of its nodes are only restarting.</summary>
+    private void ExcuseNamesWithMembers(List<MissingSeed> missing)
+    {
+        lock (_gate)
+        {
+            _loggedAbsent.UnionWith(missing.Where(static seed => seed.HasOtherMembers).Select(static seed => seed.Address));
+        }
+    }
+
     private bool IsGuess(string seed)
     {
         lock (_gate)
@@ -253,7 +263,7 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
             var unknown = SeedEndpoints.SelectUnknown(endpoints, self, endpoint => IsKnown(current, endpoint));
             if (unknown.Count > 0 || endpoints.Count == 0)
             {
-                missing.Add(new MissingSeed(seed, unknown));
+                missing.Add(new MissingSeed(seed, unknown, endpoints.Any(endpoint => IsKnown(current, endpoint))));
             }
         }
 
@@ -304,5 +314,5 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     }
 
     /// <summary>A seed with the endpoints at which no known member listens. The list is empty if the name does not resolve.</summary>
-    private sealed record MissingSeed(string Address, List<NodeEndpoint> Endpoints);
+    private sealed record MissingSeed(string Address, List<NodeEndpoint> Endpoints, bool HasOtherMembers);
 }

@@ -73,6 +73,16 @@ public sealed class SeedRetryTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Seed_name_is_not_logged_as_absent_while_one_of_its_nodes_is_a_member()
+    {
+        _views.Publish(View(Other));
+        _keeper.Add([SeedOfThird], guessed: false);
+        await RunAsync("all", guessed: false);
+        await RoundsAsync();
+        Assert.StartsWith($"Seed {SeedOfThird} is not responding", Assert.Single(_log.Lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Second_address_of_a_member_is_tried_once_while_it_is_present()
     {
         _doors[Third] = Other;
