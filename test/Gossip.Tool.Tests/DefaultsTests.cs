@@ -20,7 +20,7 @@ public sealed class DefaultsTests
         Assert.Contains("PROBLEM  seeds: No seed is configured", alone.Output, StringComparison.Ordinal);
 
         await using var silo = network.Start(Tool, "agent", "-v", "-o", "BindAddress=127.0.0.1:11511", "-o", "ServiceId=default", "-o", "NodeId=ana");
-        await silo.WhenAsync("so it starts alone");
+        await silo.WhenAsync("No other node was found");
         await using var doctor = network.Start(Tool, "doctor", "--timeout", "1m");
 
         Assert.True(await doctor.WaitForExitAsync() == ExitCode.Success, doctor.Output);

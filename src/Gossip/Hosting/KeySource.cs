@@ -13,17 +13,23 @@ internal static partial class KeySource
     {
         if (node.Options.EncryptionKeys is [var first, ..] keys)
         {
-            var source = Describe(first, configuration);
+            var source = Describe(first, keys.Count, configuration);
             LogSource(node.Logger, node.Keys.Primary, keys.Count, source);
         }
     }
 
-    private static string Describe(string key, IConfiguration? configuration)
+    private static string Describe(string key, int count, IConfiguration? configuration)
     {
         var section = Array.Find(
             Sections,
             path => configuration is not null && TextValue.SplitList(configuration.GetSection(path), commasOnly: true).Contains(key, StringComparer.Ordinal));
-        return section is null ? "code" : $"{section} in the host's configuration, whose keys come before those that code adds";
+        if (section is null)
+        {
+            return "code";
+        }
+
+        var order = count > 1 ? ". Configured keys come before the keys that code adds" : "";
+        return $"{section} in the host's configuration{order}";
     }
 
     [LoggerMessage(55, LogLevel.Information, "This node encrypts with key {Key}, the first of {Count} in EncryptionKeys. It comes from {Source}.")]

@@ -101,13 +101,16 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
 
     private void LogStarted(NodeRuntime runtime, NodeEndpoint address)
     {
-        var (bound, advertised) = _options switch
+        if (_options.Client)
         {
-            { Client: true } => ("no port, because it is a client,", "no address"),
-            { WebOnly: true } => ("its web address only", address.ToString()),
-            _ => (runtime.Transport.LocalEndpoint.ToString(), address.ToString()),
-        };
-        GossipLog.Started(node.Logger, node.Instance, bound, advertised, _options.ClusterName);
+            ClientLog.Started(node.Logger, node.Instance, _options.ClusterName, "no port", "no address");
+        }
+        else
+        {
+            var bound = _options.WebOnly ? "its web address only" : runtime.Transport.LocalEndpoint.ToString();
+            GossipLog.Started(node.Logger, node.Instance, bound, address.ToString(), _options.ClusterName);
+        }
+
         OptionWarnings.Log(_options, address, node.Logger);
     }
 

@@ -21,7 +21,7 @@ internal static partial class GossipLog
     [LoggerMessage(5, LogLevel.Warning, "Could not join through {Address}: {Problem} The node retries in {Delay}.")]
     public static partial void JoinFailed(ILogger logger, string address, string problem, TimeSpan delay);
 
-    [LoggerMessage(6, LogLevel.Information, "No other node was found that this node could join, so it starts alone. {Outlook}")]
+    [LoggerMessage(6, LogLevel.Information, "No other node was found that this node could join. {Outlook}")]
     public static partial void Alone(ILogger logger, string outlook);
 
     [LoggerMessage(

@@ -115,8 +115,7 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
                 + "AddGossipWebListener). Its AllowedNetworks, if set, must contain this node's or the proxy's address. "
                 + "If a proxy lacks WebSockets, use http:// or https:// instead of ws:// or wss://."),
             JoinStatus.Unreachable => (JoinFailure.Unreachable,
-                "no process accepts TCP connections there. Check that the node is running, and that firewalls allow TCP and UDP on its port. "
-                + "On another machine, its BindAddress must not be loopback. Its AllowedNetworks, if set, must contain this node's address."),
+                "no process accepts TCP connections there. If that node is running, check firewalls, its BindAddress (not loopback) and its AllowedNetworks."),
             JoinStatus.TimedOut => (JoinFailure.TimedOut,
                 "a process accepted the connection but did not respond. Check that the port belongs to a gossip node with the same EncryptionKeys. "
                 + "Its AllowedNetworks, if set, must contain this node's address."),
