@@ -105,7 +105,7 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
 
         await cluster.RunAsync(cluster["a"].TableRecovery.RecoverAsync(Cancel), Cancel);
         await Expect(page, "#quorum, #coordination").ToHaveTextAsync(["available", "no majority"]);
-        await Expect(page, "#troubles strong").ToHaveTextAsync("The lock store has no majority.");
+        await Expect(page, "#troubles strong").ToHaveTextAsync("The store has no majority.");
         await Expect(page, "#troubles code").ToHaveTextAsync("gossip table recover");
         await Expect(page, "#voters tr").ToHaveTextAsync(["ain memoryin memory", "b–missing", "c–missing"]);
         await Expect(page, "#locks-note").ToHaveTextAsync("The locks cannot be read at present.");

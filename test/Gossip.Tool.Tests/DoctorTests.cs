@@ -31,7 +31,7 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
         Assert.True(result.ExitCode == ExitCode.Success, result.ToString());
         Assert.Contains($"{cluster.Seed} answers", result.Output, StringComparison.Ordinal);
         Assert.Contains("ok       table: All voters", result.Output, StringComparison.Ordinal);
-        Assert.Contains("ok       lock store: All voters", result.Output, StringComparison.Ordinal);
+        Assert.Contains("ok       store: All voters", result.Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -134,11 +134,11 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
         await broken.Second.WaitForViewAsync(view => view.Find(lost)!.State == MemberState.Dead, Token).InTime();
 
         var result = await ToolCluster.RunUntilAsync(
-            "lock store: There is no majority", "doctor", "-s", LocalCluster.Address(broken.Second), "-c", broken.Name, "--timeout", "1s");
+            "store: There is no majority", "doctor", "-s", LocalCluster.Address(broken.Second), "-c", broken.Name, "--timeout", "1s");
 
         Assert.Equal(ExitCode.Failed, result.ExitCode);
         Assert.Matches("PROBLEM  table: There is no majority.*gossip table recover", result.Output);
-        Assert.Matches("PROBLEM  lock store: There is no majority.*gossip table recover", result.Output);
+        Assert.Matches("PROBLEM  store: There is no majority. It lacks the same voters as the table", result.Output);
     }
 
     [Fact]

@@ -137,7 +137,7 @@ public sealed class RecoveryTests
         var table = await cluster.Second.TableRecovery.RecoverAsync(Token).InTime();
         string[] place = ["--cluster", cluster.Name, "--seed", cluster.Second.View.Local.Address.ToString()];
 
-        var status = await ToolCluster.RunUntilAsync("The lock store has no majority", ["table", "status", "--timeout", "2s", .. place]);
+        var status = await ToolCluster.RunUntilAsync("The store has no majority", ["table", "status", "--timeout", "2s", .. place]);
         Assert.True(status.ExitCode == ExitCode.Unavailable, status.ToString());
         Assert.StartsWith("There is no majority.", status.Output, StringComparison.Ordinal);
         Assert.Contains("`gossip table recover`", status.Output, StringComparison.Ordinal);
@@ -149,7 +149,7 @@ public sealed class RecoveryTests
         Assert.Equal("blue", await cluster.Second.Store.GetAsync<string>("color", Token));
 
         var survey = await new ToolRun(["table", "recover", "--timeout", "1m", .. place]).EndAsync();
-        Assert.Contains("lock store", survey.Output, StringComparison.Ordinal);
+        Assert.Contains("store", survey.Output, StringComparison.Ordinal);
         Assert.DoesNotContain($"{int.MaxValue}", survey.Output, StringComparison.Ordinal);
         Assert.All(survey.Output.Trim().Split('\n')[1..], row => Assert.StartsWith(cluster.Second.View.Local.Name, row, StringComparison.Ordinal));
     }
@@ -166,7 +166,7 @@ public sealed class RecoveryTests
         var result = await new ToolRun(["table", "recover", "--yes", "--timeout", "1m", "--cluster", cluster.Name, "--seed", $"{cluster.Second.View.Local.Address}"]).EndAsync();
 
         Assert.True(result.ExitCode == ExitCode.Failed, result.ToString());
-        Assert.Contains("were not: This node cannot read the lock store", result.Error, StringComparison.Ordinal);
+        Assert.Contains("were not: This node cannot read the store", result.Error, StringComparison.Ordinal);
         await cluster.Second.Table.ReadAllAsync(Token);
         Assert.StartsWith($"The table was recovered as {(await cluster.Second.GetTableStatusAsync(Token)).Incarnation}.", result.Output, StringComparison.Ordinal);
     }

@@ -15,6 +15,7 @@ internal sealed class NodeSettings
 
     private const string DefaultConfigFile = "appsettings.json";
     private const string Loopback = "127.0.0.1";
+    private const int ThreeVoters = 3;
 
     private readonly Option<FileInfo> _config = new("--config")
     {
@@ -118,8 +119,13 @@ internal sealed class NodeSettings
     /// </summary>
     public static void ConfigureAsClient(GossipOptions options)
     {
+        var minVoters = options.Table?.MinVoters;
         ConfigureAsNonVotingMember(options);
         options.Client = true;
+        if (minVoters == ThreeVoters)
+        {
+            options.Table!.MinVoters = ThreeVoters; // a diagnosis then names the option
+        }
     }
 
     /// <summary>

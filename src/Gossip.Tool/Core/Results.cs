@@ -7,6 +7,8 @@ namespace Gossip.Tool;
 
 internal sealed record NodeResult(NodeId Node);
 
+internal sealed record VoterRemoved(NodeId Node, List<NodeId> Voters);
+
 internal sealed record AgentStarted(NodeId Node, IPEndPoint Address);
 
 internal sealed record AgentCommandEnded(DateTimeOffset Time, NodeId From, int Type, string? Topic, string Command, int ExitCode, string Output);

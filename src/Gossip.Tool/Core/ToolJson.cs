@@ -49,6 +49,7 @@ namespace Gossip.Tool;
 [JsonSerializable(typeof(TaggedNodes))]
 [JsonSerializable(typeof(TargetResult))]
 [JsonSerializable(typeof(TopVerb.Row))]
+[JsonSerializable(typeof(VoterRemoved))]
 internal sealed partial class ToolJson : JsonSerializerContext
 {
     /// <summary>Writes one line. The default encoder escapes every character that a terminal could treat as a control code.</summary>

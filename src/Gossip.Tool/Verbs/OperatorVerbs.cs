@@ -28,7 +28,8 @@ internal static class OperatorVerbs
             var status = await node.GetTableStatusAsync(call.Token);
             if (status.Voters.Concat(status.Coordination?.Voters ?? []).Any(voter => voter.Node == member.Id))
             {
-                call.Output.Hint($"It is still a voter. Unless another node replaces it, run `gossip table remove {member.Id}`.");
+                call.Output.Hint(
+                    $"It is still a voter. Add a node to replace it. `gossip table remove {member.Id}` gives its vote up, but turns three voters into one.");
             }
 
             return ExitCode.Success;

@@ -78,12 +78,13 @@ internal static class RecoverVerb
         }
         else if (status.Coordination is not null)
         {
-            call.Output.Hint("The copies of the lock store cannot be listed until the table works. The recovery restores it too.");
+            call.Output.Hint("The copies of the store cannot be listed until the table works. The recovery restores it too.");
         }
 
         Print(call, copies);
         call.Output.Hint(
-            "The first copy of each is the latest. Make sure that the lost nodes are stopped and stay stopped. Then add --yes to recover from those copies.");
+            "The first copy of each is the latest. A node with zeros has no copy, and may keep running. "
+            + "Make sure that the voters that are not listed are stopped, and stay stopped. Then add --yes to recover.");
         return ExitCode.Success;
 
         // The tool's own copy ends with this command.
@@ -101,7 +102,7 @@ internal static class RecoverVerb
             new("REVISION", static copy => copy.Revision.ToString(CultureInfo.InvariantCulture)),
             new("VERSION", static copy => HasVersion(copy) ? copy.Version.ToString(CultureInfo.InvariantCulture) : "-"),
             new("DIGEST", static copy => copy.Digest),
-            new("COPY OF", static copy => copy.Register));
+            new("COPY OF", static copy => TableVerb.NameOf(copy.Register)));
 
     /// <summary>The report has room for the versions of the table. Those of the store are larger, and arrive as the highest number.</summary>
     private static bool HasVersion(Copy copy) => copy.Version < int.MaxValue;

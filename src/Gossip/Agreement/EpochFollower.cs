@@ -223,7 +223,8 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
         var succeeds = historyId.Succeeds(context.HistoryId);
         if (WouldFollow(historyId) || WouldAdopt(historyId, configuration) || WouldCatchUp(historyId, source))
         {
-            context.Report(succeeds ? AgreementEventKind.Superseded : AgreementEventKind.Adopted, $"old {context.HistoryId}, new {historyId}");
+            var kind = succeeds ? AgreementEventKind.Superseded : AgreementEventKind.Adopted;
+            context.Report(kind, $"its id has changed from {context.HistoryId} to {historyId}");
             switching();
             return true;
         }

@@ -8,11 +8,18 @@ namespace Gossip.Agreement;
 /// </remarks>
 internal static class RecoveryAdvice
 {
+    /// <summary>The advice for a majority that has shut down cleanly. Its data is intact, so a recovery comes last.</summary>
+    public const string ForStoppedVoters = "With Table.MinVoters, voters that stop keep their votes. Start them again, or see \"Down to one silo\" in "
+        + "docs/orleans/production.md. If they are permanently lost, run `gossip table recover`.";
+
+    /// <summary>Whether a majority of these voters serves, or can serve again without a recovery.</summary>
+    public static bool MayHaveMajority(IReadOnlyCollection<VoterDiagnosis> voters) =>
+        voters.Count(static voter => voter.State == TableVoterState.Serving || voter.HasOwnRemedy) > voters.Count / 2;
+
     /// <summary>Gets the advice for a register with these voters. Null if a majority of them serves, or can serve again without a recovery.</summary>
     public static string? ForVoters(IReadOnlyCollection<VoterDiagnosis> voters, string register)
     {
-        var mayServe = voters.Count(static voter => voter.State == TableVoterState.Serving || voter.HasOwnRemedy);
-        if (mayServe > voters.Count / 2)
+        if (MayHaveMajority(voters))
         {
             return null;
         }

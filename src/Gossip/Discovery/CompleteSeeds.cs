@@ -27,7 +27,8 @@ internal sealed class CompleteSeeds(IReadOnlyList<string> configured, SeedSource
             }
             catch (SeedUnresolvableException e)
             {
-                throw new LookupException($"'{seed}' does not resolve ({e.InnerException?.Message.TrimEnd('.') ?? "no address"})", e);
+                var cause = e.InnerException?.Message.TrimEnd('.') ?? "no address";
+                throw new LookupException($"'{seed}' does not resolve ({cause}). {KubernetesAdvice.Service}", e);
             }
         }
 

@@ -42,7 +42,7 @@ public sealed partial class GossipNode
                 : throw CreateNoPartException();
 
             static InvalidOperationException CreateNoPartException() =>
-                new("This node has no copy of the lock store, so it has nothing to recover. Call this on a node that has used Locks or Store.");
+                new("This node has no copy of the store, so it has nothing to recover. Call this on a node that has used Locks or Store.");
         }
     }
 

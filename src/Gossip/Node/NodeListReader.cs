@@ -16,6 +16,8 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, Port
     private readonly VacantAddressFinder _vacancies = new(check);
     private volatile NodeList _list = new();
     private Task _reading = Task.CompletedTask;
+    private TimeSpan _usableAt;
+    private bool _hasWarned;
 
     private TimeSpan Now => node.TimeProvider.Since(_startedAt);
 
@@ -46,6 +48,7 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, Port
                 AgreementLog.Unlisted(node.Logger, node.Endpoint.ToString());
             }
 
+            WarnIfUnusable(time);
             if (_list.Problem is null && !_list.Nodes.SetEquals(before.Nodes) && !_list.Nodes.Any(listed => node.Runtime.Seeds.IsAlive(node.View, listed)))
             {
                 // No listed node is a member, so the list cannot lead them to this cluster. This node must contact them before they create a second table.
@@ -63,6 +66,21 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, Port
             using var stopping = node.Stopped.Register(deadline.Cancel);
             _list = _list with { Vacant = await _vacancies.FindAsync(Now, _list, node.View, deadline.Token).ConfigureAwait(false) };
             await pause.ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Warns once when the list is unusable for longer than a cache can explain. A starting silo has no health endpoint yet.</summary>
+    private void WarnIfUnusable(TimeSpan time)
+    {
+        if (_list.Problem is not { } problem)
+        {
+            _usableAt = time;
+            _hasWarned = false;
+        }
+        else if (!_hasWarned && time - _usableAt >= NodeList.MaxLag)
+        {
+            _hasWarned = true;
+            AgreementLog.ListUnusable(node.Logger, problem);
         }
     }
 }

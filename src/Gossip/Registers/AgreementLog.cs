@@ -10,15 +10,16 @@ namespace Gossip.Registers;
 /// </summary>
 internal static partial class AgreementLog
 {
-    public static void Report(ILogger logger, string register, in AgreementEvent agreementEvent)
+    public static void Report(ILogger logger, RegisterRole role, in AgreementEvent agreementEvent)
     {
+        var register = role.Name;
         switch (agreementEvent.Kind)
         {
             case AgreementEventKind.Joined:
                 Joined(logger, register, agreementEvent.Text);
                 break;
             case AgreementEventKind.EpochChanged:
-                EpochChanged(logger, register, agreementEvent.Text);
+                EpochChanged(logger, role.FormerName ?? register, agreementEvent.Text);
                 break;
             case AgreementEventKind.Reconfiguring:
                 Reconfiguring(logger, register, agreementEvent.Text);
@@ -146,7 +147,7 @@ internal static partial class AgreementLog
     public static partial void DirectoryNotFlushed(ILogger logger, string directory);
 
     [LoggerMessage(
-        76, LogLevel.Error, "This node could not open its copy of the lock store. It retries. The exception gives the cause.")]
+        76, LogLevel.Error, "This node could not open its copy of the store. It retries. The exception gives the cause.")]
     public static partial void CoordinationNotOpened(ILogger logger, Exception error);
 
     [LoggerMessage(
@@ -225,8 +226,11 @@ internal static partial class AgreementLog
         111,
         LogLevel.Warning,
         "The seeds must list all nodes, but do not list this one ({Address}). It loses its locks, and cannot vote or write until it is listed. "
-        + "Stop it, or have the platform list it even while it is not ready (publishNotReadyAddresses on Kubernetes).")]
+        + $"Stop it, or have the platform list it. {KubernetesAdvice.Service}.")]
     public static partial void Unlisted(ILogger logger, string address);
+
+    [LoggerMessage(120, LogLevel.Warning, "The seeds must list all nodes, but that list is unusable: {Problem}.")]
+    public static partial void ListUnusable(ILogger logger, string problem);
 
     [LoggerMessage(117, LogLevel.Warning, "{Problem} The directory is '{Directory}'.")]
     public static partial void FlushIsSlow(ILogger logger, string problem, string? directory);

@@ -6,8 +6,7 @@ namespace Gossip.Registers;
 internal sealed class RecoveryMark(string directory)
 {
     public const string Problem = "The store was recovered without the data of some voters, so it may lack writes. "
-        + "Check that each voter has a Table.DataDirectory on a mounted volume. "
-        + "Follow \"After an automatic recovery\" in docs/orleans/data-directories.md, and then run `gossip table acknowledge`.";
+        + "Follow \"After a recovery\" in docs/orleans/data-directories.md, and then run `gossip table acknowledge`.";
 
     private const string FileName = "check-recovery";
 

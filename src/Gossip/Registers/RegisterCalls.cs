@@ -1,3 +1,4 @@
+using System.Globalization;
 using Gossip.Agreement;
 using Gossip.Runtime;
 
@@ -45,7 +46,7 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
                 true),
             _ when call.SupersedingTableDescription is { } supersession => throw role.CreateSupersededException(supersession),
             _ => throw role.CreateUnavailableException(
-                $"The {role.Name} was not available within {timeout}. {call.Diagnosis}"
+                string.Create(CultureInfo.InvariantCulture, $"The {role.Name} was not available within {timeout.TotalSeconds:0.###} s. {call.Diagnosis}")
                     + (result.Status == ClientStatus.Unknown ? " The write may still be applied. Read again to find out." : ""),
                 result.Status == ClientStatus.Unknown),
         };

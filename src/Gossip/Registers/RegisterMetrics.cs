@@ -19,7 +19,7 @@ internal sealed class RegisterMetrics
     {
         _node = node;
         var meter = node.Meter;
-        _operations = meter.Histogram("gossip.table.operation.duration", "s", "Duration of this node's reads and changes of the table or lock store.",
+        _operations = meter.Histogram("gossip.table.operation.duration", "s", "Duration of this node's reads and changes of the table or the store.",
             [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]);
         meter.Gauge("gossip.table.voters", "{node}", "Voters by state, as far as this node knows.", () => _hosts.SelectMany(
             static host => (host.PollStatus()?.Acceptors ?? []).CountBy(static voter => voter.State),
@@ -32,9 +32,9 @@ internal sealed class RegisterMetrics
             Each(static host => host.PollStatus()?.IsCoordinator == true ? 1 : 0));
         meter.Counter("gossip.table.elections", "{change}", "Times that this node became the coordinator.", Each(static host => host.Elections));
         meter.Counter("gossip.table.commits", "{commit}",
-            "Latest version number of the table or lock store that this node knows. It rises as changes are committed.",
+            "Latest version number of the table or the store that this node knows. It rises as changes are committed.",
             Each(static host => host.Height));
-        meter.Gauge("gossip.table.size", "By", "Size of the data in the table or lock store. The table's limit is 3 MiB. Only voters hold the lock store.",
+        meter.Gauge("gossip.table.size", "By", "Size of the data in the table or the store. The table's limit is 3 MiB. Only voters hold the store.",
             Each(static host => host.Held is { } known ? host.Role.SizeOf(known.State) : 0));
     }
 

@@ -30,6 +30,9 @@ internal sealed record RegisterRole(
     Func<string, GossipException> CreateSupersededException,
     RegisterExport Export)
 {
+    /// <summary>Replaces <see cref="Name"/> in the log message about new voters, because released manuals tell tests to wait for that text.</summary>
+    public string? FormerName { get; init; }
+
     /// <summary>Whether the register has a <see cref="RecoveryMark"/>. The table needs none, because silos write their rows again.</summary>
     public bool MarksRecoveries { get; init; }
 

@@ -50,9 +50,7 @@ internal static class TableStatusReport
 
     private static string DescribeVoters(AgreementEngine engine, AgreementSetup setup, long now)
     {
-        const string addresses = "A client must reach the addresses that the members advertise. "
-            + "Behind published ports or NAT, set AdvertiseAddress on each member to its published address and port. "
-            + "On machines with several networks, set AdvertiseNetwork.";
+        const string addresses = "If the members run, check their AdvertiseAddress (behind published ports or NAT) or AdvertiseNetwork (on several networks).";
         if (!setup.IsClient)
         {
             return engine.Diagnosis.DescribeUnavailability(now);
@@ -60,8 +58,7 @@ internal static class TableStatusReport
 
         if (!RecoveryAdvice.MayComeFromClient(engine.Configuration, engine.Peers))
         {
-            return $"This client cannot reach any member, so the {setup.Name}'s state is unknown. Check its Seeds, and that the members are running. "
-                + $"{addresses}";
+            return $"This client cannot reach any member. Start them, or check its Seeds. {addresses}";
         }
 
         var allServe = engine.Configuration?.Acceptors.All(voter => engine.Diagnosis.DiagnoseVoter(voter, now).State == TableVoterState.Serving) == true;

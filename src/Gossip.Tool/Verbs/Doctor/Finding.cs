@@ -10,5 +10,6 @@ internal enum Verdict
 /// <summary>One line of <c>gossip doctor</c>. The text of a problem says what to change.</summary>
 internal sealed record Finding(string Subject, Verdict Verdict, string Text)
 {
-    public override string ToString() => $"{Verdict switch { Verdict.Good => "ok     ", Verdict.Note => "note   ", _ => "PROBLEM" }}  {Subject}: {Text}";
+    public override string ToString() =>
+        $"{Verdict switch { Verdict.Good => "ok     ", Verdict.Note => "note   ", _ => "PROBLEM" }}  {TableVerb.NameOf(Subject)}: {Text}";
 }

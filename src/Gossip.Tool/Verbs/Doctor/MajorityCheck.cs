@@ -19,7 +19,13 @@ internal static class MajorityCheck
         await SiloWait.UntilMembersAreKnownAsync(call, node);
         var status = await node.GetTableStatusAsync(call.Token);
         Finding[] table = [Describe(TableVerb.Table, status, isRead: errors.Table is null), .. FindCrowdedZone(status)];
-        return status.Coordination is { } lockStore ? [.. table, Describe(TableVerb.LockStore, lockStore, isRead: errors.LockStore is null)] : table;
+        if (status.Coordination is not { } store)
+        {
+            return table;
+        }
+
+        var shown = TableVerb.HaveSameTrouble(status, store) ? store with { Diagnosis = TableVerb.SameCause } : store;
+        return [.. table, Describe(TableVerb.LockStore, shown, isRead: errors.LockStore is null)];
     }
 
     /// <summary>An only voter cannot be spread.</summary>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Gossip.Wire;
 
 namespace Gossip.Agreement;
@@ -18,5 +17,6 @@ internal readonly partial record struct HistoryId([Field(1, IsRequired = true)] 
     /// <summary>Whether this register is the direct successor of <paramref name="other"/>.</summary>
     public bool Succeeds(HistoryId other) => Parent == other.Incarnation && Ordinal > other.Ordinal;
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Incarnation:N} (number {Ordinal})");
+    /// <summary>Writes the id as the tool and <see cref="TableStatus.Incarnation"/> show it.</summary>
+    public override string ToString() => Incarnation.ToString();
 }

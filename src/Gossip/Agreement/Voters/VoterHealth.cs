@@ -26,6 +26,9 @@ internal sealed class VoterHealth
     /// <summary>Records that the voter's node has the voter's replica id again.</summary>
     public void SetFound(AcceptorId voter) => _lost.Remove(voter);
 
+    /// <summary>Gets for how long a voter has not served. Zero if it serves.</summary>
+    public TimeSpan GetAbsence(AcceptorId voter, long now) => new(_missing.TryGetValue(voter, out var absence) ? now - absence.Since : 0);
+
     /// <summary>Gets the current state of each voter.</summary>
     public Dictionary<AcceptorId, VoterState> GetStates(Configuration configuration, long now)
     {

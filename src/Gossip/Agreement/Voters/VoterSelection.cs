@@ -33,6 +33,9 @@ internal sealed class VoterSelection(AgreementSetup setup)
     /// <summary>Handles a node that has opened the storage of an acceptor. It may have run without it before, for example on an unmounted volume.</summary>
     public void OnStorageOpened(AcceptorId acceptor) => _health.SetFound(acceptor);
 
+    /// <inheritdoc cref="VoterHealth.GetAbsence"/>
+    public TimeSpan GetAbsence(AcceptorId voter, long now) => _health.GetAbsence(voter, now);
+
     /// <summary>Chooses the next voters. Returns null if the current voters should stay, or if there is no better choice at present.</summary>
     public ImmutableArray<AcceptorId>? Choose(
         long now,

@@ -33,7 +33,7 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
         {
             var voters = await table.Agreement.Pump.InvokeAsync(ChooseVoters, cancellationToken).ConfigureAwait(false)
                 ?? throw new CoordinationUnavailableException(
-                    "No voting member supports the lock store. Upgrade the members to this version of the library, or start one with TableOptions.Votes.",
+                    "No voting member supports locks and the store. Upgrade the members to this version of the library, or start one with TableOptions.Votes.",
                     mayHaveHappened: false);
             row = await table.Client.GetOrAddHiddenRowAsync(CoordinationRow.Write(RegisterOrigin.Create(random.NextGuid(), voters)), cancellationToken)
                 .ConfigureAwait(false);
@@ -45,7 +45,7 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
         }
 
         return CoordinationRow.Read(found.Span) ?? throw new CoordinationUnavailableException(
-            "This node cannot read the lock store, which a newer version of this library created. Upgrade this node.", mayHaveHappened: false);
+            "This node cannot read the store, which a newer version of this library created. Upgrade this node.", mayHaveHappened: false);
     }
 
     /// <summary>Gets the register that a present member has, with the last voters that any member has announced, even a dead one.</summary>

@@ -23,7 +23,7 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
     private readonly StoreGrowth _growth = new(node, opener.Monitor);
 
     public static RegisterRole Role { get; } = new(
-        "lock store",
+        "store",
         "locks",
         static state => ((CoordinationState)state).Bytes,
         new RegisterKeys("coordination", "coordination.version", HeightStep, NodeTable.Role.Keys.Notice),
@@ -33,6 +33,7 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
         new RegisterExport(".backup", static (state, path, now) => LockStoreDirectory.ExportAsync((CoordinationState)state, path, now)))
     {
         MarksRecoveries = true,
+        FormerName = "lock store",
     };
 
     /// <inheritdoc cref="LockStoreOpener.Host"/>
@@ -158,8 +159,7 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
         }
         catch (TableUnavailableException e)
         {
-            throw new CoordinationUnavailableException(
-                $"The lock store is unavailable, because the table that lists its voters is unavailable. {e.Message}", mayHaveHappened: false);
+            throw new CoordinationUnavailableException($"The store needs the table. {e.Message}", mayHaveHappened: false);
         }
     }
 }

@@ -95,7 +95,7 @@ internal sealed class NodeLocks : IAsyncDisposable
                 { Outcome: CoordinationOutcome.Full } =>
                     throw StoreGrowth.CreateError(new ShareResult(ShareKind.Locks, int.CreateSaturating(answer.Number), CoordinationLimits.MaxBytes)),
                 _ => throw new CoordinationUnavailableException(
-                    $"The lock store's voters do not support this kind of request for the lock '{name}'. "
+                    $"The voters do not support this kind of request for the lock '{name}'. "
                     + "Upgrade all nodes to the library version that this node runs.", mayHaveHappened: false),
             };
         }

@@ -37,7 +37,7 @@ internal sealed class StoreGrowth(INodeContext node, UsageMonitor monitor)
     /// <summary>Makes room for a lock that was refused as full.</summary>
     public Task MakeRoomAsync(CoordinationHost host, CoordinationLimitException full, CancellationToken cancellationToken) => EnlargeAsync(
         host,
-        reason => new("The size of the lock store in bytes", full.Size, full.Limit, $"{reason} Until then, delete entries of the store, or hold fewer locks."),
+        reason => new("The size of the store in bytes", full.Size, full.Limit, $"{reason} Until then, delete entries of the store, or hold fewer locks."),
         cancellationToken);
 
     /// <summary>Estimates the size for an error message. A small store's refusal carries no size, and this node's usage figures can lag.</summary>

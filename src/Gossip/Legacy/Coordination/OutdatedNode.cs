@@ -31,7 +31,7 @@ internal sealed record OutdatedNode(string Name, bool HasSmallStore, bool IsMiss
     public static string DescribeObstacle(IReadOnlyList<OutdatedNode> nodes) =>
         "The limits rise to 1 MiB per value and 64 MiB in total once every node supports them."
         + string.Concat(nodes.GroupBy(static node => node.IsMissing).Select(static group => group.Key
-            ? $" The version of a missing voter is unknown: start {List([.. group])}, or use `gossip table remove`."
+            ? $" The version of a missing voter is unknown: start {List([.. group])}, or add a node to replace it."
             : $" Upgrade the library on {List([.. group])}."));
 
     public static string DescribeExclusion(IReadOnlyList<OutdatedNode> nodes) =>

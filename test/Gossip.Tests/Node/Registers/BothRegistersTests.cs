@@ -33,7 +33,7 @@ public sealed class BothRegistersTests
         var health = await cluster.RunAsync(new GossipHealthCheck(observer).CheckHealthAsync(new HealthCheckContext(), Token), Token);
         Assert.False(before.IsAvailable);
         Assert.Equal(HealthStatus.Unhealthy, health.Status);
-        Assert.Equal((!tableWorks, !storeWorks), (Says("The table has no quorum"), Says("The lock store has no quorum")));
+        Assert.Equal((!tableWorks, !storeWorks), (Says("The table has no quorum"), Says("The store has no quorum")));
         Assert.True(Says("`gossip table recover`"), health.Description);
 
         var result = await cluster.RunAsync(survivor.RecoverAsync(Token), Token);
@@ -81,7 +81,7 @@ public sealed class BothRegistersTests
         await AnnounceAsync(cluster, "b", NodeTable.Role, new AgreementNotice { ReplicaId = store, OffersVote = true, IsDurable = true });
         await UntilEngineAsync(cluster, engine => engine.Peers.GetValueOrDefault(cluster.IdOf("b")) is { IsPresent: true, Notice: null });
         var refusal = await Assert.ThrowsAsync<TableRecoveryException>(() => cluster.RunAsync(survivor.CoordinationRecovery.RecoverAsync(Token), Token));
-        Assert.Contains("is still opening the lock store", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("is still opening the store", refusal.Message, StringComparison.Ordinal);
 
         await AnnounceAsync(cluster, "b", NodeTable.Role, new AgreementNotice { ReplicaId = Guid.NewGuid(), OffersVote = true, IsDurable = true });
         Assert.Equal(1, (await cluster.RunAsync(survivor.CoordinationRecovery.RecoverAsync(Token), Token)).Ordinal);

@@ -175,7 +175,7 @@ public sealed class DamagedVoterTests : IAsyncLifetime
         {
             await StartAsync("a");
             Assert.Equal(HealthStatus.Unhealthy, (await _cluster.HealthAsync("a")).Status);
-            await _cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "cannot open the lock store");
+            await _cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "cannot open the store");
             await _cluster.UntilHealthAsync("b", HealthStatus.Degraded, "has not opened its storage yet");
         }
 
@@ -244,9 +244,9 @@ public sealed class DamagedVoterTests : IAsyncLifetime
                 await Assert.ThrowsAsync<CoordinationUnavailableException>(() => _cluster.RunAsync(_cluster[name].Store.GetAsync("counter", Token), Token));
             }
 
-            await _cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "is still opening the lock store");
+            await _cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "is still opening the store");
             var refusal = await Assert.ThrowsAsync<TableRecoveryException>(() => _cluster.RunAsync(_cluster["a"].RecoverAsync(Token), Token));
-            Assert.Contains("is still opening the lock store", refusal.Message, StringComparison.Ordinal);
+            Assert.Contains("is still opening the store", refusal.Message, StringComparison.Ordinal);
         }
 
         await AcknowledgeAsync("a", "b", "c");

@@ -74,7 +74,7 @@ public sealed class FailedFlushTests
         Task[] writes = [node.Table.InsertRowAsync("after", new byte[1], version, cancellationToken: Token), node.Store.SetAsync("after", "value", cancellationToken: Token)];
 
         await log.FirstAsync("does not vote on the table");
-        await log.FirstAsync("does not vote on the lock store");
+        await log.FirstAsync("does not vote on the store");
         var health = await new GossipHealthCheck(node).CheckHealthAsync(new HealthCheckContext(), Token);
         Assert.Equal(HealthStatus.Unhealthy, health.Status);
         Assert.Contains("A flush to the disk failed", health.Description, StringComparison.Ordinal);

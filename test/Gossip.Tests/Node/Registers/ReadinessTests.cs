@@ -34,7 +34,7 @@ public sealed class ReadinessTests
 
         cluster.Cut(["b", "c"]);
         await cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "The table has no quorum");
-        await cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "The lock store has no quorum");
+        await cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "The store has no quorum");
 
         var health = await CheckAsync();
         Assert.Equal(expected, health.Status);

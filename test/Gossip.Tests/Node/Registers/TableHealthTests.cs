@@ -93,7 +93,7 @@ public sealed class TableHealthTests
         var health = await CheckAsync(survivor);
         Assert.True(await survivor.GetTableStatusAsync(Token) is { HasQuorum: true, Coordination: { HasQuorum: false, Diagnosis.Length: > 0 } });
         Assert.Equal(HealthStatus.Unhealthy, health.Status);
-        Assert.Contains("The lock store has no quorum", health.Description, StringComparison.Ordinal);
+        Assert.Contains("The store has no quorum", health.Description, StringComparison.Ordinal);
 
         await survivor.CoordinationRecovery.RecoverAsync(Token);
         Assert.NotEqual(HealthStatus.Unhealthy, (await CheckAsync(survivor)).Status);
