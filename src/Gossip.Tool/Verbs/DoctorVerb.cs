@@ -8,7 +8,7 @@ internal static class DoctorVerb
 {
     public static Command Create() => new Verb(
         "doctor",
-        "Diagnose a cluster that does not form or work: options, ports, names, keys, clocks, versions and quorums.",
+        "Diagnose a cluster that does not form or work: options, ports, names, keys, clocks, versions, quorums and health.",
         RunAsync,
         "gossip doctor",
         "gossip doctor --config /etc/app/appsettings.json",
@@ -99,6 +99,11 @@ internal static class DoctorVerb
         }
 
         foreach (var finding in await MajorityCheck.RunAsync(call, node, expectsTable: options.Table is not null))
+        {
+            yield return finding;
+        }
+
+        foreach (var finding in await HealthCheck.RunAsync(node, call.Token))
         {
             yield return finding;
         }

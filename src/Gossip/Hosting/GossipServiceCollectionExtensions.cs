@@ -202,6 +202,7 @@ public static class GossipServiceCollectionExtensions
                 ?? provider.GetRequiredService<HostedStart>().RunAsync(CancellationToken.None).WaitAsync(cancellationToken),
             StopHost = provider.GetService<IHostApplicationLifetime>() is { } host ? host.StopApplication : null,
             HostStarted = provider.GetService<IHostApplicationLifetime>()?.ApplicationStarted,
+            DescribeHostHealth = new LibraryHealth(provider).DescribeAsync,
         };
         if (node.JointStop is { } jointStop)
         {

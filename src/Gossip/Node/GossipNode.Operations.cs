@@ -20,6 +20,9 @@ public sealed partial class GossipNode
     /// <summary>Fires when all services of the node's host have started. Null for a node without a host.</summary>
     internal CancellationToken? HostStarted { get; init; }
 
+    /// <summary>Gets the problems that the library's health checks report in the node's host. Null for a node without a host.</summary>
+    internal Func<CancellationToken, Task<string>>? DescribeHostHealth { get; init; }
+
     private bool IsHostStarting => HostStarted is { IsCancellationRequested: false };
 
     /// <summary>The host's <see cref="NodeRuntime.OtherNamesSeen"/>. Set before the node starts.</summary>
@@ -80,6 +83,15 @@ public sealed partial class GossipNode
     /// <exception cref="GossipStateException">The node is not running.</exception>
     public Task<NodeActivity?> GetActivityAsync(NodeId id, CancellationToken cancellationToken = default) =>
         _activities.GetActivityAsync(id, cancellationToken);
+
+    /// <summary>Gets the reasons for which this library's health checks are not Healthy on a member, as <c>gossip doctor</c> prints them.</summary>
+    /// <param name="id">The member.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <returns>The text, which is empty for a Healthy member. Null if the member did not answer, or runs a library version before 0.12.</returns>
+    /// <exception cref="GossipStateException">The node is not running.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public Task<string?> GetHealthProblemsAsync(NodeId id, CancellationToken cancellationToken = default) =>
+        _healthReports.GetHealthProblemsAsync(id, cancellationToken);
 
     /// <summary>Atomically changes the tags and metadata of any member that allows it (see <see cref="GossipOptions.AllowUpdates"/>).</summary>
     /// <param name="member">The member to change. This node can always change itself.</param>

@@ -155,6 +155,8 @@ internal static class Scripts
         ["pods-policy-forgets-gossip"] = On(Pods.Of(3), Pods.RestartBehindPolicyAsync),
         ["pods-policy-without-silos"] = On(Pods.Of(3) with { HasSiloPorts = false }, Pods.RestartBehindPolicyAsync),
         ["pods-policy-rejects-voters"] = On(Pods.Of(3), Pods.RejectVotersAsync),
+        ["pods-service-not-headless"] = On(Pods.Of(3) with { Directories = Directories.All }, WrongServices.ListVirtualAddressAsync),
+        ["pods-service-without-pods"] = On(Pods.Of(1), WrongServices.FailLookupsAsync),
         ["pods-one-replica"] = On(Pods.Of(1), DemandHealthyAsync),
         ["pods-scale-through-zero"] = On(Pods.Of(3), Pods.ScaleThroughZeroAsync),
         ["pods-shrink-while-starved"] = On(Pods.Of(30), static cluster => Shrinking.ShrinkAsync(cluster, spread: 3, work: 9, stall: 0.3)),

@@ -28,7 +28,13 @@ public sealed class NodeVotersTests
         await AwaitVotersAsync(cluster, "a", "a", "b", "c");
         var health = await CheckAsync(cluster["a"]);
         Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.DoesNotContain("gossip table remove", health.Description, StringComparison.Ordinal); // a rolling update can take this long
+
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(4), Token);
+        health = await CheckAsync(cluster["a"]);
         Assert.Contains(nameof(GossipNode.RemoveVoterAsync), health.Description, StringComparison.Ordinal);
+        Assert.Contains("That leaves one voter", health.Description, StringComparison.Ordinal);
+        Assert.Contains("gossip table remove", await cluster.RunAsync(cluster["b"].GetHealthProblemsAsync(cluster.IdOf("a"), Token), Token), StringComparison.Ordinal);
 
         cluster.Heal();
         await cluster.AdvanceAsync(Outage, Token);
