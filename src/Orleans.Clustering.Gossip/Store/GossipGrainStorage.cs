@@ -41,7 +41,7 @@ internal class GossipGrainStorage(
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            _failures.Report("read", stateName, grainId, e);
+            _failures.Report("read", stateName, grainId, e, IsJournal(grainState));
             throw;
         }
     }
@@ -64,8 +64,8 @@ internal class GossipGrainStorage(
         }
         catch (Exception e) when (e is not InconsistentStateException && !cancellationToken.IsCancellationRequested)
         {
-            _failures.Report("write", stateName, grainId, e);
-            if (grainState.GetType().Namespace?.StartsWith("Orleans.EventSourcing", StringComparison.Ordinal) is true)
+            _failures.Report("write", stateName, grainId, e, IsJournal(grainState));
+            if (IsJournal(grainState))
             {
                 await Task.Delay(JournalPause, TimeProvider.System, cancellationToken).ConfigureAwait(false);
             }
@@ -92,6 +92,8 @@ internal class GossipGrainStorage(
         grainState.ETag = null;
         grainState.RecordExists = false;
     }
+
+    private static bool IsJournal<T>(IGrainState<T> state) => state.GetType().Namespace?.StartsWith("Orleans.EventSourcing", StringComparison.Ordinal) is true;
 
     private static bool IsNew<T>(IGrainState<T> state) => string.IsNullOrEmpty(state.ETag);
 

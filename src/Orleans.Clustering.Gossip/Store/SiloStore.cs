@@ -54,7 +54,7 @@ internal sealed class SiloStore(IServiceProvider services)
     /// <exception cref="GossipClusteringException">The store could not be read in time.</exception>
     public async Task WaitUntilReadableAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var wait = new StartupWait(services.GetRequiredService<ILogger<SiloStore>>(), "the store", () => _lastProblem);
+        using var wait = new StartupWait(services.GetRequiredService<ILogger<SiloStore>>(), "the store", DescribeWait);
         await ReadWhenAvailableAsync(token => Entries.GetAsync(KeyPrefix, token), timeout, cancellationToken).ConfigureAwait(false);
     }
 
@@ -87,7 +87,7 @@ internal sealed class SiloStore(IServiceProvider services)
         {
             var limit = _silo.Stopping.IsCancellationRequested ? "before the silo stopped" : $"within {timeout}";
             throw new GossipClusteringException(
-                $"The cluster's store could not be read {limit}. {lastError?.Message ?? "No node answered."}", lastError ?? (Exception)e);
+                $"The cluster's store could not be read {limit}. {lastError?.Message ?? "No node answered."}", StartupWait.AsCause(lastError) ?? e);
         }
     }
 
@@ -96,4 +96,6 @@ internal sealed class SiloStore(IServiceProvider services)
 
     /// <summary>Parses an etag or lease token. Returns null if the text is not a version number.</summary>
     public static long? VersionOf(string? etag) => long.TryParse(etag, NumberStyles.None, CultureInfo.InvariantCulture, out var version) ? version : null;
+
+    private string? DescribeWait() => _silo.IsWaitingForTable ? null : _lastProblem;
 }

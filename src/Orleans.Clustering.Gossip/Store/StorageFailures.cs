@@ -16,7 +16,7 @@ internal sealed partial class StorageFailures(string storage, TimeProvider time,
     private readonly HashSet<GrainId> _named = [];
     private long _periodStart = time.GetTimestamp();
 
-    public void Report(string call, string state, GrainId grain, Exception error)
+    public void Report(string call, string state, GrainId grain, Exception error, bool isJournal = false)
     {
         lock (_named)
         {
@@ -32,10 +32,9 @@ internal sealed partial class StorageFailures(string storage, TimeProvider time,
             }
         }
 
-        Failed(logger, storage, call, state, grain, error.Message);
+        Failed(logger, storage, call, state, grain, isJournal ? $"{error.Message} A JournaledGrain waits until this call succeeds." : error.Message);
     }
 
-    [LoggerMessage(EventId = 20, Level = LogLevel.Error,
-        Message = "The storage '{Storage}' could not {Call} the state '{State}' of grain {Grain}. {Reason} A JournaledGrain waits until this call succeeds.")]
+    [LoggerMessage(EventId = 20, Level = LogLevel.Error, Message = "The storage '{Storage}' could not {Call} the state '{State}' of grain {Grain}. {Reason}")]
     private static partial void Failed(ILogger logger, string storage, string call, string state, GrainId grain, string reason);
 }

@@ -28,6 +28,7 @@ internal partial class GossipMembershipTable(
     private readonly TableSupersession _supersession = silo.Supersession;
     private readonly ShutdownFallback _shutdownFallback = new(silo, membership.Value, logger);
     private volatile TableSnapshot _lastRead = TableSnapshot.Empty;
+    private string? _loggedReason;
 
     private ITableClient Table => silo.Node.Table;
 
@@ -55,6 +56,7 @@ internal partial class GossipMembershipTable(
         TableUnavailableException? lastError = null;
         try
         {
+            silo.IsWaitingForTable = true;
             await silo.StartAsync(deadline.Token).ConfigureAwait(false);
             using (new StartupWait(logger, "the membership table", () => DescribeAttempt(lastError)))
             {
@@ -68,7 +70,11 @@ internal partial class GossipMembershipTable(
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new GossipClusteringException(DescribeInitializationFailure(lastError), lastError ?? (Exception)e);
+            throw new GossipClusteringException(DescribeInitializationFailure(lastError), StartupWait.AsCause(lastError) ?? e);
+        }
+        finally
+        {
+            silo.IsWaitingForTable = false;
         }
     }
 
@@ -219,12 +225,17 @@ internal partial class GossipMembershipTable(
         {
             await _supersession.StopHostIfSupersededAsync(ClusterIdRow.TakeOverAsync(silo.Node, cluster.Value.ClusterId, logger, cancellationToken))
                 .ConfigureAwait(false);
+            await silo.UnrecordedStops.RecordAsync(this, cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (TableUnavailableException e)
         {
             onError(e);
-            LogWaiting(e.Message);
+            if (Interlocked.Exchange(ref _loggedReason, e.Message) != e.Message)
+            {
+                LogWaiting(e.Message);
+            }
+
             return false;
         }
     }

@@ -10,14 +10,15 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 /// <remarks>
 /// <para>
-/// The fallback applies only during shutdown, in two cases. In the first, no other silo is reachable and a call to the table has timed out. In the second, the
-/// other members have replaced this silo's table with a successor, so the old table will never answer. In both cases, reads return the last table that was
-/// read. A write that timed out throws, because it may have been applied. Later writes of this silo's own shutdown status are skipped.
+/// The fallback applies only during shutdown, in two cases. In the first, a call to the table has timed out, and either no other silo is reachable, or the
+/// list of all nodes lacks this one. In the second, the other members have replaced this silo's table with a successor, so the old table will never answer.
+/// In both cases, reads return the last table that was read. A write that timed out throws, because it may have been applied. Later writes of this silo's
+/// own shutdown status are skipped.
 /// </para>
 /// <para>
 /// A skipped write returns true, because Orleans deactivates the grains only after the status is written, and would retry a failed write for minutes. Other
 /// silos never learn of a skipped write, because this class switches off Orleans' broadcast of it. Nor does the write create a table version that they would
-/// wait for. Silos that start later treat this silo as crashed.
+/// wait for. Other silos treat this silo as crashed, until one finds its note in <see cref="UnrecordedStops"/>.
 /// </para>
 /// </remarks>
 internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipOptions membershipOptions, ILogger logger)
@@ -63,6 +64,11 @@ internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipO
         if (skips)
         {
             LogNotWritten(entry.Status);
+            if (entry.Status == SiloStatus.Dead)
+            {
+                await silo.UnrecordedStops.AddAsync(entry).ConfigureAwait(false);
+            }
+
             return true;
         }
 
@@ -101,12 +107,12 @@ internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipO
 
     private bool SkipsTable => (_isUnavailable || silo.Supersession.IsSuperseded) && MaySkipTable;
 
-    private bool IsAloneOrSuperseded => silo.IsAlone || silo.Supersession.IsSuperseded;
+    private bool HasLostTable => silo.IsAlone || silo.Node.IsUnlisted || silo.Supersession.IsSuperseded;
 
-    private bool MaySkipTable => silo.IsStopping && IsAloneOrSuperseded && _cachedTable is not null;
+    private bool MaySkipTable => silo.IsStopping && HasLostTable && _cachedTable is not null;
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Warning,
         Message = "This silo is shutting down, but its status {Status} could not be written to the membership table. Either "
-            + "no other silo can be reached, or a recovery has replaced the table. Other silos will treat this silo as crashed.")]
+            + "no other silo can be reached, the seeds do not list this silo, or a recovery has replaced the table. Other silos may treat it as crashed.")]
     private partial void LogNotWritten(SiloStatus status);
 }

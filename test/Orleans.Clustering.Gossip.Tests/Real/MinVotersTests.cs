@@ -74,7 +74,25 @@ public sealed class MinVotersTests : IAsyncDisposable
 
         Assert.InRange(TimeProvider.System.GetElapsedTime(start), work, TimeSpan.FromSeconds(10) + wait.Longest);
         Assert.Contains("2 of 3 voters must answer", error.Message, StringComparison.Ordinal);
+        Assert.Contains("Table.MinVoters", error.Message, StringComparison.Ordinal);
         TestContext.Current.SendDiagnosticMessage($"The lone silo stopped in {TimeProvider.System.GetElapsedTime(start)}.");
+    }
+
+    /// <summary>The last silo cannot write to the table, and its row would keep the new silos from starting.</summary>
+    [Fact]
+    public async Task Silo_that_stops_last_has_its_end_recorded_at_the_next_start()
+    {
+        var silos = await StartAsync(0, 1, 2);
+        var last = silos[2].Get<ILocalSiloDetails>().SiloAddress;
+        foreach (var silo in silos)
+        {
+            await StopAsync(silo);
+        }
+
+        silos = await StartAsync(0, 1, 2);
+
+        var rows = await silos[0].Get<IMembershipTable>().ReadRow(last);
+        Assert.Equal(SiloStatus.Dead, Assert.Single(rows.Members).Item1.Status);
     }
 
     public async ValueTask DisposeAsync()

@@ -27,6 +27,7 @@ public sealed class StorageFailuresTests
         string? line = null;
         await Awaiting.UntilAsync(() => (line = log.Lines.FirstOrDefault(text => text.Contains($"' of grain {grain.GetGrainId()}.", StringComparison.Ordinal))) is not null);
         Assert.Contains($"the limit is {GossipStore.MaxValueSize}", line, StringComparison.Ordinal);
+        Assert.EndsWith("A JournaledGrain waits until this call succeeds.", line, StringComparison.Ordinal);
         await grain.ShrinkAsync(); // or the silo's stop would wait for the journal
     }
 
@@ -44,6 +45,7 @@ public sealed class StorageFailuresTests
 
         Enumerable.Range(0, 2 * StorageFailures.MaxGrains).ToList().ForEach(Fail);
         Assert.Equal(StorageFailures.MaxGrains, log.Lines.Count);
+        Assert.DoesNotContain("JournaledGrain", log.Lines.First(), StringComparison.Ordinal);
 
         clock.Advance(StorageFailures.Period);
         Fail(0);

@@ -52,12 +52,15 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
         var host = services.GetService<IHostApplicationLifetime>();
         Stopping = host?.ApplicationStopping ?? CancellationToken.None;
         Supersession = new TableSupersession(host, logger);
+        UnrecordedStops = new UnrecordedStops(node, _options.Table?.DataDirectory, logger);
     }
 
     public GossipNode Node { get; }
 
     /// <summary>Tracks whether the other members have replaced this silo's table with a successor table.</summary>
     public TableSupersession Supersession { get; }
+
+    public UnrecordedStops UnrecordedStops { get; }
 
     /// <summary>The silo of this process, or null in a tool that only uses the table.</summary>
     public SiloAddress? Silo { get; private set; }
@@ -75,6 +78,9 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
     public CancellationToken Stopping { get; }
 
     public bool IsStopping => _isStopping || Stopping.IsCancellationRequested;
+
+    /// <summary>Whether the startup waits for the membership table. That wait explains itself, also for the store, which needs the table.</summary>
+    public bool IsWaitingForTable { get; set; }
 
     /// <summary>Whether no other silo can be reached.</summary>
     public bool IsAlone =>
