@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Gossip.Tests.Transport;
 using Xunit;
 
@@ -43,6 +44,37 @@ public sealed class BackupTests(ToolCluster cluster) : IClassFixture<ToolCluster
 
         Assert.Equal((ExitCode.Success, "", ExitCode.Failed, ExitCode.Success), (exported.ExitCode, exported.Output, cut.ExitCode, imported.ExitCode));
         Assert.Equal(value, await cluster.First.Store.GetAsync<byte[]>("pipe", Token));
+    }
+
+    /// <summary>A file stands in for the read-only folder, because permissions do not bind root.</summary>
+    [Fact]
+    public async Task Import_of_a_pipe_needs_no_temporary_folder()
+    {
+        var store = cluster.First.Store;
+        var value = RandomNumberGenerator.GetBytes(60_000);
+        var keys = Enumerable.Range(0, 10).Select(static number => $"pod/{number}").ToList();
+        await Task.WhenAll(keys.Select(key => store.SetAsync(key, value, Token)));
+        using var backup = new MemoryStream();
+        await store.ExportAsync(backup, "pod/", Token);
+        await Task.WhenAll(keys.Select(key => store.DeleteAsync(key, Token)));
+        var notFolder = Path.Combine(_folder.FullName, "tmp");
+        await File.WriteAllTextAsync(notFolder, "", Token);
+
+        Assert.Contains("truncated", await ImportAsync(backup.ToArray()[..^1], ExitCode.Failed), StringComparison.Ordinal);
+        Assert.Empty(await store.ListAsync("pod/", Token));
+
+        await ImportAsync(backup.ToArray(), ExitCode.Success);
+        Assert.Equal(keys.Select(_ => value), (await store.ListAsync("pod/", Token)).Select(static entry => entry.Read<byte[]>()));
+
+        async Task<string> ImportAsync(byte[] input, int exitCode)
+        {
+            using var tool = cluster.StartProcess([("TMPDIR", notFolder), ("TMP", notFolder)], "store", "import", "-");
+            await tool.Input.WriteAsync(input, Token).AsTask().InTime();
+            tool.Input.Close();
+            var error = await tool.Error.ReadToEndAsync(Token).InTime();
+            Assert.True(await tool.EndAsync() == exitCode, error);
+            return error;
+        }
     }
 
     /// <summary>The backup is larger than a pipe's buffer, so a write fails whenever the reader ends.</summary>

@@ -56,12 +56,24 @@ public sealed class ToolCluster : IAsyncLifetime
         ["dotnet", "exec", Path.Combine(AppContext.BaseDirectory, "Gossip.Tool.dll"), .. arguments[..1], .. Place, .. arguments[1..]];
 
     /// <summary>Starts a verb as a process whose pipes the test reads and writes as bytes.</summary>
-    internal ToolProcess StartProcess(params string[] arguments) => new(Process.Start(new ProcessStartInfo("dotnet", CommandLine(arguments)[1..])
+    internal ToolProcess StartProcess(params string[] arguments) => StartProcess(variables: [], arguments);
+
+    /// <summary>Starts such a process with further environment variables.</summary>
+    internal ToolProcess StartProcess((string Name, string Value)[] variables, params string[] arguments)
     {
-        RedirectStandardInput = true,
-        RedirectStandardOutput = true,
-        RedirectStandardError = true,
-    })!);
+        var start = new ProcessStartInfo("dotnet", CommandLine(arguments)[1..])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        foreach (var (name, value) in variables)
+        {
+            start.Environment[name] = value;
+        }
+
+        return new(Process.Start(start)!);
+    }
 
     /// <summary>Runs a verb with <c>--json</c>, and returns its only value.</summary>
     internal async Task<JsonElement> ReadAsync(params string[] arguments)

@@ -43,9 +43,19 @@ internal static class BackupFiles
     }
 
     /// <summary>Creates a temporary file. It is deleted while it is open, so that not even a crash leaves it behind.</summary>
-    public static FileStream CreateTemporary()
+    /// <returns>The file, or null if the temporary folder is missing or not writable, as in a container with a read-only root.</returns>
+    public static FileStream? TryCreateTemporary()
     {
-        var file = Create(GetTemporaryName(Path.Combine(Path.GetTempPath(), "gossip-import")));
+        FileStream file;
+        try
+        {
+            file = Create(GetTemporaryName(Path.Combine(Path.GetTempPath(), "gossip-import")));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+
         File.Delete(file.Name);
         return file;
     }

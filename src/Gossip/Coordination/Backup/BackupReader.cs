@@ -134,7 +134,22 @@ internal sealed class BackupReader(Stream source, Stream? copy, CancellationToke
         _hash.AppendData(bytes.Span);
         if (copy is not null)
         {
-            await copy.WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
+            await WriteCopyAsync(copy, bytes).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask WriteCopyAsync(Stream destination, ReadOnlyMemory<byte> bytes)
+    {
+        try
+        {
+            await destination.WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
+        }
+        catch (IOException e)
+        {
+            var variable = OperatingSystem.IsWindows() ? "TMP" : "TMPDIR";
+            var message = $"The import cannot keep its temporary copy of the backup. {e.Message.TrimEnd('.')}. "
+                + $"Set {variable} to a writable folder with free space, or import from a file.";
+            throw new IOException(message, e) { HResult = e.HResult };
         }
     }
 }

@@ -12,7 +12,7 @@ internal sealed class StoreImport(GossipStore store, CoordinationSource source, 
 
     public async Task<StoreBackup> RunAsync(Stream stream, DateTimeOffset now)
     {
-        using var copy = stream.CanSeek ? null : BackupFiles.CreateTemporary();
+        using var copy = stream.CanSeek ? null : CreateCopy();
         var file = copy ?? stream;
         var start = file.Position;
         using var verifier = new BackupReader(stream, copy, cancellationToken);
@@ -46,6 +46,9 @@ internal sealed class StoreImport(GossipStore store, CoordinationSource source, 
         var prefix = backup.Prefix.StartsWith(options.Prefix, StringComparison.Ordinal) ? backup.Prefix : options.Prefix;
         return backup with { Prefix = prefix, Count = plan.Count, Size = plan.Size };
     }
+
+    /// <summary>A file comes first, because the copy can be as large as the store.</summary>
+    private static Stream CreateCopy() => BackupFiles.TryCreateTemporary() ?? (Stream)new MemoryCopy();
 
     private static async ValueTask PlanAsync(ImportPlan plan, ImmutableArray<BackupEntry> entries)
     {

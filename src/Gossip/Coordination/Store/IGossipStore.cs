@@ -141,7 +141,10 @@ public interface IGossipStore
     /// and all new fencing tokens are above those that the backup knew. Entries that the backup lacks stay.
     /// </summary>
     /// <remarks>The entries are written in many transactions. An import that fails or is cancelled among them says so, and can be repeated.</remarks>
-    /// <param name="source">The backup, from the stream's position to its end. A stream that cannot seek is copied to a temporary file. It stays open.</param>
+    /// <param name="source">
+    /// The backup, from the stream's position to its end. It stays open. A stream that cannot seek is copied to a temporary file, or into memory if
+    /// the temporary folder is not writable.
+    /// </param>
     /// <param name="options">A prefix, and whether to replace existing entries. Default: all entries, and none is replaced.</param>
     /// <param name="cancellationToken">Cancels the import.</param>
     /// <returns>The description of the restored part of the backup.</returns>
