@@ -107,5 +107,31 @@ public sealed class BackupTests(ToolCluster cluster) : IClassFixture<ToolCluster
         Assert.Contains("is a terminal", result.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("import")]
+    [InlineData("verify")]
+    public async Task Empty_standard_input_is_named_with_the_missing_switch(string verb)
+    {
+        var result = await RunAsync(new MemoryStream(), verb, "-");
+
+        Assert.Equal(ExitCode.Failed, result.ExitCode);
+        Assert.StartsWith("Standard input is empty", result.Error, StringComparison.Ordinal);
+        Assert.Contains("`kubectl exec -i` or `docker exec -i`", result.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("import")]
+    [InlineData("verify")]
+    public async Task Empty_file_is_named(string verb)
+    {
+        var path = Path.Combine(_folder.FullName, "store.backup");
+        await File.WriteAllTextAsync(path, "", Token);
+
+        var result = await RunAsync(pipe: null, verb, path);
+
+        Assert.Equal(ExitCode.Failed, result.ExitCode);
+        Assert.StartsWith($"The file '{path}' is empty.", result.Error, StringComparison.Ordinal);
+    }
+
     private Task<ToolResult> RunAsync(Stream? pipe, params string[] arguments) => new ToolRun(["store", .. cluster.Place, .. arguments], pipe: pipe).EndAsync();
 }

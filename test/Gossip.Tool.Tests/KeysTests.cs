@@ -24,6 +24,8 @@ public sealed class KeysTests
         await RunAsync(ExitCode.Success, old, next, "add", "-");
         var byId = await RunAsync(ExitCode.Usage, old, "", "use", GossipKeys.Describe(next).Id);
         Assert.Contains("Give the whole key", byId.Error, StringComparison.Ordinal);
+        var empty = await RunAsync(ExitCode.Failed, old, "", "use", "-");
+        Assert.StartsWith("Standard input is empty", empty.Error, StringComparison.Ordinal);
         await RunAsync(ExitCode.Success, old, next, "use", "-");
         Assert.Equal(GossipKeys.Describe(next).Id, node.Keys.Primary);
 

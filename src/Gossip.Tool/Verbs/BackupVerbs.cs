@@ -53,7 +53,7 @@ internal static class BackupVerbs
 
         async Task<int> RunAsync(Call call)
         {
-            await using var input = OpenInput(call, call.Get(file));
+            await using var input = await OpenInputAsync(call, call.Get(file));
             var store = (await call.JoinForTableAsync()).Store;
             try
             {
@@ -79,7 +79,7 @@ internal static class BackupVerbs
 
         async Task<int> RunAsync(Call call)
         {
-            await using var input = OpenInput(call, call.Get(file));
+            await using var input = await OpenInputAsync(call, call.Get(file));
             var backup = await StoreBackup.VerifyAsync(input, call.Token);
             call.Output.Line(backup, Describe("verified", backup));
             return ExitCode.Success;
@@ -90,8 +90,25 @@ internal static class BackupVerbs
 
     private static Option<string> Prefix() => new("--prefix") { Description = "Only the keys that start with this prefix", HelpName = "PREFIX" };
 
-    private static Stream OpenInput(Call call, string file) =>
-        file == StandardStream ? OpenStandard(call, call.Terminal.OpenBinaryInput, "input") : File.OpenRead(file);
+    private static async Task<Stream> OpenInputAsync(Call call, string path)
+    {
+        if (path == StandardStream)
+        {
+            var input = OpenStandard(call, call.Terminal.OpenBinaryInput, "input");
+            return await StandardInput.OpenUnlessEmptyAsync(input, call.Token)
+                ?? throw new ToolException(ExitCode.Failed, StandardInput.DescribeEmpty("backup"));
+        }
+
+        var file = File.OpenRead(path);
+        if (file is { CanSeek: true, Length: 0 })
+        {
+            await file.DisposeAsync();
+            throw new ToolException(
+                ExitCode.Failed, $"The file '{path}' is empty. The export or the copy that created it may have failed. Use another backup, or export again.");
+        }
+
+        return file;
+    }
 
     private static Stream OpenStandard(Call call, Func<Stream>? open, string direction) =>
         call.Invocation.Shell is not null ? throw new ToolException(ExitCode.Usage, $"The shell uses standard {direction} itself. Name a file.")

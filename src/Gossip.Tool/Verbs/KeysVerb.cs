@@ -78,6 +78,11 @@ internal static class KeysVerb
         async Task<int> RunAsync(Call call)
         {
             var keyOrId = call.Get(key) == StandardInputArgument ? (await call.Terminal.Input.ReadToEndAsync(call.Token)).Trim() : call.Get(key);
+            if (call.Get(key) == StandardInputArgument && keyOrId.Length == 0)
+            {
+                throw new ToolException(ExitCode.Failed, StandardInput.DescribeEmpty("key"));
+            }
+
             return await PrintAsync(call, keys => change(keys, keyOrId, canForce && call.Get(force), call.Token));
         }
     }

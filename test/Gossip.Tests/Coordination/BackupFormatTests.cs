@@ -47,6 +47,13 @@ public sealed class BackupFormatTests
     }
 
     [Fact]
+    public async Task Empty_input_is_not_called_damaged()
+    {
+        Assert.StartsWith("The input is empty", (await AssertRefusedAsync([])).Message, StringComparison.Ordinal);
+        Assert.StartsWith("The backup is damaged", (await AssertRefusedAsync(Golden[..1])).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Intact_frames_of_two_backups_are_refused_together()
     {
         var (one, other) = (File(Header(), Block(Entry("a"))), File(Header(), Block(Entry("b"))));

@@ -126,6 +126,13 @@ internal sealed class BackupReader(Stream source, Stream? copy, CancellationToke
         var bytes = _buffer.AsMemory(offset, count);
         var read = await source.ReadAtLeastAsync(bytes, count, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false);
         _position += read;
+        if (_position == 0)
+        {
+            throw new StoreBackupException(
+                StoreBackupFailure.Damaged,
+                "The input is empty, so there is no backup to read. Check that the export succeeded, and that the stream is not already at its end.");
+        }
+
         if (read < count)
         {
             throw Damaged($"it is truncated after {_position} bytes");
