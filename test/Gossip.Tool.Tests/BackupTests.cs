@@ -93,6 +93,20 @@ public sealed class BackupTests(ToolCluster cluster) : IClassFixture<ToolCluster
 
         Assert.Equal("GOSSIPBK"u8.ToArray(), start);
         Assert.Equal(ExitCode.Failed, await tool.EndAsync());
+        Assert.StartsWith("The backup is incomplete.", await tool.Error.ReadToEndAsync(Token), StringComparison.Ordinal);
+    }
+
+    /// <summary>The name leaves no room for the suffix of the temporary file. Unlike a permission, that also stops root.</summary>
+    [Fact]
+    public async Task Export_that_cannot_write_names_the_backup_and_a_remedy()
+    {
+        var path = Path.Combine(_folder.FullName, new string('a', 250));
+
+        var result = await cluster.RunAsync("store", "export", path);
+
+        Assert.Equal(ExitCode.Failed, result.ExitCode);
+        Assert.StartsWith($"The backup cannot be written to '{path}': ", result.Error, StringComparison.Ordinal);
+        Assert.Contains("gossip store export - > FILE", result.Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -105,6 +119,7 @@ public sealed class BackupTests(ToolCluster cluster) : IClassFixture<ToolCluster
 
         Assert.Equal((ExitCode.Usage, ""), (result.ExitCode, result.Output));
         Assert.Contains("is a terminal", result.Error, StringComparison.Ordinal);
+        Assert.Contains("omit -t", result.Error, StringComparison.Ordinal);
     }
 
     [Theory]

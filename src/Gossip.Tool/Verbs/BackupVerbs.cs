@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Runtime.InteropServices;
 
 namespace Gossip.Tool;
 
@@ -28,12 +29,12 @@ internal static class BackupVerbs
             var store = (await call.JoinForTableAsync()).Store;
             if (output is null)
             {
-                var backup = await store.ExportToFileAsync(call.Get(file), call.Get(prefix) ?? "", call.Token);
+                var backup = await ExportToFileAsync(store, call.Get(file), call.Get(prefix) ?? "", call.Token);
                 call.Output.Line(backup, Describe("exported", backup));
             }
             else
             {
-                call.Output.Hint(Describe("exported", await store.ExportAsync(output, call.Get(prefix) ?? "", call.Token)));
+                call.Output.Hint(Describe("exported", await ExportToOutputAsync(store, output, call.Get(prefix) ?? "", call.Token)));
             }
 
             return ExitCode.Success;
@@ -90,6 +91,43 @@ internal static class BackupVerbs
 
     private static Option<string> Prefix() => new("--prefix") { Description = "Only the keys that start with this prefix", HelpName = "PREFIX" };
 
+    private static async Task<StoreBackup> ExportToFileAsync(GossipStore store, string path, string prefix, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await store.ExportToFileAsync(path, prefix, cancellationToken);
+        }
+        catch (Exception e) when (e is (IOException and not DirectoryNotFoundException) or UnauthorizedAccessException) // a missing directory has its advice
+        {
+            throw new ToolException(
+                e is FileNotFoundException ? ExitCode.Usage : ExitCode.Failed,
+                $"The backup cannot be written to '{Path.GetFullPath(path)}': {DescribeCause(e)}. Name a file in a writable folder with free space, "
+                    + "or use standard output, as in `kubectl exec POD -- gossip store export - > FILE`.");
+        }
+    }
+
+    private static async Task<StoreBackup> ExportToOutputAsync(GossipStore store, Stream output, string prefix, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await store.ExportAsync(output, prefix, cancellationToken);
+        }
+        catch (IOException e)
+        {
+            throw new ToolException(ExitCode.Failed, $"The backup is incomplete. {e.Message} Check the disk or the program that receives it, and export again.");
+        }
+    }
+
+    /// <summary>The exception's own message names the export's temporary file, which the user does not know.</summary>
+    private static string DescribeCause(Exception error) => error switch
+    {
+        UnauthorizedAccessException => "Permission denied",
+        PathTooLongException => "File name too long",
+        FileNotFoundException => "The folder accepts no files",
+        { HResult: > 0 } => Marshal.GetPInvokeErrorMessage(error.HResult), // errno, on Unix
+        _ => error.Message.TrimEnd('.'),
+    };
+
     private static async Task<Stream> OpenInputAsync(Call call, string path)
     {
         if (path == StandardStream)
@@ -112,7 +150,9 @@ internal static class BackupVerbs
 
     private static Stream OpenStandard(Call call, Func<Stream>? open, string direction) =>
         call.Invocation.Shell is not null ? throw new ToolException(ExitCode.Usage, $"The shell uses standard {direction} itself. Name a file.")
-        : open?.Invoke() ?? throw new ToolException(ExitCode.Usage, $"Standard {direction} is a terminal, and a backup is binary. Name a file, or use a pipe.");
+        : open?.Invoke() ?? throw new ToolException(
+            ExitCode.Usage,
+            $"Standard {direction} is a terminal, and a backup is binary. Name a file, or use a pipe. With `kubectl exec` or `docker exec`, omit -t.");
 
     private static string Describe(string action, StoreBackup backup) => string.Create(
         CultureInfo.InvariantCulture,
