@@ -1,13 +1,15 @@
-// A silo with a web server. Its address, seeds, key and data directory come from deployment.yaml or statefulset.yaml.
+// A silo with a web server. Its address, seeds, key and data directory come from the manifests in this folder.
 // Its ids are in appsettings.json, where the tool finds them too.
 using Gossip;
 using KubernetesSilo;
 
 var builder = WebApplication.CreateBuilder(args);
-builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning).AddFilter("Orleans", LogLevel.Warning);
+builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning).AddFilter("Orleans", LogLevel.Warning).AddFilter("Polly", LogLevel.Warning);
 builder.Services.AddHealthChecks();
 builder.UseOrleans(silo => silo
     .UseGossipClustering()
+    .AddGossipPlacement() // for the drain in the manifests' preStop hook
+    .AddGossipGrainStorage("carts")
     .UseGossipReminders(options => options.AcceptLoss = builder.Configuration.GetValue<bool>("Reminders:AcceptLoss")));
 
 var app = builder.Build();
@@ -28,6 +30,11 @@ app.MapPost("/reminders/{order:long}", (long order, IGrainFactory grains) => gra
 
 // The range from 0 to 0 is the whole ring of hashes.
 app.MapGet("/reminders", async (IReminderTable table) => Lines((await table.ReadRows(0, 0)).Reminders.Select(row => row.GrainId.GetIntegerKey())));
+
+app.MapPost("/carts/{cart:long}", (long cart, IGrainFactory grains, int saveSeconds = 0) =>
+    grains.GetGrain<ICartGrain>(cart).AddItemAsync(TimeSpan.FromSeconds(saveSeconds)));
+
+app.MapGet("/carts/{cart:long}", (long cart, IGrainFactory grains) => grains.GetGrain<ICartGrain>(cart).CountItemsAsync());
 
 await app.RunAsync();
 

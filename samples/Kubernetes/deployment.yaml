@@ -20,6 +20,7 @@ spec:
     metadata: { labels: { app: silo } }
     spec:
       automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 60                          # the hook's 20 s, the host's 30 s, and a margin
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
@@ -41,13 +42,18 @@ spec:
         - { name: Gossip__Seeds__0, value: "silo" }
         - { name: Gossip__SeedsListAllNodes, value: "true" }     # the Service name resolves to all pods
         - { name: Reminders__AcceptLoss, value: "true" }         # Program.cs passes it to UseGossipReminders
+        - { name: Gossip__AllowLeaveRequests, value: "true" }    # lets the hook drain this silo
+        lifecycle:
+          preStop:
+            exec:
+              command: ["sh", "-c", "gossip silos drain $POD_IP:11111 --seed $POD_IP:11511 --time-limit 20s"]
         # A silo waits up to three minutes for its table before the web server listens.
         startupProbe: { httpGet: { path: /live, port: 8080 }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 120 }
         livenessProbe: { httpGet: { path: /live, port: 8080 }, periodSeconds: 10, timeoutSeconds: 5 }
         readinessProbe: { httpGet: { path: /ready, port: 8080 }, periodSeconds: 2, timeoutSeconds: 2 }
         resources:
           requests: { cpu: 100m, memory: 256Mi }
-          limits: { memory: 512Mi }
+          limits: { memory: 512Mi }                              # for the silo, and for the tool in the hook or in `kubectl exec`
         securityContext:
           runAsNonRoot: true
           readOnlyRootFilesystem: true
