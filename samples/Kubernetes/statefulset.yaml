@@ -55,9 +55,8 @@ spec:
           preStop:
             exec:
               command: ["sh", "-c", "gossip silos drain $POD_IP:11111 --seed $POD_IP:11511 --time-limit 20s"]
-        # A silo waits up to three minutes for its table before the web server listens.
-        startupProbe: { httpGet: { path: /live, port: 8080 }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 120 }
-        livenessProbe: { httpGet: { path: /live, port: 8080 }, periodSeconds: 10, timeoutSeconds: 5 }
+        # A silo waits up to three minutes for its table before the web server listens. A startup probe would add up its failures over restarts.
+        livenessProbe: { httpGet: { path: /live, port: 8080 }, initialDelaySeconds: 240, periodSeconds: 10, timeoutSeconds: 5 }
         readinessProbe: { httpGet: { path: /ready, port: 8080 }, periodSeconds: 2, timeoutSeconds: 2 }
         resources:
           requests: { cpu: 100m, memory: 256Mi }

@@ -34,8 +34,6 @@ internal sealed partial class Manifest
     /// <summary>Where a pod sees its volume.</summary>
     public string MountPath => Text(_container["volumeMounts"][0]["mountPath"]);
 
-    public Probe Startup => new(_container["startupProbe"]);
-
     public Probe Readiness => new(_container["readinessProbe"]);
 
     public Probe Liveness => new(_container["livenessProbe"]);
@@ -86,6 +84,8 @@ internal sealed partial class Manifest
         public int Port => Number(node["httpGet"]["port"]);
 
         public TimeSpan Period => TimeSpan.FromSeconds(Number(node["periodSeconds"]));
+
+        public TimeSpan InitialDelay => TimeSpan.FromSeconds(Number(node["initialDelaySeconds"]));
 
         /// <summary>How many failures in a row count.</summary>
         public int Failures => ((YamlMappingNode)node).Children.TryGetValue("failureThreshold", out var number) ? Number(number) : DefaultFailures;

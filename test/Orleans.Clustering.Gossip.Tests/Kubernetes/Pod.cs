@@ -100,15 +100,17 @@ internal sealed class Pod : IAsyncDisposable
 
     private async Task ProbeAsync()
     {
-        for (var tries = 1; !await GetAsync(_manifest.Startup); tries++)
+        // Most pods of a test end before the initial delay does. So liveness counts from the first answer, which is stricter than the kubelet.
+        var start = TimeProvider.System.GetTimestamp();
+        while (!await GetAsync(_manifest.Liveness))
         {
-            if (tries == _manifest.Startup.Failures)
+            if (TimeProvider.System.GetElapsedTime(start) > _manifest.Liveness.InitialDelay)
             {
-                Fail("The startup probe failed, so the kubelet restarts the container.");
+                Fail("The silo did not start within the initial delay of the liveness probe, so the kubelet restarts the container.");
                 return;
             }
 
-            await Task.Delay(_manifest.Startup.Period, _ending.Token);
+            await Task.Delay(_manifest.Readiness.Period, _ending.Token);
         }
 
         await Task.WhenAll(ProbeLivenessAsync(), ProbeReadinessAsync());
