@@ -6,7 +6,7 @@ metadata: { name: silo }
 spec:
   clusterIP: None
   publishNotReadyAddresses: true                                 # the name must list all pods, ready or not
-  selector: { app: silo }
+  selector: { app: silo }                                        # silos of every role
   ports:
   - { name: gossip, port: 11511, protocol: TCP }
   - { name: gossip-udp, port: 11511, protocol: UDP }
@@ -18,9 +18,9 @@ spec:
   replicas: 3
   serviceName: silo
   podManagementPolicy: Parallel                                  # pods wait for each other, so they start together
-  selector: { matchLabels: { app: silo } }
+  selector: { matchLabels: { app: silo, role: main } }
   template:
-    metadata: { labels: { app: silo } }
+    metadata: { labels: { app: silo, role: main } }
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 60                          # the hook's 20 s, the host's 30 s, and a margin
@@ -30,7 +30,7 @@ spec:
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: DoNotSchedule                         # a lost machine must not take most voters with it
         nodeTaintsPolicy: Honor                                  # count only machines that can take a pod
-        labelSelector: { matchLabels: { app: silo } }
+        labelSelector: { matchLabels: { app: silo, role: main } }
       containers:
       - name: silo
         image: gossip-silo:1
@@ -77,4 +77,4 @@ kind: PodDisruptionBudget
 metadata: { name: silo }
 spec:
   maxUnavailable: 1                                              # one eviction at a time keeps the table's majority
-  selector: { matchLabels: { app: silo } }
+  selector: { matchLabels: { app: silo, role: main } }
