@@ -54,7 +54,7 @@ public sealed class DataDirectoriesPageTests
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code)]
     [InlineData(ChosenIn.Configuration)]
-    [Follows(Page, "After an automatic recovery", 3)]
+    [Follows(Page, "After a recovery", 3)]
     public async Task Missing_write_is_imported_and_the_warning_acknowledged(ChosenIn chosen)
     {
         await using var site = await ShopSite.CreateAsync(chosen);
