@@ -114,7 +114,8 @@ internal static class BackupVerbs
         }
         catch (IOException e)
         {
-            throw new ToolException(ExitCode.Failed, $"The backup is incomplete. {e.Message} Check the disk or the program that receives it, and export again.");
+            throw new ToolException(
+                ExitCode.Failed, $"The backup is incomplete. {e.Message} Check the disk or the program that receives it, and export again.");
         }
     }
 
