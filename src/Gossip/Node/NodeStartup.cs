@@ -103,7 +103,7 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
     {
         if (_options.Client)
         {
-            ClientLog.Started(node.Logger, node.Instance, _options.ClusterName, "no port", "no address");
+            GossipLog.Started(node.Logger, node.Instance, "no port", "no address", _options.ClusterName);
         }
         else
         {

@@ -229,12 +229,12 @@ internal static partial class AgreementLog
         + $"Stop it, or have the platform list it. {KubernetesAdvice.Service}.")]
     public static partial void Unlisted(ILogger logger, string address);
 
-    [LoggerMessage(120, LogLevel.Warning, "The seeds must list all nodes, but that list is unusable: {Problem}.")]
-    public static partial void ListUnusable(ILogger logger, string problem);
-
     [LoggerMessage(117, LogLevel.Warning, "{Problem} The directory is '{Directory}'.")]
     public static partial void FlushIsSlow(ILogger logger, string problem, string? directory);
 
     [LoggerMessage(118, LogLevel.Warning, RecoveryMark.Problem)]
     public static partial void MayLackWrites(ILogger logger);
+
+    [LoggerMessage(120, LogLevel.Warning, "The seeds must list all nodes, but that list is unusable: {Problem}.")]
+    public static partial void ListUnusable(ILogger logger, string problem);
 }
