@@ -10,7 +10,7 @@ internal static class RecoveryAdvice
 {
     /// <summary>The advice for a majority that has shut down cleanly. Its data is intact, so a recovery comes last.</summary>
     public const string ForStoppedVoters = "With Table.MinVoters, voters that stop keep their votes. Start them again, or see \"Down to one silo\" in "
-        + "docs/orleans/production.md. If they are permanently lost, run `gossip table recover`.";
+        + "docs/orleans/production.md. Run `gossip table recover` only if they are permanently lost: beside running voters, it would split the cluster.";
 
     /// <summary>Whether a majority of these voters serves, or can serve again without a recovery.</summary>
     public static bool MayHaveMajority(IReadOnlyCollection<VoterDiagnosis> voters) =>
