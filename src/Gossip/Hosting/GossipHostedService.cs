@@ -79,6 +79,7 @@ internal sealed class GossipHostedService : IHostedLifecycleService
     {
         var wasAskedToStop = _services.GetService<IHostApplicationLifetime>() is { ApplicationStopping.IsCancellationRequested: true };
         _isKilled = cancellationToken.IsCancellationRequested && !wasAskedToStop;
+        _services.GetRequiredService<HostShutdown>().Token = cancellationToken;
         if (!StopsFirst)
         {
             return _handedOver.CancelAsync();

@@ -164,6 +164,7 @@ public static class GossipServiceCollectionExtensions
         services.AddSingleton(provider => CreateNode(services, provider));
         services.AddSingleton(_ => new SiloHost(services));
         services.AddSingleton(static provider => new IgnoredReloadWarning(provider.GetService<IConfiguration>()));
+        services.AddSingleton<HostShutdown>();
         services.AddSingleton(provider => new HostedStart(provider.GetRequiredService<GossipNode>()));
         services.AddSingleton(provider => provider.GetRequiredService<GossipNode>().Messages);
         services.AddSingleton(provider => provider.GetRequiredService<GossipNode>().Topics);
@@ -207,6 +208,7 @@ public static class GossipServiceCollectionExtensions
         if (node.JointStop is { } jointStop)
         {
             provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(jointStop.OnHostStopping);
+            jointStop.HasHostTimedOut = provider.GetRequiredService<HostShutdown>().HasTimedOut;
         }
 
         var environment = provider.GetService<IHostEnvironment>();

@@ -2,6 +2,7 @@ using Gossip.Agreement;
 using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Runtime;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node;
 
@@ -10,7 +11,7 @@ namespace Gossip.Node;
 /// node announces that it stops, and then that its work is done. A voter leaves when no other member is between the two. A voter whose exit
 /// would end the majority also waits for silos that drain.
 /// </summary>
-internal sealed class JointStop(INodeContext node)
+internal sealed partial class JointStop
 {
     private const string Key = LoneStop.Key;
     private const string Working = "working";
@@ -23,19 +24,29 @@ internal sealed class JointStop(INodeContext node)
     /// <summary>A few rounds of gossip. A node that leaves tells only the members that stay, so the waiting ones need this announcement.</summary>
     private static readonly TimeSpan SpreadTime = TimeSpan.FromMilliseconds(500);
 
+    private readonly INodeContext _node;
     private readonly Lock _gate = new();
     private Task? _announcement;
     private long _begunAt;
     private long _hostDeadline = Never;
 
-    public RecentDrains Drains { get; } = new(node.TimeProvider);
+    public JointStop(INodeContext node)
+    {
+        _node = node;
+        Drains = new RecentDrains(node.TimeProvider, AnnounceAsync);
+    }
+
+    public RecentDrains Drains { get; }
+
+    /// <summary>Ends the wait for a silo that drains, because that silo may never get a signal.</summary>
+    public Func<bool> HasHostTimedOut { get; set; } = static () => false;
 
     public static bool IsDone(ClusterMember member) => StateOf(member) == Done;
 
     /// <summary>Announces the stop when the host gets its signal, because the host's services and grains may write long before the node stops.</summary>
     public void OnHostStopping()
     {
-        Volatile.Write(ref _hostDeadline, node.TimeProvider.GetTicks() + HostTimeout.Ticks);
+        Volatile.Write(ref _hostDeadline, _node.TimeProvider.GetTicks() + HostTimeout.Ticks);
         _ = BeginAsync();
     }
 
@@ -45,8 +56,8 @@ internal sealed class JointStop(INodeContext node)
         {
             if (_announcement is null)
             {
-                _begunAt = node.TimeProvider.GetTicks();
-                _announcement = AnnounceAsync(Working);
+                _begunAt = _node.TimeProvider.GetTicks();
+                _announcement = AnnounceAsync(Key, Working);
             }
 
             return _announcement;
@@ -57,10 +68,10 @@ internal sealed class JointStop(INodeContext node)
     public async Task FinishAsync(CancellationToken cancellationToken)
     {
         await BeginAsync().ConfigureAwait(false);
-        await AnnounceAsync(Done).ConfigureAwait(false);
-        if (node.View.Present.Any(static member => !member.IsLocal && StateOf(member) is not null))
+        await AnnounceAsync(Key, Done).ConfigureAwait(false);
+        if (_node.View.Present.Any(static member => !member.IsLocal && StateOf(member) is not null))
         {
-            await Task.Delay(SpreadTime, node.TimeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(SpreadTime, _node.TimeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -70,15 +81,34 @@ internal sealed class JointStop(INodeContext node)
     /// <param name="cancellationToken">Ends the wait at once.</param>
     public async Task WaitForOthersAsync(Func<IEnumerable<Configuration>> registers, CancellationToken nodeDeadline, CancellationToken cancellationToken)
     {
-        while (IsNeeded(node.View) && HasTime() && !cancellationToken.IsCancellationRequested)
+        var hasExplained = false;
+        while (HasTime() && !cancellationToken.IsCancellationRequested)
         {
-            await Task.Delay(StopOrder.Pause, node.TimeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var view = _node.View;
+            if (!view.Present.Any(MayNeedMajority))
+            {
+                if (FindDrainingSilo(view) is not { } silo)
+                {
+                    return;
+                }
+
+                if (!hasExplained)
+                {
+                    LogWaitsForDrain(_node.Logger, silo.Instance);
+                    hasExplained = true;
+                }
+            }
+
+            await Task.Delay(StopOrder.Pause, _node.TimeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        bool IsNeeded(ClusterView view) =>
-            view.Present.Any(MayNeedMajority) || (view.Present.Any(IsDrainingBeforeSignal) && registers().Any(voters => !KeepsMajority(voters, view)));
+        ClusterMember? FindDrainingSilo(ClusterView view)
+        {
+            var mayWait = !HasHostTimedOut() && registers().Any(voters => !KeepsMajority(voters, view));
+            return mayWait ? view.Present.FirstOrDefault(IsDrainingBeforeSignal) : null;
+        }
 
-        bool HasTime() => !nodeDeadline.IsCancellationRequested || node.TimeProvider.GetTicks() < Volatile.Read(ref _hostDeadline);
+        bool HasTime() => !nodeDeadline.IsCancellationRequested || _node.TimeProvider.GetTicks() < Volatile.Read(ref _hostDeadline);
     }
 
     private static string? StateOf(ClusterMember member) => member.SystemMetadata.TryGet(Key, out string? state) ? state : null;
@@ -88,6 +118,11 @@ internal sealed class JointStop(INodeContext node)
     private static bool KeepsMajority(Configuration voters, ClusterView view) =>
         voters.Acceptors.Count(voter => view.Find(voter.Node) is { IsPresent: true } member && HasAnnouncedNoStop(member)) >= voters.Majority;
 
+    [LoggerMessage(122, LogLevel.Information,
+        "This voter waits for {Member} to stop, because that silo was drained and may need the majority to save its grains. "
+        + "The wait ends after 30 s, or at the host's ShutdownTimeout.")]
+    private static partial void LogWaitsForDrain(ILogger logger, NodeInstance member);
+
     private bool IsDrainingBeforeSignal(ClusterMember member) => HasAnnouncedNoStop(member) && Drains.Contains(member);
 
     private bool MayNeedMajority(ClusterMember member) => StateOf(member) switch
@@ -95,14 +130,14 @@ internal sealed class JointStop(INodeContext node)
         _ when member.IsLocal => false,
         Working => true,
         Done => false,
-        _ => node.TimeProvider.Since(_begunAt) < StopOrder.SignalTime,
+        _ => _node.TimeProvider.Since(_begunAt) < StopOrder.SignalTime,
     };
 
-    private async Task AnnounceAsync(string state)
+    private async Task AnnounceAsync(string key, string value)
     {
         try
         {
-            await node.AnnounceAsync(Key, state, node.Stopped).ConfigureAwait(false);
+            await _node.AnnounceAsync(key, value, _node.Stopped).ConfigureAwait(false);
         }
         catch (Exception e) when (e is GossipException or OperationCanceledException)
         {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Silos;
@@ -9,42 +10,68 @@ namespace Gossip.Node;
 /// Knows which silos drain, or have just ended a drain. A <c>preStop</c> hook drains a silo before its signal, so such a silo may be stopping although it has
 /// announced no stop. Thread-safe.
 /// </summary>
-internal sealed class RecentDrains(TimeProvider time) : INodeService
+/// <param name="time">The node's clock.</param>
+/// <param name="announce">Sets a key of this node's system metadata.</param>
+internal sealed class RecentDrains(TimeProvider time, Func<string, string, Task> announce) : INodeService
 {
+    /// <summary>
+    /// The system metadata in which a silo counts its drains. Gossip can skip the state of a short drain, and a drain that leaves grains ends as a plain cordon.
+    /// </summary>
+    private const string CountKey = "drains";
+
     /// <summary>The time for the rest of a hook. A silo that gets no signal within it was drained for another reason, and may stay so for days.</summary>
     private static readonly TimeSpan SignalTime = TimeSpan.FromSeconds(30);
 
-    private readonly ConcurrentDictionary<NodeInstance, long> _cordonChangedAt = new();
+    private readonly ConcurrentDictionary<NodeInstance, long> _drainedAt = new();
     private ClusterView _previous = ClusterView.Empty;
+    private int _ownDrains;
 
     public bool Contains(ClusterMember member) => SiloMetadata.CordonOf(member) switch
     {
         null => false,
         SiloMetadata.Draining => true,
-        _ => _cordonChangedAt.TryGetValue(member.Instance, out var changedAt) && IsRecent(changedAt),
+        _ => _drainedAt.TryGetValue(member.Instance, out var drainedAt) && IsRecent(drainedAt),
     };
 
-    /// <summary>Notes each change of a cordon, because gossip can skip the state of a short drain. A drain that leaves grains ends as a plain cordon.</summary>
     public void OnViewChanged(ClusterView view)
     {
         foreach (var member in view.Present.Where(SiloMetadata.IsCordoned))
         {
-            if (_previous.Find(member.Id) is { LacksMetadata: false } before && SiloMetadata.CordonOf(before) != SiloMetadata.CordonOf(member))
+            if (_previous.Find(member.Id) is { LacksMetadata: false } before)
             {
-                _cordonChangedAt[member.Instance] = time.GetTicks();
+                Compare(before, member);
             }
         }
 
-        foreach (var (member, changedAt) in _cordonChangedAt)
+        foreach (var (member, drainedAt) in _drainedAt)
         {
-            if (!IsRecent(changedAt))
+            if (!IsRecent(drainedAt))
             {
-                _cordonChangedAt.TryRemove(member, out _);
+                _drainedAt.TryRemove(member, out _);
             }
         }
 
         _previous = view;
     }
 
-    private bool IsRecent(long changedAt) => time.Since(changedAt) < SignalTime;
+    private static string? CountOf(ClusterMember member) => member.SystemMetadata.TryGet(CountKey, out string? count) ? count : null;
+
+    private void Compare(ClusterMember before, ClusterMember now)
+    {
+        var was = SiloMetadata.CordonOf(before);
+        var state = SiloMetadata.CordonOf(now);
+        if (now.IsLocal && state == SiloMetadata.Draining && was != state)
+        {
+            _ownDrains++;
+            _ = announce(CountKey, _ownDrains.ToString(CultureInfo.InvariantCulture));
+        }
+
+        var hasEndedDrain = was != state && (was == SiloMetadata.Draining || state == SiloMetadata.Drained);
+        if (hasEndedDrain || CountOf(before) != CountOf(now))
+        {
+            _drainedAt[now.Instance] = time.GetTicks();
+        }
+    }
+
+    private bool IsRecent(long drainedAt) => time.Since(drainedAt) < SignalTime;
 }

@@ -68,6 +68,8 @@ internal static class Scripts
         ["min-voters-drain-hook"] = On(ThreeVoters.Machines, ThreeVoters.DrainWhileAllStopAsync, ThreeVoters.AddLastWriter),
         ["min-voters-roll-beside-drained"] = On(ThreeVoters.Machines, ThreeVoters.RollBesideDrainedAsync),
         ["min-voters-endless-drain"] = On(ThreeVoters.Machines, ThreeVoters.StopBesideEndlessDrainAsync),
+        ["min-voters-advice-in-partition"] = On(ThreeVoters.Machines, ThreeVoters.AdviseInPartitionAsync),
+        ["min-voters-stop-beside-cordon"] = On(ThreeVoters.Machines, ThreeVoters.StopBesideCordonAsync),
         ["min-voters-replaced-beside-unmounted"] = On(ThreeVoters.Machines, ThreeVoters.ReplaceBesideUnmountedAsync),
         ["min-voters-down-to-one"] = On(ThreeVoters.Machines, ThreeVoters.ScaleToOneAsync),
         ["pods-min-voters-all-stop"] = On(ThreeVoters.StatefulSet, ThreeVoters.WriteWhileAllStopAsync, ThreeVoters.AddLastWriter),

@@ -116,6 +116,45 @@ internal static class ThreeVoters
         await cluster.ScaleAsync(3);
     }
 
+    /// <summary>A cordon is no drain, also on a silo that was drained long ago. It must delay no stop.</summary>
+    public static async Task StopBesideCordonAsync(Deployment cluster)
+    {
+        var silo = cluster[0].Node;
+        await CordonAndStopOthersAsync();
+        await silo.SetMetadataAsync(SiloMetadata.CordonKey, SiloMetadata.Draining);
+        await silo.DeleteMetadataAsync(SiloMetadata.CordonKey);
+        await cluster.World.PassAsync(40);
+        await CordonAndStopOthersAsync();
+
+        async Task CordonAndStopOthersAsync()
+        {
+            await silo.SetMetadataAsync(SiloMetadata.CordonKey, SiloMetadata.Cordoned);
+            await cluster.World.PassAsync(1);
+            await Task.WhenAll(cluster.Wanted.Skip(1).Select(instance => StopInTimeAsync(cluster, instance, seconds: 5)));
+            await cluster.ScaleAsync(3);
+            await Recovery.DemandWorkingAsync(cluster);
+        }
+    }
+
+    /// <summary>One voter has stopped, and the other two cannot reach each other. A recovery would split the cluster, and the advice must say so.</summary>
+    public static async Task AdviseInPartitionAsync(Deployment cluster)
+    {
+        await cluster.ScaleAsync(2);
+        var cut = cluster.CutOffAsync([cluster[0]], seconds: 30);
+        await cluster.World.PassAsync(15);
+        foreach (var instance in cluster.Wanted)
+        {
+            var advice = (await instance.Node.GetTableStatusAsync()).Diagnosis;
+            if (!advice.Contains("fix the network: a recovery would split the cluster", StringComparison.Ordinal))
+            {
+                throw new ViolationException("progress", $"{instance} does not warn of a split: {advice}");
+            }
+        }
+
+        await cut;
+        await cluster.ScaleAsync(3);
+    }
+
     /// <summary>A StatefulSet is scaled to zero, and then to three. The votes must have gone to the lowest numbers.</summary>
     public static async Task ShrinkThroughZeroAsync(Deployment cluster)
     {

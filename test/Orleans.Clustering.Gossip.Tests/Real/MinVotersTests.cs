@@ -5,6 +5,7 @@ using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Placement;
 using Samples;
@@ -93,6 +94,22 @@ public sealed class MinVotersTests : IAsyncDisposable
 
         var rows = await silos[0].Get<IMembershipTable>().ReadRow(last);
         Assert.Equal(SiloStatus.Dead, Assert.Single(rows.Members).Item1.Status);
+    }
+
+    /// <summary>The platform may kill a host soon after a short timeout. Without that limit, the wait takes 29 s.</summary>
+    [Fact]
+    public async Task Wait_for_a_silo_that_drains_ends_at_the_timeout_of_the_host()
+    {
+        var timeout = TimeSpan.FromSeconds(8);
+        var silos = await StartAsync(0, 1, 2);
+        await silos[2].Get<GossipNode>().SetMetadataAsync("orleans.cordon", "draining", Token);
+        Array.ForEach(silos, silo => silo.Get<IOptions<HostOptions>>().Value.ShutdownTimeout = timeout);
+        var wait = new ProcessorWait([Environment.ProcessId]);
+        var start = TimeProvider.System.GetTimestamp();
+
+        await Task.WhenAll(silos[..2].Select(StopAsync));
+
+        Assert.InRange(TimeProvider.System.GetElapsedTime(start), timeout / 2, (timeout * 2) + wait.Longest);
     }
 
     public async ValueTask DisposeAsync()
