@@ -14,9 +14,7 @@ namespace Gossip.Node;
 /// <param name="announce">Sets a key of this node's system metadata.</param>
 internal sealed class RecentDrains(TimeProvider time, Func<string, string, Task> announce) : INodeService
 {
-    /// <summary>
-    /// The system metadata in which a silo counts its drains. Gossip can skip the state of a short drain, and a drain that leaves grains ends as a plain cordon.
-    /// </summary>
+    /// <summary>The system metadata in which a silo counts its drains. Gossip can skip a short drain, and one that leaves grains ends as a cordon.</summary>
     private const string CountKey = "drains";
 
     /// <summary>The time for the rest of a hook. A silo that gets no signal within it was drained for another reason, and may stay so for days.</summary>

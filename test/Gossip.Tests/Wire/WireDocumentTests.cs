@@ -113,6 +113,7 @@ public class WireDocumentTests
             ("Bundle", SharedTexts.Write([1], [])),
             ("SiloNotice", WireEncoding.Encode(new SiloNotice(GoldenPackets.A, IsStopping: true, 1), SiloNotice.Write)),
             ("LifelineMessage", WireEncoding.Encode(new LifelineMessage(GoldenPackets.A, true, 1, true, true, true), LifelineMessage.Write)),
+            ("MemberHealth", WireEncoding.Encode(new MemberHealth("a"), MemberHealth.Write)),
             ("NodeUpdate", new NodeUpdate().AddTag("a").Encode()),
             ("HandOverRequest", WireEncoding.Encode(new HandOverRequest("a", node, 1, node), HandOverRequest.Write)),
             .. Messaging.ClientFanOutTests.Samples(),
