@@ -43,7 +43,8 @@ internal sealed class RecentDrains(TimeProvider time, Func<string, string, Task>
 
         foreach (var (member, drainedAt) in _drainedAt)
         {
-            if (!IsRecent(drainedAt))
+            var isUncordoned = view.Find(member.Id) is { LacksMetadata: false } silo && !SiloMetadata.IsCordoned(silo);
+            if (isUncordoned || !IsRecent(drainedAt))
             {
                 _drainedAt.TryRemove(member, out _);
             }

@@ -116,14 +116,17 @@ internal static class ThreeVoters
         await cluster.ScaleAsync(3);
     }
 
-    /// <summary>A cordon is no drain, also on a silo that was drained long ago. It must delay no stop.</summary>
+    /// <summary>A cordon is no drain, also after a drain that was called off. It must delay no stop.</summary>
     public static async Task StopBesideCordonAsync(Deployment cluster)
     {
         var silo = cluster[0].Node;
         await CordonAndStopOthersAsync();
         await silo.SetMetadataAsync(SiloMetadata.CordonKey, SiloMetadata.Draining);
+        await cluster.World.PassAsync(1);
+        await silo.SetMetadataAsync(SiloMetadata.CordonKey, SiloMetadata.Drained);
+        await cluster.World.PassAsync(1);
         await silo.DeleteMetadataAsync(SiloMetadata.CordonKey);
-        await cluster.World.PassAsync(40);
+        await cluster.World.PassAsync(1);
         await CordonAndStopOthersAsync();
 
         async Task CordonAndStopOthersAsync()
