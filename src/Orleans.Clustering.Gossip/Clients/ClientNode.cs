@@ -10,6 +10,9 @@ internal sealed class ClientNode(GossipNode node, NodeStop stop, TableMode table
     private readonly CancellationTokenSource _stopping = new();
     private Task _following = Task.CompletedTask;
 
+    /// <summary>Fires when the client stops, or is disposed.</summary>
+    public CancellationToken Stopping => _stopping.Token;
+
     /// <inheritdoc cref="NodeStart.WaitAsync"/>
     public Task StartAsync(CancellationToken cancellationToken)
     {

@@ -27,6 +27,7 @@ internal partial class GossipGatewayListProvider(
     private readonly GatewayCheck _check = new(node, addresses);
     private volatile TableReading? _reading;
     private volatile bool _isStale;
+    private bool _isFollowing;
 
     public TimeSpan MaxStaleness => gateways.Value.GatewayListRefreshPeriod + GossipDelay;
 
@@ -44,8 +45,30 @@ internal partial class GossipGatewayListProvider(
     {
         await client.StartAsync(cancellationToken).ConfigureAwait(false);
         await RefreshAsync(cancellationToken).ConfigureAwait(false);
+        if (gateways.Value.GatewayListRefreshPeriod > GossipDelay && !Interlocked.Exchange(ref _isFollowing, true))
+        {
+            _ = FollowAsync(client.Stopping);
+        }
+
         await _check.DemandReachableAsync([.. _reading?.Silos.Where(IsGateway) ?? []], cancellationToken).ConfigureAwait(false);
         return LastGateways;
+    }
+
+    /// <summary>Keeps the node's copy of the membership recent, however rarely Orleans asks for gateways. Sends wait for each listed silo.</summary>
+    private async Task FollowAsync(CancellationToken stopping)
+    {
+        while (!stopping.IsCancellationRequested)
+        {
+            try
+            {
+                await Task.Delay(GossipDelay, TimeProvider.System, stopping).ConfigureAwait(false);
+                await RefreshAsync(stopping).ConfigureAwait(false);
+            }
+            catch (Exception e) when (!stopping.IsCancellationRequested)
+            {
+                ReportStale(e);
+            }
+        }
     }
 
     private async Task RefreshAsync(CancellationToken cancellationToken)
@@ -72,11 +95,16 @@ internal partial class GossipGatewayListProvider(
         }
         catch (Exception e) when (e is TableUnavailableException or TableSupersededException or GossipStateException)
         {
-            if (!_isStale)
-            {
-                _isStale = true; // log once per outage, because a client polls every second
-                LogKept(LastGateways.Count, e.Message);
-            }
+            ReportStale(e);
+        }
+    }
+
+    private void ReportStale(Exception error)
+    {
+        if (!_isStale)
+        {
+            _isStale = true; // log once per outage, because a client polls every second
+            LogKept(LastGateways.Count, error.Message);
         }
     }
 
