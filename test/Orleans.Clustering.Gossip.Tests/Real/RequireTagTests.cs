@@ -19,6 +19,10 @@ public sealed class RequireTagTests
         var error = await Assert.ThrowsAnyAsync<OrleansException>(() => cluster.Client.GetGrain<IGpuGrain>(0).WhereAsync());
         Assert.Contains("compatible", error.Message, StringComparison.OrdinalIgnoreCase);
 
+        await TagAsync(2, "GPU", "Archive");
+        error = await Assert.ThrowsAnyAsync<OrleansException>(() => cluster.Client.GetGrain<IGpuGrain>(0).WhereAsync());
+        Assert.Contains("has the tag 'gpu'. The known tags are 'GPU', 'Archive'", error.Message, StringComparison.Ordinal);
+
         await TagAsync(0, "gpu");
         await TagAsync(1, "eu");
         await AreAtAsync(0, key => cluster.Client.GetGrain<IGpuGrain>(key));

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Reflection;
+using Gossip.Primitives;
 using Orleans.Metadata;
 using Orleans.Placement;
 using Orleans.Runtime.Placement;
@@ -91,9 +92,42 @@ internal sealed class RequireTagStrategy(IReadOnlyList<string> tags, int order) 
 
 internal sealed class RequireTagDirector(GossipSilos silos) : IPlacementFilterDirector
 {
+    private const int MaxListed = 20;
+
+    /// <exception cref="OrleansException">No candidate has the tags. Orleans throws the same type for an empty result, but names no tag.</exception>
     public IEnumerable<SiloAddress> Filter(PlacementFilterStrategy filterStrategy, PlacementTarget target, IEnumerable<SiloAddress> candidates)
     {
         var tags = ((RequireTagStrategy)filterStrategy).Tags;
-        return candidates.Where(silo => silos.TagsOf(silo).IsSupersetOf(tags));
+        var all = candidates.ToList();
+        var tagged = all.FindAll(silo => silos.TagsOf(silo).IsSupersetOf(tags));
+        if (tagged.Count > 0 || all.Count == 0)
+        {
+            return tagged;
+        }
+
+        // Programs may match Orleans' own first sentence.
+        throw new OrleansException(
+            $"No active nodes are compatible with grain {target.GrainIdentity.Type} and interface {target.InterfaceType} version {target.InterfaceVersion}. "
+            + $"No silo that can host it has the {(tags.Count == 1 ? "tag" : "tags")} {Quote(tags)}. {DescribeKnownTags(all, tags)}");
+    }
+
+    private static string Quote(IEnumerable<string> tags) =>
+        string.Join(", ", tags.Select(static tag => $"'{UntrustedText.Clean(tag, UntrustedText.MaxQuoted)}'"));
+
+    /// <summary>Lists first the tags that differ from a wanted one only in case.</summary>
+    private string DescribeKnownTags(List<SiloAddress> candidates, IReadOnlyList<string> wanted)
+    {
+        var known = candidates.SelectMany(silos.TagsOf)
+            .Distinct(StringComparer.Ordinal)
+            .OrderByDescending(tag => wanted.Contains(tag, StringComparer.OrdinalIgnoreCase))
+            .ThenBy(static tag => tag, StringComparer.Ordinal)
+            .ToList();
+        if (known.Count == 0)
+        {
+            return "None has any tag. Set Gossip:Tags on a silo.";
+        }
+
+        var more = known.Count > MaxListed ? string.Create(CultureInfo.InvariantCulture, $" and {known.Count - MaxListed} more") : "";
+        return $"The known tags are {Quote(known.Take(MaxListed))}{more}. Tags are case-sensitive.";
     }
 }
