@@ -130,6 +130,11 @@ public sealed class RequestTimeoutException : RequestException
             + $"{Messaging.Answer.SlowHandlerHint}.")
     {
     }
+
+    internal RequestTimeoutException(NodeInstance target, TimeSpan timeout, string cause)
+        : base(target, $"{target} did not reply within {timeout}. {cause}.")
+    {
+    }
 }
 
 /// <summary>Thrown when a member is unknown, could not be reached within the timeout, or has left, died or restarted.</summary>

@@ -10,6 +10,10 @@ internal readonly record struct Answer(
     /// <summary>A sender cannot see why its target is silent. This is the one cause that an option explains.</summary>
     public const string SlowHandlerHint = "The target is unreachable, or its handler is slow or waits for MessagingOptions.HandlerConcurrency";
 
+    /// <summary>A host starts its services in turn, so a service that waits for this silo's handler keeps the silo from starting.</summary>
+    private const string NotStartedHint = "This silo has not started, so its handlers do not run yet. "
+        + "Register a hosted service that sends in StartAsync after UseOrleans, or send from a BackgroundService";
+
     private const string NoHandlerPrefix = "no handler for message type ";
 
     public FailureReason Reason => FailureReasons.Read(Error);
@@ -25,6 +29,9 @@ internal readonly record struct Answer(
     public static Answer SubscriptionEnded => new(SendOutcome.NoHandler, "the subscription has ended");
 
     public static Answer NoneWithin(TimeSpan timeout) => new(SendOutcome.TimedOut, $"no answer within {timeout}. {SlowHandlerHint}");
+
+    /// <summary>The timeout of a call to this node's own handler, while its silo is starting.</summary>
+    public static Answer NotStartedWithin(TimeSpan timeout) => new(SendOutcome.TimedOut, $"no answer within {timeout}. {NotStartedHint}");
 
     public static Answer NoSlotWithin(TimeSpan timeout) => new(SendOutcome.TimedOut, $"{Refusal.TooManyPending}; timed out after {timeout}");
 
@@ -71,6 +78,8 @@ internal readonly record struct Answer(
         SendOutcome.Failed => new RemoteHandlerException(target, ErrorType ?? nameof(Exception), Error ?? ""),
         SendOutcome.Refused when Reason == FailureReason.UnknownEncoding => new UnknownEncodingException(target, Error!),
         SendOutcome.Refused => new RequestRefusedException(target, Error),
+        SendOutcome.TimedOut when Error?.EndsWith(NotStartedHint, StringComparison.Ordinal) == true =>
+            new RequestTimeoutException(target, timeout, NotStartedHint),
         SendOutcome.TimedOut => new RequestTimeoutException(target, timeout),
         _ => new MemberUnreachableException(target, Error),
     };

@@ -1,5 +1,6 @@
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
@@ -12,6 +13,9 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
     public SendResult Handled => field is { } known && known.Targets[0].Target == host.Self ? known : field = ToResult(new(SendOutcome.Handled));
 
     public SendResult ToResult(in Answer answer) => answer.ToResult(host.Self);
+
+    /// <summary>Gets the answer of a call that has timed out.</summary>
+    public Answer NoneWithin(TimeSpan timeout) => SiloMetadata.IsStarting(host.View.Local) ? Answer.NotStartedWithin(timeout) : Answer.NoneWithin(timeout);
 
     /// <summary>Queues a message as the call of a fan-out to this node.</summary>
     public void Begin(TargetCall call, int type, in MessagePayload payload, SendOptions options, long now)
@@ -62,7 +66,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
         }
         catch (TimeoutException)
         {
-            return Answer.NoneWithin(timeout);
+            return NoneWithin(timeout);
         }
         finally
         {
