@@ -66,6 +66,9 @@ internal sealed class ConfigurationSeeds(IConfiguration section, IConfiguration?
     /// <summary>Whether the host has added this provider. Its presence then does not imply that the user has configured any seeds.</summary>
     public bool IsAddedByHost => host is not null;
 
+    /// <inheritdoc cref="SeedOrigin.Describe"/>
+    public string? DescribeOrigin(string seed) => host is null ? null : SeedOrigin.Describe(seed, host);
+
     public ValueTask<IReadOnlyList<string>> GetSeedsAsync(CancellationToken cancellationToken) =>
         new([.. section is IConfigurationSection list ? ConfiguredList.Read(list, host) : TextValue.SplitList(section)]);
 

@@ -125,6 +125,22 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
         $"{messagePrefix} '{name}', with blanks or quotation marks around it: remove them where the value is set. "
         + "Nodes compare names exactly, so these characters would make it a different name.");
 
+    private static bool IsRemote(string? seed) =>
+        seed is not null && GossipAddress.TryParse(seed, out var address) && address.Ip is { } ip && !IPAddress.IsLoopback(ip);
+
+    /// <summary>A developer's settings often try to remove the seeds of the servers.</summary>
+    private static string DescribeOrigin(string seed, GossipOptions options)
+    {
+        var origin = options.SeedProviders.OfType<ConfigurationSeeds>().Select(seeds => seeds.DescribeOrigin(seed)).OfType<string>().FirstOrDefault();
+        if (origin is null)
+        {
+            return "";
+        }
+
+        return $" That seed comes from {origin}, and an empty array does not remove it. "
+            + "To run without those seeds, set \"Seeds\": \"127.0.0.1\" in a later file, or Gossip__Seeds=127.0.0.1.";
+    }
+
     private static void CheckAddresses(GossipOptions options, List<string> failures)
     {
         var bind = CheckAddress(nameof(options.BindAddress), options.BindAddress, GossipAddress.ParseBind, failures);
@@ -139,6 +155,7 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
         }
 
         var listensOnLoopback = !options.Client && !options.WebOnly && IsLoopback(bind);
+        var lastRemoteSeed = options.Seeds.LastOrDefault(IsRemote);
         foreach (var seed in options.Seeds)
         {
             if (seed is null)
@@ -153,7 +170,8 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
                 && listensOnLoopback && !IPAddress.IsLoopback(ip))
             {
                 failures.Add($"{nameof(options.BindAddress)} is loopback, so the seed '{seed}' could not reach this node: "
-                    + $"set {nameof(options.BindAddress)} to an address of this machine's network, or 0.0.0.0:{GossipAddress.DefaultPort} for all addresses.");
+                    + $"set {nameof(options.BindAddress)} to an address of this machine's network, or 0.0.0.0:{GossipAddress.DefaultPort} for all addresses."
+                    + (seed == lastRemoteSeed ? DescribeOrigin(seed, options) : ""));
             }
         }
 

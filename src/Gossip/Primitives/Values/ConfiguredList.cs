@@ -24,6 +24,7 @@ internal static class ConfiguredList
     public static IEnumerable<string> Read(IConfigurationSection list, IConfiguration? root, bool commasOnly = false) =>
         ReplacesEntries(list, root) ? TextValue.SplitList(list.Value!, commasOnly) : TextValue.SplitList(list, commasOnly);
 
-    private static IEnumerable<IConfigurationProvider> ListSources(IConfiguration? root) => ((root as IConfigurationRoot)?.Providers ?? [])
+    /// <summary>Gets the sources of a configuration. A later one overrides an earlier one.</summary>
+    public static IEnumerable<IConfigurationProvider> ListSources(IConfiguration? root) => ((root as IConfigurationRoot)?.Providers ?? [])
         .SelectMany(static source => source is ChainedConfigurationProvider { Configuration: IConfigurationRoot inner } ? ListSources(inner) : [source]);
 }
