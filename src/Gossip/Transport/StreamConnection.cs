@@ -391,7 +391,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     private void ReportUnsent()
     {
-        var error = _error ?? new IOException("The connection was closed.");
+        var error = _error ?? new ConnectionClosedException();
         var frames = _queue.TakeUnsent().Span;
         while (!frames.IsEmpty && Use == ConnectionUse.Shared && !IsReplaced)
         {

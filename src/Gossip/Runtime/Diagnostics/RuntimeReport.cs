@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Security;
@@ -64,6 +65,11 @@ internal sealed class RuntimeReport(PendingJoins joins, NodeIdentity identity, i
             {
                 GossipLog.TokenRefused(logger, peer.ToString());
             }
+        }
+        else if (error is InvalidDataException or EndOfStreamException or ConnectionClosedException
+            || error?.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionReset })
+        {
+            joins.OnEndedByPeer(peer);
         }
     }
 

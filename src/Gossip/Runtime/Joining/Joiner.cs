@@ -114,6 +114,7 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
                 "no gossip node responds at this URL. Check that the application is running and maps gossip at this path (MapGossip, "
                 + "AddGossipWebListener). Its AllowedNetworks, if set, must contain this node's or the proxy's address. "
                 + "If a proxy lacks WebSockets, use http:// or https:// instead of ws:// or wss://."),
+            JoinStatus.Unreachable when reason is not null => (JoinFailure.Unreachable, reason),
             JoinStatus.Unreachable => (JoinFailure.Unreachable,
                 "no process accepts TCP connections there. If that node is running, check firewalls, its BindAddress (not loopback) and its AllowedNetworks."),
             JoinStatus.TimedOut => (JoinFailure.TimedOut,

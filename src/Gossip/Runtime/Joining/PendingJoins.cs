@@ -53,6 +53,13 @@ internal sealed class PendingJoins
     /// <summary>Handles a web server that refused the bearer token.</summary>
     public void OnTokenRefused(in NodeEndpoint endpoint) => Complete(endpoint, JoinStatus.TokenRefused);
 
+    /// <summary>Handles a connection that a process accepted, and that ended before the request was written.</summary>
+    public void OnEndedByPeer(in NodeEndpoint endpoint) => Complete(
+        endpoint,
+        JoinStatus.Unreachable,
+        "a process accepted the connection, but closed it or uses another protocol. Check that the port belongs to a gossip node, and not to Orleans. "
+            + "Its AllowedNetworks, if set, must contain this node's address.");
+
     /// <summary>Handles a failed TLS connection to an endpoint.</summary>
     public void OnTlsRefused(in NodeEndpoint endpoint, TlsRefusedException refused) => Complete(
         endpoint,

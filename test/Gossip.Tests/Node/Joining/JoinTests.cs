@@ -37,6 +37,22 @@ public class JoinTests
         Assert.Single(others.Nodes.Single().View.Members);
     }
 
+    /// <summary>Orleans' port greets a connection at once. Its bytes can end the connection before the join request is written.</summary>
+    [Fact]
+    public async Task Port_that_greets_in_another_protocol_is_not_said_to_accept_no_connection()
+    {
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAsync();
+        using var other = Bound(listens: true);
+        var address = (System.Net.IPEndPoint)other.LocalEndPoint!;
+
+        var joining = node.JoinAsync([$"{address}"], Token);
+        using var connection = await other.AcceptAsync(Token);
+        node.Runtime.Pump.OnFrameUndeliverable(Gossip.Primitives.NodeEndpoint.From(address.Address, (ushort)address.Port), [], new InvalidDataException());
+
+        Assert.Contains("accepted the connection, but closed it or uses another protocol", Assert.Single(await joining).Error!.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_malformed_address_throws_before_anything_is_tried()
     {
