@@ -89,6 +89,7 @@ internal static class Scripts
         ["quorum-returns-without-spares"] = On(ReturningQuorum.Five, ReturningQuorum.LoseSparesAsync),
         ["past-members"] = FormerMembers.PlayAsync,
         ["slow-broadcast"] = SlowTransfers.BroadcastAsync,
+        ["slow-write-during-upload"] = SlowTransfers.WriteDuringUploadAsync,
         ["slow-save-then-clear"] = SlowTransfers.SaveThenClearAsync,
         ["slow-parts"] = SlowTransfers.SendInPartsAsync,
         ["same-voters-after-cut-link"] = On(new(5, Seeds: 1), ReplaceVoterBehindCutsAsync),

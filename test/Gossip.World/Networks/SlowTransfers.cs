@@ -32,6 +32,54 @@ internal static class SlowTransfers
         }
     }
 
+    /// <summary>A worker's uploads fill its link. Its writes of up to 4 KiB must not wait for them, and must keep their order.</summary>
+    public static async Task WriteDuringUploadAsync(NodeWorld world)
+    {
+        var cluster = new NetworkCluster(world);
+        await cluster.StartAsync(count: 4);
+        var worker = cluster.Members.Except(cluster.Voters).Single();
+        var coordinator = cluster.Coordinator;
+        world.Network.Quality = new LinkQuality(RoundTripMs: 2, Mbit: 10);
+        world.Watch(UploadAsync());
+        await world.PassAsync(2);
+
+        foreach (var (size, pause) in new[] { (3000, 0.5), (4096, 0.5), (1500, 0.05), (200, 0.02) })
+        {
+            List<Task<TimeSpan>> writes = [];
+            for (var end = world.Time.Now + TimeSpan.FromSeconds(8); world.Time.Now < end; await world.PassAsync(pause))
+            {
+                writes.Add(SaveThenClearAsync($"draft/{writes.Count}", size));
+            }
+
+            var slowest = (await Task.WhenAll(writes)).Max();
+            world.Result += $" {size} bytes: {slowest.TotalSeconds:0.00} s;";
+            if (slowest > TimeSpan.FromSeconds(1))
+            {
+                throw new ViolationException("delay", $"a write of {size} bytes has waited {slowest} behind an upload");
+            }
+        }
+
+        async Task UploadAsync()
+        {
+            while (!world.IsOver)
+            {
+                await cluster.SendAsync(worker, coordinator, 4_000_000);
+            }
+        }
+
+        async Task<TimeSpan> SaveThenClearAsync(string key, int size)
+        {
+            var bytes = new byte[size];
+            new Random(size).NextBytes(bytes);
+            var begun = world.Time.Now;
+            await Task.WhenAll(worker.Node.Store.SetAsync(key, MessagePayload.FromBytes(bytes)), worker.Node.Store.DeleteAsync(key));
+            var duration = world.Time.Now - begun;
+            return await worker.Node.Store.GetAsync(key) is null
+                ? duration
+                : throw new ViolationException("order", $"a delete has overtaken the earlier write of {size} bytes");
+        }
+    }
+
     private static async Task PlayAsync(NodeWorld world, int size, Func<GossipNode, GossipNode, MessagePayload, ValueTask<SendResult>> send)
     {
         world.Network.Quality = new LinkQuality(RoundTripMs: 2, Mbit: 4);

@@ -52,7 +52,7 @@ internal sealed class ChangeSender(
     /// <summary>
     /// Whether a change may take the bypass. A write must not overtake a larger one that its node has sent earlier, and that cannot take the bypass.
     /// </summary>
-    public bool MayOvertake(PendingChange pending) => pending.IsUrgent || pending.Body.IsEmpty || !changes.HasLargeChangeUpTo(pending);
+    public bool MayOvertake(PendingChange pending) => pending.IsUrgent || pending.Body.IsEmpty || changes.FitsBypass(pending);
 
     public void SendCopy(long now, PendingChange pending, NodeId to, bool takeOver)
     {
@@ -62,13 +62,14 @@ internal sealed class ChangeSender(
             pending.After = reads.Serial.Get(now);
         }
 
+        changes.SetKeepsOrder(pending, !MayOvertake(pending));
         var change = new Change(pending.Id, changes.FirstOutstanding, pending.Body);
         var remaining = TimeSpan.FromTicks(pending.Deadline - now);
         var registerId = epoch.Register.Epoch > 0 ? epoch.Register.Id : Guid.Empty;
         var known = reads.Known.Value?.Position ?? Position.None;
         var proposal = new Proposal(change, remaining, takeOver, known, registerId, pending.After, pending.Questions)
         {
-            KeepsOrder = !MayOvertake(pending),
+            KeepsOrder = pending.KeepsOrder,
         };
         outbox.Proposals.Add((to, proposal));
     }

@@ -43,6 +43,9 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
 
     public bool IsSent { get; set; }
 
+    /// <summary>Whether its latest copy could not take the bypass. Only <see cref="PendingChanges"/> sets it.</summary>
+    public bool KeepsOrder { get; set; }
+
     /// <summary>When the current attempt began.</summary>
     public long SentAt { get; set; }
 

@@ -20,6 +20,7 @@ internal sealed class PendingChanges(NodeInstance self)
 
     private readonly SortedDictionary<ulong, PendingChange> _changes = [];
     private ulong _sequence;
+    private int _keepingOrder;
 
     public SortedDictionary<ulong, PendingChange>.ValueCollection All => _changes.Values;
 
@@ -50,26 +51,45 @@ internal sealed class PendingChanges(NodeInstance self)
 
     public PendingChange? Find(ChangeId id) => id.Session == self ? _changes.GetValueOrDefault(id.Sequence) : null;
 
-    /// <summary>Whether a change and those before it may be too large for the bypass. They may share a packet, so their sizes add up.</summary>
-    public bool HasLargeChangeUpTo(PendingChange last)
+    /// <summary>Whether a change is small, and would overtake no earlier change on the bypass.</summary>
+    public bool FitsBypass(PendingChange change)
     {
-        const int Limit = SlowLinks.SmallBytes / 2; // the rest is for the packet's other fields
-        if (Bytes <= Limit)
+        if (change.Body.Length > SlowLinks.SmallChangeBytes)
         {
             return false;
         }
 
-        var bytes = 0;
-        foreach (var pending in All)
+        if (_keepingOrder == 0 && Bytes <= SlowLinks.MaxBypassedBytes)
         {
-            bytes += pending.Body.Length;
-            if (bytes > Limit || pending == last)
+            return true;
+        }
+
+        var bytes = change.Body.Length;
+        foreach (var earlier in All)
+        {
+            if (earlier == change)
             {
                 break;
             }
+
+            bytes += earlier.Body.Length;
+            if (earlier.KeepsOrder || bytes > SlowLinks.MaxBypassedBytes)
+            {
+                return false;
+            }
         }
 
-        return bytes > Limit;
+        return true;
+    }
+
+    /// <summary>Records whether the latest copy of a change stays off the bypass, and so holds back the later changes.</summary>
+    public void SetKeepsOrder(PendingChange pending, bool keepsOrder)
+    {
+        if (pending.KeepsOrder != keepsOrder)
+        {
+            pending.KeepsOrder = keepsOrder;
+            _keepingOrder += keepsOrder ? 1 : -1;
+        }
     }
 
     public void Add(PendingChange pending)
@@ -80,6 +100,7 @@ internal sealed class PendingChanges(NodeInstance self)
 
     public void Remove(PendingChange pending)
     {
+        SetKeepsOrder(pending, keepsOrder: false);
         _changes.Remove(pending.Id.Sequence);
         Bytes -= pending.Body.Length;
     }

@@ -6,6 +6,15 @@ internal static class SlowLinks
     /// <summary>The size up to which a message takes only a few packets, so that a second copy does no harm.</summary>
     public const int SmallBytes = 4 * 1024;
 
+    /// <summary>The size up to which a change may take the bypass: a value of <see cref="SmallBytes"/>, with its key and its conditions.</summary>
+    public const int SmallChangeBytes = SmallBytes + 512;
+
+    /// <summary>The size of a proposal with such a change, whose other fields have less than 200 bytes.</summary>
+    public const int SmallProposalBytes = SmallChangeBytes + 256;
+
+    /// <summary>The total size of a node's changes that may be on the bypass. More would delay its renewals, by over 50 ms at 10 Mbit/s.</summary>
+    public const int MaxBypassedBytes = 64 * 1024;
+
     /// <summary>The rate of the slowest transfer that is worth waiting for: that of one of four copies on a link of 4 Mbit/s.</summary>
     private const int SlowestBytesPerSecond = 128 * 1024;
 

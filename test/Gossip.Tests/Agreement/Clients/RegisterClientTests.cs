@@ -56,6 +56,48 @@ public sealed class RegisterClientTests
         Assert.Contains(_outbox.Results, static result => result is { Ticket: 1003, Status: ClientStatus.Stopped });
     }
 
+    [Theory]
+    [InlineData("3000 4200 4608 10", "bypass bypass bypass bypass")]
+    [InlineData("10 4609 10", "bypass ordered ordered")]
+    public void Change_takes_the_bypass_unless_it_or_an_earlier_one_is_large(string sizes, string expected)
+    {
+        Follow();
+        foreach (var (ticket, size) in sizes.Split(' ').Select(int.Parse).Index())
+        {
+            _client.Change(_now, ticket + 1, new byte[size], Deadline);
+        }
+
+        Assert.Equal(expected, string.Join(' ', Take().Select(static sent => sent.Proposal.KeepsOrder ? "ordered" : "bypass")));
+    }
+
+    [Fact]
+    public void Change_does_not_overtake_a_small_one_that_was_held_back()
+    {
+        Follow();
+        _client.Change(_now, 1, new byte[50_000], Deadline);
+        var large = TakeOne();
+        var held = Change(2);
+        Answer(A, large, Verdict.Decided);
+        var behind = Change(3);
+        Answer(A, held, Verdict.Decided);
+        Answer(A, behind, Verdict.Decided);
+
+        Assert.True(behind.Proposal.KeepsOrder);
+        Assert.False(Change(4).Proposal.KeepsOrder);
+    }
+
+    [Fact]
+    public void Burst_of_small_changes_leaves_room_on_the_bypass()
+    {
+        Follow();
+        for (var ticket = 1; ticket <= 20; ticket++)
+        {
+            _client.Change(_now, ticket, new byte[4096], Deadline);
+        }
+
+        Assert.Equal(16, Take().Count(static sent => !sent.Proposal.KeepsOrder));
+    }
+
     [Fact]
     public void Unanswered_change_stops_later_ones_before_the_session_is_full()
     {
