@@ -84,10 +84,10 @@ public sealed partial class GossipNode
     public Task<NodeActivity?> GetActivityAsync(NodeId id, CancellationToken cancellationToken = default) =>
         _activities.GetActivityAsync(id, cancellationToken);
 
-    /// <summary>Gets the reasons for which this library's health checks are not Healthy on a member, as <c>gossip doctor</c> prints them.</summary>
+    /// <summary>Gets a member's problems for <c>gossip doctor</c>, such as the reasons for which this library's health checks are not Healthy.</summary>
     /// <param name="id">The member.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
-    /// <returns>The text, which is empty for a Healthy member. Null if the member did not answer, or runs a library version before 0.12.</returns>
+    /// <returns>The text, which is empty if there are none. Null if the member did not answer, or runs a library version before 0.12.</returns>
     /// <exception cref="GossipStateException">The node is not running.</exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<string?> GetHealthProblemsAsync(NodeId id, CancellationToken cancellationToken = default) =>
@@ -108,6 +108,14 @@ public sealed partial class GossipNode
         var update = new NodeUpdate();
         change(update);
         await _updates.UpdateAsync(member, update, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<string> DescribeProblemsAsync(CancellationToken cancellationToken)
+    {
+        var describeHealth = DescribeHostHealth ?? DescribeTableProblemsAsync;
+        var health = await describeHealth(cancellationToken).ConfigureAwait(false);
+        var zones = SeedMajorityWatch is { } watch ? await watch.DescribeAsync(cancellationToken).ConfigureAwait(false) : null;
+        return $"{health} {zones}".Trim();
     }
 
     /// <summary>Leaves at a node's request. A hosted application stops as a whole, because its services and its silo cannot work without the node.</summary>

@@ -72,6 +72,12 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
         runtime.Add(table.Agreement, lockStore);
         var presence = _options.Client ? null : new TablePresence(runtime, table, settings, node.Time);
         runtime.Add(presence is null ? [] : [presence]);
+        if (settings.OffersVote && options.Zone.Length > 0)
+        {
+            node.SeedMajorityWatch = new SeedMajorityWatch(_context, table.Agreement);
+            runtime.Add(node.SeedMajorityWatch);
+        }
+
         if (settings.OffersVote || directory is not null)
         {
             ClaimIdentity(runtime, table, directory, advertised);

@@ -237,4 +237,7 @@ internal static partial class AgreementLog
 
     [LoggerMessage(120, LogLevel.Warning, "The seeds must list all nodes, but that list is unusable: {Problem}.")]
     public static partial void ListUnusable(ILogger logger, string problem);
+
+    [LoggerMessage(121, LogLevel.Warning, "{Problem}")]
+    public static partial void SeedsOutvoted(ILogger logger, string problem);
 }

@@ -5,8 +5,51 @@ namespace Gossip.World;
 /// <summary>Nodes with <see cref="TableOptions.Zone"/>. The voters must be spread over the zones, and must then stay where they are.</summary>
 internal static class Zones
 {
+    private const int SeedsOutvotedEvent = 121;
+
     /// <summary>Two nodes in each of three zones. The first three are the seeds.</summary>
     public static Layout Six { get; } = new(6, Seeds: 3, Directories.All) { Zones = "abc" };
+
+    /// <summary>Three seeds share a zone. The next two nodes get two other zones.</summary>
+    public static Layout SeedsInOne { get; } = new(3, Seeds: 3) { Zones = "aaabc" };
+
+    /// <summary>The same with the checklist's settings, under which the seeds are no initial nodes. The tool takes the fourth machine.</summary>
+    public static Layout SeedsInOneWithInit { get; } = new(3, Seeds: 3, Directories.All) { Zones = "aaaabc", NeedsInit = true };
+
+    /// <summary>The spread gives two workers the majority. Each seed must warn once, and report it to the tool.</summary>
+    public static async Task AddWorkersAsync(Deployment cluster)
+    {
+        await cluster.ScaleAsync(5);
+        await Recovery.DemandWorkingAsync(cluster);
+        await DemandSpreadAsync(cluster);
+
+        var report = await cluster[1].Node.GetHealthProblemsAsync(cluster[0].Node.Id) ?? "";
+        string[] expected = [$"{cluster[3].Node.View.Local.Address}", $"{cluster[4].Node.View.Local.Address}", "Table:Votes = false"];
+        if (CountWarnings(cluster[0]) != 1 || !expected.All(report.Contains) || report.Contains("Degraded", StringComparison.Ordinal))
+        {
+            throw new ViolationException("advice", $"an outvoted seed has warned {CountWarnings(cluster[0])} times, and reports: {report}");
+        }
+    }
+
+    /// <summary>With the advised setting, the seeds keep their votes, and the loss of both workers fails no write.</summary>
+    public static async Task AddWorkersWithoutVotesAsync(Deployment cluster)
+    {
+        var seeds = cluster.Wanted;
+        cluster.MayVote = false;
+        await cluster.ScaleAsync(5);
+        await cluster.World.PassAsync(30);
+        foreach (var worker in cluster.Wanted.Except(seeds))
+        {
+            worker.IsWanted = false;
+            await cluster.CrashAsync(worker);
+        }
+
+        await DemandWritesAsync(cluster, seeds);
+        if (seeds.Sum(CountWarnings) > 0)
+        {
+            throw new ViolationException("advice", "a seed has warned of workers that do not vote");
+        }
+    }
 
     /// <summary>Restarts the nodes from the last to the first, and then cuts off each zone.</summary>
     public static async Task RollAndCutAsync(Deployment cluster)
@@ -28,6 +71,11 @@ internal static class Zones
             await cut;
             await Recovery.DemandWorkingAsync(cluster);
             await DemandSpreadAsync(cluster);
+        }
+
+        if (cluster.Wanted.Sum(CountWarnings) > 0)
+        {
+            throw new ViolationException("advice", "a node has warned of the spread, although each zone has a seed");
         }
     }
 
@@ -79,6 +127,8 @@ internal static class Zones
             throw new ViolationException("zones", $"the loss of one zone fails a write: {e.Message}");
         }
     }
+
+    private static int CountWarnings(Instance instance) => instance.Process.Logged.Count(static id => id == SeedsOutvotedEvent);
 
     private static string ZoneOf(Instance instance) => instance.Node.Options.Table!.Zone;
 
