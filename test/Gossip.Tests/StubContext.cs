@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Runtime.ExceptionServices;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Transport;
@@ -15,7 +16,7 @@ internal class StubContext : INodeContext, INodeHooks
     public StubContext(Meter? heard = null)
     {
         using var unheard = new Meter("Unheard"); // disposed, so that no listener finds its instruments, and they do not keep the test's objects alive
-        Meter = new NodeMeter(heard ?? unheard);
+        Meter = new NodeMeter(heard ?? unheard, NullLogger.Instance);
     }
 
     public GossipNodeState State => GossipNodeState.Running;
@@ -47,6 +48,8 @@ internal class StubContext : INodeContext, INodeHooks
     public TimeProvider TimeProvider { get; init; } = VirtualRun.TimeOfTest;
 
     public TimeProvider ThreadTime { get; } = VirtualRun.TimeOfTest;
+
+    public BackgroundGuard Guard { get; } = new(ExceptionDispatchInfo.Throw, ExceptionDispatchInfo.Throw, ExceptionDispatchInfo.Throw);
 
     public ILogger Logger { get; set => field = new SafeLogger(value); } = NullLogger.Instance;
 

@@ -1,3 +1,4 @@
+using Gossip.Runtime;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -13,7 +14,7 @@ internal sealed class LeaderService<TService>(
     /// <summary>How long this node stays out of the election after the service fails, so that another node can take over.</summary>
     private static readonly TimeSpan FailureRetryDelay = TimeSpan.FromSeconds(5);
 
-    private readonly ILogger _logger = loggers.CreateLogger("Gossip");
+    private readonly ILogger _logger = new SafeLogger(loggers.CreateLogger("Gossip"));
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gossip.Primitives;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Messaging;
@@ -18,13 +19,50 @@ internal static class GossipTracing
     private const int ContextHeaders = 3;
 
     private static readonly ActivitySource Source = new(SourceName);
+    private static readonly TimeSpan ErrorLogPeriod = TimeSpan.FromMinutes(1);
 
     /// <summary>Whether there is a listener, so that spans may be created.</summary>
     public static bool HasListeners => Source.HasListeners();
 
-    /// <summary>Starts the span of a send or request. Returns null without a listener.</summary>
-    public static Activity? StartSend(string name, int type, string? topic, ActivityKind kind) =>
-        type == MessageTypeNumber.CacheStatus && kind != ActivityKind.Client ? null : AddTags(Source.StartActivity(name, kind), type, topic);
+    /// <summary>Starts the span of a send or request. Returns null without a listener, or if a listener throws.</summary>
+    public static Activity? StartSend(string name, int type, string? topic, ActivityKind kind, Action<Exception> onListenerFailed)
+    {
+        try
+        {
+            return type == MessageTypeNumber.CacheStatus && kind != ActivityKind.Client ? null : AddTags(Source.StartActivity(name, kind), type, topic);
+        }
+        catch (Exception e)
+        {
+            onListenerFailed(e);
+            return null;
+        }
+    }
+
+    /// <summary>Ends a span. Its listeners run here, and must not change the result of the call.</summary>
+    public static void Stop(Activity? activity, Action<Exception> onListenerFailed)
+    {
+        try
+        {
+            activity?.Dispose();
+        }
+        catch (Exception e)
+        {
+            onListenerFailed(e);
+        }
+    }
+
+    /// <summary>Creates a node's handler for the exceptions of listeners. A broken listener throws for each message, so the log is limited.</summary>
+    public static Action<Exception> CreateErrorLog(ILogger logger)
+    {
+        var throttle = new Throttle(TimeProvider.System, ErrorLogPeriod);
+        return error =>
+        {
+            if (throttle.TryAcquire())
+            {
+                logger.TracingFailed(error);
+            }
+        };
+    }
 
     /// <summary>Marks a span as failed when the outcome of its message is a failure.</summary>
     public static void SetOutcome(Activity? activity, SendOutcome outcome, string? error)
@@ -86,7 +124,7 @@ internal static class GossipTracing
     /// Starts the span of a handler as a child of the sender's span, and copies the sender's baggage. Returns null if there is no listener, or if a listener
     /// throws. The message is then handled without a trace.
     /// </summary>
-    public static Activity? StartHandle(MessageContext context, ActivitySource? hostSource, ILogger logger)
+    public static Activity? StartHandle(MessageContext context, ActivitySource? hostSource, Action<Exception> onListenerFailed)
     {
         try
         {
@@ -94,7 +132,7 @@ internal static class GossipTracing
         }
         catch (Exception e)
         {
-            logger.TracingFailed(e);
+            onListenerFailed(e);
             return null;
         }
     }

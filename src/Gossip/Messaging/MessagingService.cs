@@ -3,6 +3,7 @@ using Gossip.Runtime;
 using Gossip.Silos;
 using Gossip.Transport;
 using Gossip.Wire;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Messaging;
 
@@ -115,6 +116,8 @@ internal sealed class MessagingService : INodeService
     public MessageTypeRegistry Types { get; }
 
     public TimeProvider Time => _host.TimeProvider;
+
+    public ILogger Logger => _host.Logger;
 
     public MessagingCounters Counters { get; } = new();
 

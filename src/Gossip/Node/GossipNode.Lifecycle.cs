@@ -130,7 +130,7 @@ public sealed partial class GossipNode
         Streams.Handlers.ExcludeCaller();
 
         // Cancels any start, join or leave that is in progress.
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _context.Guard.CancelAsync(_stopping).ConfigureAwait(false);
         await _lifecycleLock.WaitAsync(CancellationToken.None).ConfigureAwait(false);
         try
         {

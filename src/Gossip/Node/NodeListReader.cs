@@ -24,7 +24,7 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, Port
     /// <summary>Gets what is known now. Thread-safe.</summary>
     public NodeList Read() => _list.At(Now);
 
-    public void Start() => _reading = Task.Run(RunAsync);
+    public void Start() => _reading = node.Guard.Watch(Task.Run(RunAsync));
 
     public async ValueTask DisposeAsync() => await _reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 

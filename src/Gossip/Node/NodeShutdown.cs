@@ -19,10 +19,12 @@ internal sealed class NodeShutdown(GossipNode node, NodeRuntime runtime)
 
     private TimeSpan Timeout => node.Options.StopTimeout;
 
+    private TimeProvider Time => node.Context.TimeProvider;
+
     /// <summary>Leaves the cluster, but lets handlers run. The token cancels only the wait for other members.</summary>
     public async Task LeaveAsync(CancellationToken cancellationToken)
     {
-        using var stopTimeout = new CancellationTokenSource(Timeout, node.Time);
+        using var stopTimeout = new CancellationTokenSource(Timeout, Time);
         using var handover = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stopTimeout.Token);
         await node.Topics.Handover.RunAsync(Timeout * ClientShare, handover.Token).ConfigureAwait(false);
         await Task.WhenAll(EndLockWorkAsync(Task.CompletedTask, handover.Token), HandOverAsync(handover.Token)).ConfigureAwait(false);
@@ -35,11 +37,11 @@ internal sealed class NodeShutdown(GossipNode node, NodeRuntime runtime)
     /// </summary>
     public async Task DrainAndLeaveAsync(bool hasLeft, CancellationToken cancellationToken)
     {
-        using var drainTimeout = new CancellationTokenSource(Timeout * DrainShare, node.Time);
+        using var drainTimeout = new CancellationTokenSource(Timeout * DrainShare, Time);
         using var drain = CancellationTokenSource.CreateLinkedTokenSource(drainTimeout.Token, cancellationToken);
-        using var lockTimeout = new CancellationTokenSource(Timeout * LockShare, node.Time);
+        using var lockTimeout = new CancellationTokenSource(Timeout * LockShare, Time);
         using var lockWork = CancellationTokenSource.CreateLinkedTokenSource(lockTimeout.Token, cancellationToken);
-        using var stopTimeout = new CancellationTokenSource(Timeout, node.Time);
+        using var stopTimeout = new CancellationTokenSource(Timeout, Time);
         var shouldLeave = !hasLeft && runtime.Failure is null;
         try
         {
@@ -57,7 +59,7 @@ internal sealed class NodeShutdown(GossipNode node, NodeRuntime runtime)
                 shouldLeave ? HandOverInTurnAsync(drain.Token) : Task.CompletedTask).ConfigureAwait(false);
             if (shouldLeave)
             {
-                using var leavingTimeout = new CancellationTokenSource(Timeout * (1 - DrainShare), node.Time);
+                using var leavingTimeout = new CancellationTokenSource(Timeout * (1 - DrainShare), Time);
                 using var leaving = CancellationTokenSource.CreateLinkedTokenSource(leavingTimeout.Token, stopTimeout.Token, cancellationToken);
                 await CloseLeaseAsync(leaving.Token).ConfigureAwait(false);
                 if (node.JointStop is null)
@@ -88,7 +90,7 @@ internal sealed class NodeShutdown(GossipNode node, NodeRuntime runtime)
             await stop.WaitForOthersAsync(FindOwnVotes, deadline, cancellationToken).ConfigureAwait(false);
         }
 
-        using var timeout = new CancellationTokenSource(Timeout * (1 - DrainShare), node.Time);
+        using var timeout = new CancellationTokenSource(Timeout * (1 - DrainShare), Time);
         using var leaving = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         await runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
     }
@@ -106,7 +108,7 @@ internal sealed class NodeShutdown(GossipNode node, NodeRuntime runtime)
     /// </summary>
     private async Task EndLockWorkAsync(Task handlers, CancellationToken cancellationToken)
     {
-        await Task.WhenAll(node.Locks.EndLeadershipsAsync(), handlers).WaitAsync(Timeout / 2, node.Time, cancellationToken)
+        await Task.WhenAll(node.Locks.EndLeadershipsAsync(), handlers).WaitAsync(Timeout / 2, Time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await (node.CoordinationOrNull?.Host?.Locks.DrainAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
     }

@@ -16,12 +16,14 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
     private readonly NodeContext _context = node.Context;
     private readonly SeededRandom _random = new(node.RandomSeed);
 
+    private TimeProvider Time => _context.TimeProvider;
+
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        using var directory = await NodeDirectory.ChooseAsync(_options, node.Time, cancellationToken).ConfigureAwait(false);
+        using var directory = await NodeDirectory.ChooseAsync(_options, Time, cancellationToken).ConfigureAwait(false);
         var tlsLinks = _options.Tls is { } tls ? new TlsLinks(tls, node.Logger) : null;
-        var seedResolver = SeedLookup.CreateResolver(_options.DnsServers, node.Time, SeededRandom.Mix(node.RandomSeed));
-        var plan = await AddressPlan.OpenAsync(_options, seedResolver, node.Gate, tlsLinks, node.Time, cancellationToken).ConfigureAwait(false);
+        var seedResolver = SeedLookup.CreateResolver(_options.DnsServers, Time, SeededRandom.Mix(node.RandomSeed));
+        var plan = await AddressPlan.OpenAsync(_options, seedResolver, node.Gate, tlsLinks, Time, cancellationToken).ConfigureAwait(false);
         var runtime = CreateRuntime(directory, plan);
         TablePresence? presence = null;
         if (_options.Table is { } table)
@@ -70,7 +72,7 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
         var lockStore = new LockStoreService(_context, table, opener);
         node.CoordinationOrNull = new NodeCoordination(_context, opener, lockStore);
         runtime.Add(table.Agreement, lockStore);
-        var presence = _options.Client ? null : new TablePresence(runtime, table, settings, node.Time);
+        var presence = _options.Client ? null : new TablePresence(runtime, table, settings, Time);
         runtime.Add(presence is null ? [] : [presence]);
         if (settings.OffersVote && options.Zone.Length > 0)
         {

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
-using System.Diagnostics.Metrics;
 using Gossip.Agreement;
 using Gossip.Primitives;
 using Gossip.Runtime;
@@ -12,7 +11,7 @@ namespace Gossip.Registers;
 internal sealed class RegisterMetrics
 {
     private readonly INodeContext _node;
-    private readonly Histogram<double> _operations;
+    private readonly SafeInstrument<double> _operations;
     private ImmutableArray<AgreementHost> _hosts = [];
 
     public RegisterMetrics(INodeContext node)

@@ -45,7 +45,10 @@ internal interface INodeContext
     /// <summary>Whether packets may be relayed through other members. False with TLS, whose certificate would identify the relay and not the sender.</summary>
     bool MayRelay { get; }
 
+    /// <summary>The node's clock. An exception of one of its timers stops the node, and not the process.</summary>
     TimeProvider TimeProvider { get; }
+
+    BackgroundGuard Guard { get; }
 
     /// <summary>The clock that times the work of threads. It is the real one, also in a node with a virtual clock, unless the machine is simulated.</summary>
     TimeProvider ThreadTime { get; }
@@ -66,7 +69,7 @@ internal interface INodeContext
     /// <summary>Gets the header for a packet of kind <see cref="PacketKind.Data"/> from this node.</summary>
     PacketHeader Header();
 
-    /// <summary>Runs work on another thread.</summary>
+    /// <summary>Runs work on another thread. Its exception stops the node.</summary>
     void Defer(IThreadPoolWorkItem work);
 
     /// <summary>

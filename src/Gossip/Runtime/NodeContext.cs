@@ -13,23 +13,32 @@ internal sealed class NodeContext : INodeContext
     /// <summary>The delay before a broadcast is retried if the engine's queue is full.</summary>
     private static readonly TimeSpan BusyDelay = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>The shortest time between two log messages about errors that do not stop the node.</summary>
+    private static readonly TimeSpan ErrorLogPeriod = TimeSpan.FromMinutes(1);
+
+    private readonly Throttle _callbackLogs = new(TimeProvider.System, ErrorLogPeriod);
+    private readonly Throttle _workLogs = new(TimeProvider.System, ErrorLogPeriod);
     private volatile NodeRuntime? _runtime;
     private volatile GossipNodeState _state;
 
-    public NodeContext(ILogger logger, TimeProvider time, IMeterFactory? meterFactory)
+    public NodeContext(ILogger logger, TimeProvider time, TimeProvider threadTime, IMeterFactory? meterFactory)
     {
         var safeLogger = new SafeLogger(logger);
         Hooks = new HookFeed(Views, safeLogger);
         Logger = new HookLogger(safeLogger, Hooks);
-        TimeProvider = time;
+        Guard = new BackgroundGuard(OnStepFailed, OnLoopFailed, OnCallbackFailed);
+        TimeProvider = new GuardedTime(time, Guard);
+        ThreadTime = new GuardedTime(threadTime, Guard);
         ClientDirectory = new(this);
-        Meter = new NodeMeter(meterFactory?.Create(new MeterOptions(NodeMeter.Name)) ?? new Meter(NodeMeter.Name));
+        Meter = new NodeMeter(meterFactory?.Create(new MeterOptions(NodeMeter.Name)) ?? new Meter(NodeMeter.Name), Logger);
         Meter.Counter("gossip.hooks.dropped", "{event}", "Events that were dropped because a hook was too slow.", () => Hooks.Dropped);
     }
 
     public GossipNodeState State => _state;
 
-    public TimeProvider ThreadTime { get; init; } = TimeProvider.System;
+    public TimeProvider ThreadTime { get; }
+
+    public BackgroundGuard Guard { get; }
 
     public NodeRuntime? RuntimeOrNull => _runtime;
 
@@ -78,6 +87,11 @@ internal sealed class NodeContext : INodeContext
     {
         var identity = runtime.Identity;
         _runtime = runtime;
+        if (GuardedTime.IsSystem(TimeProvider))
+        {
+            Workers.Failed += OnStepFailed;
+        }
+
         Meter.Begin(identity.Instance.Id);
         var local = new ClusterMember
         {
@@ -105,6 +119,7 @@ internal sealed class NodeContext : INodeContext
 
         if (state == GossipNodeState.Stopped)
         {
+            Workers.Failed -= OnStepFailed;
             Views.Complete();
             ClientDirectory.Close();
             Hooks.Complete();
@@ -123,7 +138,7 @@ internal sealed class NodeContext : INodeContext
 
     public PacketHeader Header() => Runtime.Identity.Header();
 
-    public void Defer(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
+    public void Defer(IThreadPoolWorkItem work) => Guard.Defer(work);
 
     public Task AnnounceAsync(string key, MetadataValue? value, CancellationToken cancellationToken) =>
         Runtime.ChangeMetadataAsync([new MetadataEdit(MetadataKind.System, key, value)], cancellationToken);
@@ -149,5 +164,50 @@ internal sealed class NodeContext : INodeContext
         }
 
         return false;
+    }
+
+    private void OnStepFailed(Exception error)
+    {
+        if (_runtime is { Stopped.IsCancellationRequested: false } runtime)
+        {
+            runtime.Fail(error);
+        }
+        else
+        {
+            LogFailedWork(error); // there is nothing to stop
+        }
+    }
+
+    private void OnLoopFailed(Exception error)
+    {
+        if (error is GossipStateException || _state is GossipNodeState.Stopping or GossipNodeState.Stopped || _runtime?.Stopped.IsCancellationRequested == true)
+        {
+            return; // a shutdown fails the calls that loops wait for
+        }
+
+        if (error is GossipException || _state == GossipNodeState.Left)
+        {
+            LogFailedWork(error); // a call that has failed in an orderly way leaves no broken state
+        }
+        else
+        {
+            OnStepFailed(error);
+        }
+    }
+
+    private void LogFailedWork(Exception error)
+    {
+        if (_workLogs.TryAcquire())
+        {
+            GossipLog.BackgroundWorkFailed(Logger, error);
+        }
+    }
+
+    private void OnCallbackFailed(Exception error)
+    {
+        if (_callbackLogs.TryAcquire())
+        {
+            GossipLog.TokenCallbackFailed(Logger, error);
+        }
     }
 }

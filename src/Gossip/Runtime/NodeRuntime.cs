@@ -22,8 +22,9 @@ internal sealed class NodeRuntime : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private TaskCompletionSource _leaveSettled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _seedLoop = Task.CompletedTask;
+    private bool _hasFailed;
 
-    public NodeRuntime(RuntimeSetup setup, Feed<ClusterView> views, ClientDirectory clients, TimeProvider time, ILogger logger)
+    public NodeRuntime(RuntimeSetup setup, Feed<ClusterView> views, ClientDirectory clients, TimeProvider time, BackgroundGuard guard, ILogger logger)
     {
         _clients = clients;
         Services = [clients];
@@ -31,6 +32,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
         Identity = setup.Identity;
         Views = views;
         _time = time;
+        Guard = guard;
         _logger = logger;
         Stopped = _stop.Token;
         _report = new RuntimeReport(_joins, Identity, setup.Engine.MaxMembers, time, logger);
@@ -42,7 +44,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
             ViewChanged = OnViewChanged,
             EventRaised = OnEngineEvent,
             Undeliverable = _report.OnUndeliverable,
-            Failed = OnPumpFailed,
+            Failed = Fail,
         };
         _transport.Targets = new DatagramTargets(time, Pump.OnDatagramsUsed);
         Add(new PastClients(Pump.Links, views, time, Forget));
@@ -65,6 +67,8 @@ internal sealed class NodeRuntime : IAsyncDisposable
     }
 
     public NodeIdentity Identity { get; }
+
+    public BackgroundGuard Guard { get; }
 
     public Pump Pump { get; }
 
@@ -102,7 +106,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     /// <summary>Fires when the node stops.</summary>
     public CancellationToken Stopped { get; }
 
-    /// <summary>The exception that ended the pump, or that made the node give up its id. Otherwise null.</summary>
+    /// <summary>The exception that ended the pump or other background work, or that made the node give up its id. Otherwise null.</summary>
     public Exception? Failure { get; private set; }
 
     /// <summary>Whether the pump or a service has work to do.</summary>
@@ -152,7 +156,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
             service.Start();
         }
 
-        _seedLoop = Task.Run(() => Seeds.RunAsync(Stopped), CancellationToken.None);
+        _seedLoop = Guard.Watch(Task.Run(() => Seeds.RunAsync(Stopped), CancellationToken.None));
     }
 
     /// <summary>Begins a new generation after the node has left.</summary>
@@ -190,6 +194,21 @@ internal sealed class NodeRuntime : IAsyncDisposable
         }
     }
 
+    /// <summary>Stops the node after an exception that has left its state unknown. Later exceptions follow from the first, and are ignored.</summary>
+    public void Fail(Exception error)
+    {
+        if (Interlocked.Exchange(ref _hasFailed, true))
+        {
+            return;
+        }
+
+        Failure = error;
+        GossipLog.PumpFailed(_logger, error);
+        Pump.Stop();
+        ReleaseWaiters();
+        _setup.OnFailed();
+    }
+
     /// <summary>Shuts down all parts immediately, without notifying other nodes.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -198,7 +217,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
             return;
         }
 
-        await _stop.CancelAsync().ConfigureAwait(false);
+        await Guard.CancelAsync(_stop).ConfigureAwait(false);
         await _seedLoop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var service in Services.OfType<IAsyncDisposable>().Reverse())
         {
@@ -289,14 +308,6 @@ internal sealed class NodeRuntime : IAsyncDisposable
                 Generations.RaiseAbove(engineEvent.Generation);
                 break;
         }
-    }
-
-    private void OnPumpFailed(Exception error)
-    {
-        Failure = error;
-        GossipLog.PumpFailed(_logger, error);
-        ReleaseWaiters();
-        _setup.OnFailed();
     }
 
     /// <summary>Releases all callers that wait for a join or a leave. The pump has ended, so it will not complete them.</summary>

@@ -109,7 +109,7 @@ internal sealed class StreamService : INodeService
             _host.Logger.StreamDrainTimedOut(_quota.Count);
         }
 
-        await _stopped.CancelAsync().ConfigureAwait(false);
+        await _host.Guard.CancelAsync(_stopped).ConfigureAwait(false);
         _opener.FailAll(static () => new GossipStoppedException());
         foreach (var link in _links.Values)
         {

@@ -50,7 +50,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     /// <summary>Gives the membership engine the latest state. Call it once before the node tries its seeds, for the table in its data directory.</summary>
     public Task PublishAsync() => _runtime.Pump.CallAsync((engine, now) => engine.SetTable(now, _own), _runtime.Stopped);
 
-    public void Start() => _lookups = Task.Run(LookUpAsync);
+    public void Start() => _lookups = _runtime.Guard.Watch(Task.Run(LookUpAsync));
 
     public void OnCalled(NodeEndpoint from) => _table.Pump.TryPost((engine, now) => engine.OnCalled(now, from), bytes: 0);
 
@@ -90,12 +90,12 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
 
         if (_areSeedsAway && _lookups.IsCompleted)
         {
-            _lookups = Task.Run(LookUpAsync);
+            _lookups = _runtime.Guard.Watch(Task.Run(LookUpAsync));
         }
 
         if (_areSeedsAway && _providerPolls.IsCompleted)
         {
-            _providerPolls = Task.Run(PollProvidersAsync);
+            _providerPolls = _runtime.Guard.Watch(Task.Run(PollProvidersAsync));
         }
     }
 

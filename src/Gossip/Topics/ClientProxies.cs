@@ -57,7 +57,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
             {
                 // Start the expiry check first. The code below may add the client and then refuse its request, and that client must still expire.
                 _isExpiryCheckRunning = true;
-                _ = RunExpiryChecksAsync();
+                _ = host.Guard.Watch(RunExpiryChecksAsync());
             }
 
             proxy = FindOrAdd(context.Sender);

@@ -50,7 +50,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         messages.Silos.Changed += (_, _) => _viewFollower.OnViewChanged();
         var stopping = new CancellationTokenSource(); // has no timer, so it needs no disposal
         _stopping = stopping.Token;
-        messages.BeforeStop(_ => stopping.CancelAsync());
+        messages.BeforeStop(_ => _host.Guard.CancelAsync(stopping));
         Proxies = new ClientProxies(_host, messages.Sender, _local, _announcer, _stopped) { Queue = messages.Queue };
         _publisher = new TopicPublisher(_host, messages.Silos, messages.Sender, _local, _delivery, _tracker, Counters);
         Handover = new ProxyHandover(_host, messages, Proxies, _tracker, _publisher.Readers);

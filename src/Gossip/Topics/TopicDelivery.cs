@@ -63,7 +63,9 @@ internal sealed class TopicDelivery
 
         try
         {
-            return answer is null ? new Answer(SendOutcome.Sent) : await answer.Task.WaitAsync(options.Timeout, time, cancellationToken).ConfigureAwait(false);
+            return answer is null
+                ? new Answer(SendOutcome.Sent)
+                : await answer.Task.WaitAsync(options.Timeout, GuardedTime.Unwrap(time), cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

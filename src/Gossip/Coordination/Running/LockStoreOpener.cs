@@ -132,7 +132,7 @@ internal sealed class LockStoreOpener : IAsyncDisposable
         host.Agreement.BatchHandled = (engine, _) => ReportFirstMajority(engine);
         Volatile.Write(ref _host, host);
         host.Agreement.OnViewChanged(_node.View); // a view change between the host's creation and the line above was not forwarded
-        _rowKeeper = Task.Run(() => CoordinationRowKeeper.RunAsync(host.Agreement, _table.Client, _node), CancellationToken.None);
+        _rowKeeper = _node.Guard.Watch(Task.Run(() => CoordinationRowKeeper.RunAsync(host.Agreement, _table.Client, _node), CancellationToken.None));
         if (tableSetup.OffersVote)
         {
             _monitor = _scheduler.Start(() => Monitor.RunAsync(host.Agreement));

@@ -79,7 +79,7 @@ internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeS
                 }
 
                 register.Router.Inquire(question.Source, inquiry);
-                await ((Task)page).WaitAsync(delay < remaining ? delay : remaining, node.TimeProvider, CancellationToken.None)
+                await ((Task)page).WaitAsync(delay < remaining ? delay : remaining, GuardedTime.Unwrap(node.TimeProvider), CancellationToken.None)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

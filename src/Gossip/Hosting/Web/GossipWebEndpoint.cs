@@ -42,7 +42,7 @@ public sealed class GossipWebEndpoint
         _closing = closing;
         _node = node;
         _tokens = new WebTokens(node.Options.Web.Token);
-        _sessions = new HttpSessions(() => node.CanAcceptLink, link => node.AcceptAsync(link, closing), node.Time);
+        _sessions = new HttpSessions(() => node.CanAcceptLink, link => node.AcceptAsync(link, closing), node.Context.TimeProvider);
         _warningLimit = new Throttle(node.Time, WarningInterval);
     }
 

@@ -20,6 +20,8 @@ internal sealed class HandlerInvocation(
     MessagingCounters counters,
     MessagingInstruments instruments)
 {
+    private readonly Action<Exception> _onListenerFailed = GossipTracing.CreateErrorLog(host.Logger);
+
     /// <summary>Whether the calling code is part of an inline handler.</summary>
     [field: ThreadStatic]
     public static bool IsInInlineHandler { get; private set; }
@@ -235,15 +237,20 @@ internal sealed class HandlerInvocation(
     /// <summary>Runs a handler inside a span, and between the events of its hooks.</summary>
     private async Task RunObservedAsync(InboundMessage message, CallMeasurement measurement, CancellationToken token)
     {
+        Activity? activity = null;
         try
         {
-            using var activity = GossipTracing.StartHandle(message.Context, hosted.FindTraceSource(message.Context.Type), host.Logger);
+            activity = GossipTracing.StartHandle(message.Context, hosted.FindTraceSource(message.Context.Type), _onListenerFailed);
             var running = host.Hooks.RunAsync(host.TimeProvider, message.Context, () => Invoke(message.Handler, message.Context, token));
             await FinishAsync(message, running, measurement, activity, token).ConfigureAwait(false);
         }
         catch (Exception e)
         {
-            host.Logger.AnswerFailed(e); // thrown by a listener for traces or events
+            host.Logger.AnswerFailed(e); // thrown by a listener for events
+        }
+        finally
+        {
+            GossipTracing.Stop(activity, _onListenerFailed);
         }
     }
 

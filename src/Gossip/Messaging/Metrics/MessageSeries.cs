@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Diagnostics.Metrics;
 using Gossip.Primitives;
 using Gossip.Runtime;
 
@@ -9,7 +8,7 @@ namespace Gossip.Messaging;
 /// The calls that have the same labels. All are counted. Recording a call in the histograms costs about as much as sending it, so they get all failures, the
 /// first <see cref="FullRate"/> calls of each second, and a sample of the rest. Thread-safe: a race only shifts the sample.
 /// </summary>
-internal sealed class MessageSeries(INodeContext host, Histogram<double> durations, Histogram<long> sizes, KeyValuePair<string, object?>[] tags)
+internal sealed class MessageSeries(INodeContext host, SafeInstrument<double> durations, SafeInstrument<long> sizes, KeyValuePair<string, object?>[] tags)
 {
     public const int FullRate = 1000;
 

@@ -30,9 +30,9 @@ internal sealed class MessagingInstruments
     private static readonly long[] Sizes = [64, 256, 1024, 4096, 16384, 65536, 262144, 1048576, 4194304, 33554432];
 
     private readonly INodeContext _host;
-    private readonly Histogram<double> _operations;
-    private readonly Histogram<double> _handlers;
-    private readonly Histogram<long> _sizes;
+    private readonly SafeInstrument<double> _operations;
+    private readonly SafeInstrument<double> _handlers;
+    private readonly SafeInstrument<long> _sizes;
     private readonly Instrument _sent;
     private readonly Instrument _consumed;
     private readonly LabelSet<int> _types;

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Gossip.Messaging;
 using Gossip.Primitives;
+using Gossip.Runtime;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip;
@@ -96,7 +97,8 @@ public static class MiddlewareExtensions
     {
         ArgumentNullException.ThrowIfNull(messages);
         ArgumentNullException.ThrowIfNull(meter);
-        var durations = meter.CreateHistogram<double>("gossip.handler.duration", "s", "Duration of handlers.");
+        var histogram = meter.CreateHistogram<double>("gossip.handler.duration", "s", "Duration of handlers.");
+        var durations = new SafeInstrument<double>(histogram, messages.Service.Logger);
         return messages.Use(async (context, next, cancellationToken) =>
         {
             var start = messages.Service.Time.GetTicks();

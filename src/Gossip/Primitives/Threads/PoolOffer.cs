@@ -36,7 +36,13 @@ internal sealed class PoolOffer : IThreadPoolWorkItem
         return true;
     }
 
-    public void Execute() => Interlocked.Exchange(ref _item, null)?.Execute();
+    public void Execute()
+    {
+        if (Interlocked.Exchange(ref _item, null) is { } item)
+        {
+            Workers.Run(item);
+        }
+    }
 
     private static void WithdrawAll()
     {

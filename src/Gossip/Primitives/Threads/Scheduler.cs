@@ -13,9 +13,19 @@ internal sealed class Scheduler
     /// <summary>The clock, for creating timers.</summary>
     public TimeProvider Time { get; }
 
-    private bool HasOwnThreads => Time is WatcherTime;
+    /// <summary>The guard of the node that this scheduler works for, or null.</summary>
+    public BackgroundGuard? Guard => (Time as GuardedTime)?.Guard;
 
-    public static Scheduler For(TimeProvider time) => ReferenceEquals(time, TimeProvider.System) ? OwnThreads : new Scheduler(time);
+    private bool HasOwnThreads => GuardedTime.Unwrap(Time) is WatcherTime;
+
+    public static Scheduler For(TimeProvider time) => time switch
+    {
+        GuardedTime guarded => guarded.Scheduler,
+        _ when ReferenceEquals(time, TimeProvider.System) => OwnThreads,
+        _ => new Scheduler(time),
+    };
+
+    public static Scheduler Guarded(TimeProvider time, BackgroundGuard guard) => new(new GuardedTime(For(time).Time, guard));
 
     public void Queue(IThreadPoolWorkItem item)
     {
@@ -30,7 +40,11 @@ internal sealed class Scheduler
     }
 
     /// <summary>Begins an asynchronous method. It does not depend on the pool as long as it awaits only through <see cref="Strand.ResumeCall"/>.</summary>
-    public Task Start(Func<Task> flow) => HasOwnThreads ? new Strand(this, makesCalls: true).Start(flow) : Task.Run(flow, CancellationToken.None);
+    public Task Start(Func<Task> flow)
+    {
+        var running = HasOwnThreads ? new Strand(this, makesCalls: true).Start(flow) : Task.Run(flow, CancellationToken.None);
+        return Guard?.Watch(running) ?? running;
+    }
 
     /// <summary>Pauses a method that <see cref="Start"/> began.</summary>
     public Task DelayAsync(TimeSpan delay, CancellationToken cancellationToken) =>

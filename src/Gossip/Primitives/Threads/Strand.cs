@@ -156,6 +156,10 @@ internal sealed class Strand(Scheduler scheduler, bool makesCalls = false) : ITh
         {
             step.Execute();
         }
+        catch (Exception e) when (scheduler.Guard is { } guard)
+        {
+            guard.OnStepFailed(e);
+        }
         finally
         {
             _current = outer;

@@ -95,6 +95,26 @@ internal static class Watcher
 
     private static void Run(Doorbell bell)
     {
+        while (true)
+        {
+            try
+            {
+                Watch(bell);
+            }
+            catch (Exception e)
+            {
+                // The nodes stop, and need this thread to close their sockets. The pause keeps an error that repeats from using a whole processor.
+                Workers.OnFailed(e);
+                lock (Gate)
+                {
+                    Monitor.Wait(Gate, TimeSpan.FromTicks(GuardPause));
+                }
+            }
+        }
+    }
+
+    private static void Watch(Doorbell bell)
+    {
         List<Socket> readable = [], writable = [], failed = [];
         while (true)
         {

@@ -117,7 +117,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
         {
             _hasMoved = true;
             ProvideThread();
-            calls += work.Run();
+            calls += RunGuarded(work);
 
             // The pool resets these between its work items.
             ExecutionContext.Restore(context);
@@ -137,8 +137,33 @@ internal sealed class WorkChain : IThreadPoolWorkItem
 
         Interlocked.CompareExchange(ref _runner, 0, thread);
         ProvideThread(); // for work that was added while this thread still counted as running
-        _afterBurst?.Invoke();
+        EndBurst();
         Interlocked.Decrement(ref _threads);
+    }
+
+    private int RunGuarded(IChainedWork work)
+    {
+        try
+        {
+            return work.Run();
+        }
+        catch (Exception e) when (_time is GuardedTime time)
+        {
+            time.Guard.OnStepFailed(e);
+            return 0;
+        }
+    }
+
+    private void EndBurst()
+    {
+        try
+        {
+            _afterBurst?.Invoke();
+        }
+        catch (Exception e) when (_time is GuardedTime time)
+        {
+            time.Guard.OnStepFailed(e);
+        }
     }
 
     private void RequestThread()

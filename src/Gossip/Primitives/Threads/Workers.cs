@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Gossip.Primitives;
 
 /// <summary>
@@ -20,6 +22,25 @@ internal static class Workers
     /// threads.
     /// </summary>
     private static bool _isThreadComing;
+
+    /// <summary>Occurs for an exception that no node's guard has caught. It can belong to any node that uses these threads.</summary>
+    [SuppressMessage("Design", "MA0046", Justification = "An internal event without a sender.")]
+    public static event Action<Exception>? Failed;
+
+    public static void OnFailed(Exception error) => Failed?.Invoke(error);
+
+    /// <summary>Runs an item on the calling thread, which an exception must not end.</summary>
+    public static void Run(IThreadPoolWorkItem item)
+    {
+        try
+        {
+            item.Execute();
+        }
+        catch (Exception e)
+        {
+            OnFailed(e);
+        }
+    }
 
     public static void Queue(IThreadPoolWorkItem item)
     {
@@ -98,7 +119,7 @@ internal static class Workers
         }
 
         Summon();
-        item.Execute();
+        Run(item);
         return true;
     }
 

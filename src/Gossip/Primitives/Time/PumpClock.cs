@@ -10,7 +10,7 @@ internal sealed class PumpClock(TimeProvider time, bool countsSleep = false)
     private readonly long _started = time.GetTicks();
     private ulong _latestWall;
 
-    public Moment Now => new(Ticks, WallMicros(), countsSleep && ReferenceEquals(time, TimeProvider.System) ? BootClock.Ticks : 0);
+    public Moment Now => new(Ticks, WallMicros(), countsSleep && GuardedTime.IsSystem(time) ? BootClock.Ticks : 0);
 
     public long Ticks => time.GetTicks() - _started;
 

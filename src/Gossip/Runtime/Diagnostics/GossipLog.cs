@@ -210,6 +210,13 @@ internal static partial class GossipLog
         + "This node waits up to {Timeout} for it to stop, and otherwise fails to start. Give each process its own NodeId, or leave it unset.")]
     public static partial void AwaitsDuplicate(ILogger logger, string address, TimeSpan timeout);
 
+    [LoggerMessage(125, LogLevel.Error, "Background work of the node has ended with an error. If the node still runs, restart it. Please report the error.")]
+    public static partial void BackgroundWorkFailed(ILogger logger, Exception error);
+
+    [LoggerMessage(126, LogLevel.Error, "A callback threw when the node cancelled its token. The node continues. "
+        + "Catch the exception in the callback that was passed to CancellationToken.Register.")]
+    public static partial void TokenCallbackFailed(ILogger logger, Exception error);
+
     [LoggerMessage(601, LogLevel.Warning, "A request from {Address} to the gossip endpoint was refused with status {Status}: {Reason}")]
     public static partial void RequestRefused(ILogger logger, string address, int status, string reason);
 }

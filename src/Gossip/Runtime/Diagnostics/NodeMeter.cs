@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
+using Microsoft.Extensions.Logging;
 using Tag = System.Collections.Generic.KeyValuePair<string, object?>;
 
 namespace Gossip.Runtime;
@@ -8,7 +9,7 @@ namespace Gossip.Runtime;
 /// A node's part of the <c>Gossip</c> meter, on which each feature registers its own instruments. Most are observable, so nothing is measured until a listener
 /// asks. Each measurement has the tag <c>gossip.node</c>, which distinguishes several nodes in one process, so there are none before the node starts.
 /// </summary>
-internal sealed class NodeMeter(Meter meter) : IDisposable
+internal sealed class NodeMeter(Meter meter, ILogger logger) : IDisposable
 {
     public const string Name = "Gossip";
 
@@ -35,8 +36,9 @@ internal sealed class NodeMeter(Meter meter) : IDisposable
         name, unit, description, () => read().GroupBy(static item => item.Label, static item => (long)item.Value, StringComparer.Ordinal)
             .Select(group => (group.Sum(), new Tag[] { new(tag, group.Key) })));
 
-    public Histogram<T> Histogram<T>(string name, string unit, string description, IReadOnlyList<T> buckets)
-        where T : struct => meter.CreateHistogram(name, unit, description, tags: null, new InstrumentAdvice<T> { HistogramBucketBoundaries = buckets });
+    public SafeInstrument<T> Histogram<T>(string name, string unit, string description, IReadOnlyList<T> buckets)
+        where T : struct =>
+        new(meter.CreateHistogram(name, unit, description, tags: null, new InstrumentAdvice<T> { HistogramBucketBoundaries = buckets }), logger);
 
     public void Dispose() => meter.Dispose();
 

@@ -35,7 +35,7 @@ internal static class RuntimeMetrics
         var probes = meter.Histogram(
             "gossip.probe.duration", "s", "Round-trip time of answered probes.",
             [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5]);
-        runtime.Probes.Answered = roundTrip => probes.Record(roundTrip.TotalSeconds, meter.NodeTag);
+        runtime.Probes.Answered = roundTrip => probes.Record(roundTrip.TotalSeconds, new() { meter.NodeTag });
     }
 
     private static void AddNetwork(NodeMeter meter, TransportCounters sockets, SealCounters seals)

@@ -30,7 +30,7 @@ internal sealed class PumpTimer : IAsyncDisposable
     public PumpTimer(TimeProvider time, PumpClock clock, Action onFired)
     {
         _clock = clock;
-        _isRealTime = ReferenceEquals(time, TimeProvider.System); // a socket wait always uses the system clock
+        _isRealTime = GuardedTime.IsSystem(time); // a socket wait always uses the system clock
         _timer = Scheduler.For(time).Time.CreateTimer(
             _ =>
             {

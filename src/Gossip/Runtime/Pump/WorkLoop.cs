@@ -38,6 +38,13 @@ internal abstract class WorkLoop(Scheduler scheduler) : IThreadPoolWorkItem
         Wake(inline: false);
     }
 
+    /// <summary>Ends the loop without waiting for it. Waiting calls fail.</summary>
+    public void Stop()
+    {
+        _isStopping = true;
+        Wake(inline: false);
+    }
+
     void IThreadPoolWorkItem.Execute() => Run();
 
     /// <summary>Handles some of the queued work. The rest is left to another thread, so that the calling thread can return to its own work.</summary>
@@ -68,8 +75,7 @@ internal abstract class WorkLoop(Scheduler scheduler) : IThreadPoolWorkItem
 
     protected async Task StopAsync()
     {
-        _isStopping = true;
-        Wake(inline: false);
+        Stop();
         if (!_isStarted)
         {
             _ended.TrySetResult();
