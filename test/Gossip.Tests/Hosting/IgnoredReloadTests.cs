@@ -14,7 +14,10 @@ public sealed class IgnoredReloadTests
     /// <summary>A setting whose warning shows that the checks of earlier reloads have run.</summary>
     private const string Marker = "Orleans:Clustering:Metadata";
 
-    private readonly IConfigurationRoot _configuration = new ConfigurationBuilder().AddInMemoryCollection().Build();
+    private readonly IConfigurationRoot _configuration;
+    private readonly RefilledProvider _refilled = new();
+
+    public IgnoredReloadTests() => _configuration = new ConfigurationBuilder().Add(_refilled).AddInMemoryCollection().Build();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -59,6 +62,35 @@ public sealed class IgnoredReloadTests
         Assert.Equal(1, log.Count("does not read it again"));
     }
 
+    [Fact]
+    public async Task Configuration_is_read_only_while_a_reload_is_announced()
+    {
+        var log = new LogLines();
+        await using var services = Build(log);
+        services.GetRequiredService<GossipNode>();
+
+        Reload("Gossip:Tags", "gpu");
+        _refilled.IsRefilling = true;
+
+        await log.FirstAsync("AddTagAsync");
+    }
+
+    [Fact]
+    public async Task Failed_read_does_not_reach_the_code_that_reloads()
+    {
+        var log = new LogLines();
+        await using var services = Build(log);
+        services.GetRequiredService<GossipNode>();
+
+        _refilled.IsRefilling = true;
+        Reload("Gossip:Tags", "gpu");
+        Assert.NotEqual(0, log.Count("could not be read"));
+
+        _refilled.IsRefilling = false;
+        Reload("Gossip:Tags", "gpu");
+        await log.FirstAsync("AddTagAsync");
+    }
+
     private ServiceProvider Build(LogLines log) => new ServiceCollection()
         .AddSingleton<IConfiguration>(_configuration)
         .AddSingleton<ILoggerFactory>(log)
@@ -75,5 +107,16 @@ public sealed class IgnoredReloadTests
     {
         Reload($"{Marker}:marker", "set");
         return Awaiting.UntilAsync(() => log.Count(Marker) == 1);
+    }
+
+    /// <summary>A provider that changes its data in place, which fails each enumeration meanwhile.</summary>
+    private sealed class RefilledProvider : ConfigurationProvider, IConfigurationSource
+    {
+        public bool IsRefilling { get; set; }
+
+        public IConfigurationProvider Build(IConfigurationBuilder builder) => this;
+
+        public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath) =>
+            IsRefilling ? throw new InvalidOperationException("Collection was modified.") : base.GetChildKeys(earlierKeys, parentPath);
     }
 }
