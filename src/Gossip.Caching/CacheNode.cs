@@ -34,7 +34,7 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
             node.Messages.HandleRequestInline(CacheWire.QuickType, (request, sender) => server.Answer(request, isQuick: true, sender)),
             node.Messages.HandleRequest(CacheWire.BulkType, (request, _) => new(server.Answer(request.ReadBytes().Span, isQuick: false))),
         ];
-        _sweeps = time.CreateTimer(_ => Entries.RemoveExpired(), null, SweepPeriod, SweepPeriod);
+        _sweeps = time.CreateTimer(_ => Sweep(), null, SweepPeriod, SweepPeriod);
         Heartbeats = new HeartbeatLoop(node, Manager, metrics, application, logger, time);
         _running = RunAsync(_stopping.Token);
     }
@@ -97,6 +97,21 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
         _stopping.Cancel(); // not disposed, because the container disposes this object once for each of its registrations
         _sweeps.Dispose();
         Array.ForEach(_handlers, static handler => handler.Dispose());
+    }
+
+    private void Sweep()
+    {
+        try
+        {
+            Entries.RemoveExpired();
+        }
+        catch (Exception e)
+        {
+            // The state of the entries is unknown, so the cache stops, as it does when one of its loops fails.
+            _sweeps.Dispose();
+            _logger.Failed(e);
+            _ = _stopping.CancelAsync();
+        }
     }
 
     private bool IsHandingOver()

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Gossip;
 using Gossip.Caching;
+using Gossip.Runtime;
 using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Hybrid;
@@ -57,7 +58,7 @@ public static class GossipCacheServiceCollectionExtensions
             provider.GetRequiredService<IOptions<GossipOptions>>().Value.ApplicationName ?? "",
             Math.Max(0, provider.GetRequiredService<IOptions<OutputCacheOptions>>().Value.SizeLimit),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
-            provider.GetRequiredService<ILoggerFactory>().CreateLogger(LogCategory),
+            new SafeLogger(provider.GetRequiredService<ILoggerFactory>().CreateLogger(LogCategory)),
             provider.GetRequiredService<GossipNode>().Time));
         services.AddHostedService(static provider => provider.GetRequiredService<CacheNode>());
         services.AddHealthChecks().AddCheck<CacheNode>("gossip-cache", tags: ["ready"]);

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Gossip;
 using Gossip.DataProtection;
+using Gossip.Runtime;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.DataProtection.KeyManagement.Internal;
 using Microsoft.Extensions.DependencyInjection;
@@ -71,7 +72,7 @@ public static class GossipDataProtectionBuilderExtensions
         });
     }
 
-    private static ILogger Logger(IServiceProvider provider) => provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.DataProtection");
+    private static SafeLogger Logger(IServiceProvider provider) => new(provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.DataProtection"));
 
     /// <summary>ASP.NET Core's own classes are internal, so only their registrations name them.</summary>
     private static void Decorate<TService, TDecorator>(IServiceCollection services, Func<TService, IServiceProvider, TDecorator> decorate)

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Gossip;
 using Gossip.Fusion;
+using Gossip.Runtime;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -21,7 +22,7 @@ public static class GossipFusionCacheBuilderExtensions
             provider.GetRequiredService<IGossipMembers>(),
             provider.GetRequiredService<IGossipMessaging>(),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
-            provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.FusionCache"),
+            new SafeLogger(provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.FusionCache")),
             provider.GetService<GossipNode>()?.Time ?? TimeProvider.System)
         {
             Application = provider.GetRequiredService<IOptions<GossipOptions>>().Value.ApplicationName,

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Gossip.Runtime;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -18,7 +19,7 @@ internal sealed class NotificationBus : BackgroundService, IHostedLifecycleServi
     private readonly ConcurrentDictionary<NodeInstance, Recipient> _recipients = [];
     private readonly IGossipMembers _members;
     private readonly IGossipMessaging _messages;
-    private readonly Counter<long> _sent;
+    private readonly SafeInstrument<long> _sent;
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
     private Task _lastSend = Task.CompletedTask;
@@ -29,7 +30,7 @@ internal sealed class NotificationBus : BackgroundService, IHostedLifecycleServi
         _messages = messages;
         _logger = logger;
         _time = time;
-        _sent = meter.CreateCounter<long>("gossip.fusion_cache.notifications", "{notification}", "Notifications that this node has published.");
+        _sent = new(meter.CreateCounter<long>("gossip.fusion_cache.notifications", "{notification}", "Notifications that this node has published."), logger);
         messages.Handle( // for as long as the node runs
             Notification.MessageType,
             (message, _) => DeliverAsync(message.Headers.GetValueOrDefault(Notification.ChannelHeader, ""), message.Payload.Encoded.ToArray()));
@@ -63,7 +64,7 @@ internal sealed class NotificationBus : BackgroundService, IHostedLifecycleServi
             _kept.TryDequeue(out _);
         }
 
-        _sent.Add(1);
+        _sent.Record(1, tags: default);
         await DeliverAsync(channel, bytes).ConfigureAwait(false);
         await StartNode().WaitAsync(cancellationToken).ConfigureAwait(false);
         var others = _members.View.Members.Where(static member => member is { IsLocal: false, IsPresent: true });

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
 using Gossip;
+using Gossip.Runtime;
 using Gossip.Schedules;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -45,7 +46,7 @@ public static class GossipScheduleServiceCollectionExtensions
             provider.GetRequiredService<IGossipStore>(),
             provider.GetRequiredService<PoolWatch>(),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
-            provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.Schedules"),
+            new SafeLogger(provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.Schedules")),
             provider.GetService<GossipNode>()?.Time ?? TimeProvider.System));
         services.AddHealthChecks().Add(new HealthCheckRegistration($"gossip-schedule-{name}", Runner, failureStatus: null, tags: null));
         return services.AddSingleton<IHostedService>(Runner);

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
+using Gossip.Runtime;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -31,8 +32,10 @@ internal sealed partial class ScheduleRunner(
     /// <summary>A wait reads the wall clock again after this time, because that clock can be set.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
 
-    private readonly Counter<long> _occurrences = meter.CreateCounter<long>("gossip.schedule.occurrences", "{occurrence}", "Occurrences by their outcome.");
-    private readonly Histogram<double> _durations = meter.CreateHistogram<double>("gossip.schedule.duration", "s", "How long the job ran.");
+    private readonly SafeInstrument<long> _occurrences =
+        new(meter.CreateCounter<long>("gossip.schedule.occurrences", "{occurrence}", "Occurrences by their outcome."), logger);
+
+    private readonly SafeInstrument<double> _durations = new(meter.CreateHistogram<double>("gossip.schedule.duration", "s", "How long the job ran."), logger);
     private volatile Exception? _failure;
 
     /// <summary>Each resignation in a row lengthens the start timeout, so a job still starts if all nodes are slow.</summary>
@@ -264,9 +267,9 @@ internal sealed partial class ScheduleRunner(
             LogFailed(logger, name, occurrence.Time, e);
         }
 
-        _durations.Record(time.GetElapsedTime(start).TotalSeconds, new KeyValuePair<string, object?>("schedule", name));
+        _durations.Record(time.GetElapsedTime(start).TotalSeconds, new() { { "schedule", name } });
         Count(1, _failure is null ? "succeeded" : "failed");
     }
 
-    private void Count(int count, string outcome) => _occurrences.Add(count, new("schedule", name), new KeyValuePair<string, object?>("outcome", outcome));
+    private void Count(int count, string outcome) => _occurrences.Record(count, new() { { "schedule", name }, { "outcome", outcome } });
 }

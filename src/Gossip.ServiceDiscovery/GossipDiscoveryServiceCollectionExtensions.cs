@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Gossip;
 using Gossip.ServiceDiscovery;
 using Microsoft.Extensions.Http;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
 
@@ -39,7 +40,8 @@ public static class GossipDiscoveryServiceCollectionExtensions
             provider.GetRequiredService<IGossipMembers>(),
             provider.GetRequiredService<IGossipMessaging>(),
             provider.GetRequiredService<IOptions<ServiceDiscoveryOptions>>().Value,
-            provider.GetRequiredService<IMeterFactory>().Create("Gossip")));
+            provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
+            provider.GetRequiredService<ILogger<MemberUrls>>()));
         services.AddHostedService(static provider => provider.GetRequiredService<MemberUrls>()).AddHostedService<UrlPublisher>();
         services.AddSingleton<EarlyRequests>();
         services.PostConfigureAll<HttpClientFactoryOptions>(static options => options.HttpMessageHandlerBuilderActions.Add(MemberHandler.Install));

@@ -1,26 +1,31 @@
 using System.Diagnostics.Metrics;
+using Gossip.Runtime;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Gossip.ServiceDiscovery;
 
 /// <summary>Reads the URLs that members have published in their metadata, and signals each change of them. Thread-safe.</summary>
-internal sealed class MemberUrls : BackgroundService
+internal sealed partial class MemberUrls : BackgroundService
 {
     /// <summary>The request by which a stopping node waits until this one has seen it withdraw.</summary>
     public const int MessageType = 122;
 
     private readonly IGossipMembers _members;
     private readonly ServiceDiscoveryOptions _options;
+    private readonly ILogger _logger;
     private readonly Lock _gate = new();
     private CancellationTokenSource _changed = new();
     private string[] _offers = [];
+    private bool _hasLogged;
 
-    public MemberUrls(IGossipMembers members, IGossipMessaging messages, ServiceDiscoveryOptions options, Meter meter)
+    public MemberUrls(IGossipMembers members, IGossipMessaging messages, ServiceDiscoveryOptions options, Meter meter, ILogger logger)
     {
         _members = members;
         _options = options;
+        _logger = new SafeLogger(logger);
         messages.HandleRequest(MessageType, ConfirmWithdrawalAsync); // for as long as the node runs
         meter.CreateObservableUpDownCounter("gossip.discovery.members", () => (long)_offers.Length, "{member}", "The members that offer a URL.");
     }
@@ -91,6 +96,10 @@ internal sealed class MemberUrls : BackgroundService
         }
     }
 
+    [LoggerMessage(963, LogLevel.Error, "A callback threw when the endpoints of a service changed, so its owner may use old endpoints. "
+        + "Correct the callback on the change token. Further errors are not logged.")]
+    private static partial void LogCallbackFailed(ILogger logger, Exception error);
+
     private static Uri? UrlOf(ClusterMember member, string scheme) =>
         member.Metadata.TryGet(KeyOf(scheme), out string? text) && Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme == scheme ? url : null;
 
@@ -114,7 +123,18 @@ internal sealed class MemberUrls : BackgroundService
             _changed = new();
         }
 
-        changed.Cancel();
+        try
+        {
+            changed.Cancel();
+        }
+        catch (AggregateException e)
+        {
+            // All callbacks have run. An exception of a background service would stop the host.
+            if (!Interlocked.Exchange(ref _hasLogged, true))
+            {
+                LogCallbackFailed(_logger, e);
+            }
+        }
     }
 
     private async ValueTask<MessagePayload> ConfirmWithdrawalAsync(MessageContext request, CancellationToken cancellationToken)

@@ -1,4 +1,5 @@
 using System.Net;
+using Gossip.Runtime;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
@@ -21,6 +22,7 @@ internal sealed partial class UrlPublisher(
 {
     private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(2);
 
+    private readonly ILogger _logger = new SafeLogger(logger);
     private readonly CancellationTokenSource _stopping = new();
     private Task? _publishing;
 
@@ -45,7 +47,7 @@ internal sealed partial class UrlPublisher(
         }
         else if (listening.Count > 0 && !node.Value.Client)
         {
-            LogUnreachable(logger, string.Join(", ", listening), self);
+            LogUnreachable(_logger, string.Join(", ", listening), self);
         }
 
         return Task.CompletedTask;
@@ -116,7 +118,7 @@ internal sealed partial class UrlPublisher(
             }
             catch (GossipException e)
             {
-                LogNotPublished(logger, e);
+                LogNotPublished(_logger, e);
             }
         }
         while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false));
@@ -154,7 +156,7 @@ internal sealed partial class UrlPublisher(
             }
             catch (GossipException e) when (e is not (NoHandlerException or MemberUnreachableException or RequestRefusedException))
             {
-                LogUnconfirmed(logger, member.Name, e);
+                LogUnconfirmed(_logger, member.Name, e);
             }
             catch (GossipException)
             {

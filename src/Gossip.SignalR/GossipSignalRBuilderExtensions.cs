@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Gossip;
+using Gossip.Runtime;
 using Gossip.SignalR;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -32,7 +33,7 @@ public static class GossipSignalRBuilderExtensions
             provider.GetRequiredService<IGossipMembers>(),
             provider.GetRequiredService<IGossipMessaging>(),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
-            provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.SignalR"),
+            new SafeLogger(provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.SignalR")),
             provider.GetService<GossipNode>()?.Time ?? TimeProvider.System)
         {
             Application = provider.GetRequiredService<IOptions<GossipOptions>>().Value.ApplicationName,

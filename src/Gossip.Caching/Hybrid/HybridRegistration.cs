@@ -1,3 +1,4 @@
+using Gossip.Runtime;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.DependencyInjection;
@@ -41,7 +42,7 @@ internal static class HybridRegistration
         return implementation?.Assembly == typeof(HybridCacheOptions).Assembly;
     }
 
-    private static ILogger Logger(IServiceProvider provider) => provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.Caching");
+    private static SafeLogger Logger(IServiceProvider provider) => new(provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.Caching"));
 
     private static GossipHybridCache Create(IServiceProvider provider, HybridCacheOptions options) => new(
         provider.GetRequiredService<ClusterCache>(),
