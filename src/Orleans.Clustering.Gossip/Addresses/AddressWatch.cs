@@ -1,5 +1,6 @@
 using System.Net;
 using Gossip;
+using Gossip.Runtime;
 using Gossip.Silos;
 using Microsoft.Extensions.Logging;
 using Member = Gossip.ClusterMember;
@@ -14,6 +15,7 @@ internal sealed partial class AddressWatch(GossipNode node, ILogger<AddressWatch
     /// <summary>One cause mostly hits all silos, so a few examples are enough.</summary>
     private const int MaxQuoted = 3;
 
+    private readonly ILogger _logger = new SafeLogger(logger);
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<(NodeInstance Member, IPEndPoint Endpoint)> _reached = [];
     private volatile string[] _faults = [];

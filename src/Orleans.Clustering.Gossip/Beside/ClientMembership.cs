@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Runtime;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -15,6 +16,7 @@ internal sealed partial class ClientMembership(IServiceProvider services, ILogge
     /// <summary>The polling interval while gossip's view differs from the last copy of Orleans' membership.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
+    private readonly ILogger _logger = new SafeLogger(logger);
     private volatile (SiloAddress Address, SiloStatus Status)[] _silos = [];
     private long _readAt;
     private long _changedAt;

@@ -20,7 +20,10 @@ internal sealed partial class CancelledStop(LocalGrains grains, ILogger<Cancelle
         }
 
         LogCancelled(remaining.Count);
-        using var end = new CancellationTokenSource(time);
+        using var end = new CancellationTokenSource();
+
+        // The token reaches the grains. With CancelAfter, a callback of theirs that throws would end the process before the others have saved their state.
+        using var timer = TimeProvider.System.CreateTimer(_ => _ = end.CancelAsync(), state: null, time, Timeout.InfiniteTimeSpan);
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = Deactivation.AtOnce, CancellationToken = end.Token };
         await Parallel.ForEachAsync(remaining, parallel, DeactivateAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

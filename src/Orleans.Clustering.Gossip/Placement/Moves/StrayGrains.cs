@@ -16,7 +16,7 @@ internal sealed partial class StrayGrains(
     Destinations destinations,
     SiloManifests manifests,
     IClusterMembershipService membership,
-    ILogger<StrayGrains> logger) : SiloTask
+    ILogger<StrayGrains> logger) : SiloTask(logger)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 

@@ -1,12 +1,25 @@
+using Gossip;
+using Gossip.Runtime;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Background work that runs from the time the silo becomes active until it stops.</summary>
-internal abstract class SiloTask : ILifecycleParticipant<ISiloLifecycle>, ILifecycleObserver, IDisposable
+internal abstract partial class SiloTask : ILifecycleParticipant<ISiloLifecycle>, ILifecycleObserver, IDisposable
 {
+    /// <summary>A field, because the generated log methods of subclasses use it. A log provider that throws must not end a guard of the silo.</summary>
+    private protected readonly ILogger _logger;
+
     private readonly CancellationTokenSource _stop = new();
     private Task _task = Task.CompletedTask;
+    private volatile bool _isDisposed;
 
-    protected SiloTask() => Stopping = _stop.Token;
+    protected SiloTask(ILogger? logger = null)
+    {
+        _logger = new SafeLogger(logger ?? NullLogger.Instance);
+        Stopping = _stop.Token;
+    }
 
     /// <summary>Fires when the silo stops.</summary>
     protected CancellationToken Stopping { get; }
@@ -15,7 +28,7 @@ internal abstract class SiloTask : ILifecycleParticipant<ISiloLifecycle>, ILifec
 
     public Task OnStart(CancellationToken cancellationToken = default)
     {
-        _task = Task.Run(RunAsync, CancellationToken.None);
+        _task = Task.Run(RunLoggedAsync, CancellationToken.None);
         return Task.CompletedTask;
     }
 
@@ -25,7 +38,30 @@ internal abstract class SiloTask : ILifecycleParticipant<ISiloLifecycle>, ILifec
         await _task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public void Dispose() => _stop.Dispose();
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _stop.Dispose();
+    }
 
     protected abstract Task RunAsync();
+
+    [LoggerMessage(115, LogLevel.Error, "The background task {Task} of this silo has ended with an error. Restart the silo, and please report the error.")]
+    private partial void LogEnded(string task, Exception error);
+
+    private async Task RunLoggedAsync()
+    {
+        try
+        {
+            await RunAsync().ConfigureAwait(false);
+        }
+        catch (Exception e) when (!IsShutdown(e))
+        {
+            LogEnded(GetType().Name, e);
+        }
+    }
+
+    /// <summary>The node can stop before the silo, and logs its own reason.</summary>
+    private bool IsShutdown(Exception error) =>
+        Stopping.IsCancellationRequested || _isDisposed || error is OperationCanceledException or GossipStateException or GossipStoppedException;
 }
