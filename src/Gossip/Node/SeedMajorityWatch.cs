@@ -15,7 +15,7 @@ internal sealed class SeedMajorityWatch(NodeContext node, AgreementHost table) :
 
     private Task _watching = Task.CompletedTask;
 
-    public void Start() => _watching = Task.Run(RunAsync);
+    public void Start() => _watching = node.Runtime.Guard.Watch(Task.Run(RunAsync));
 
     /// <summary>Names the voters that have taken the majority from the seeds, and the remedy. Returns null if there are none.</summary>
     public async Task<string?> DescribeAsync(CancellationToken cancellationToken)

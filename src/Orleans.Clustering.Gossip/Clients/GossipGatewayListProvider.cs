@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Runtime;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -23,6 +24,7 @@ internal partial class GossipGatewayListProvider(
     /// <summary>The usual time in which gossip shows a client a new version of the table.</summary>
     private static readonly TimeSpan GossipDelay = TimeSpan.FromSeconds(1);
 
+    private readonly ILogger _logger = new SafeLogger(logger);
     private readonly Lock _gate = new();
     private readonly GatewayCheck _check = new(node, addresses);
     private volatile TableReading? _reading;

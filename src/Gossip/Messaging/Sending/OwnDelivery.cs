@@ -62,7 +62,8 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
         using var onStop = messaging.Stopped.UnsafeRegister(static source => OpenRequests.Cancel((CancellationTokenSource)source!), handling);
         try
         {
-            return await answer.Task.WaitAsync(timeout > TimeSpan.Zero ? timeout : TimeSpan.Zero, host.TimeProvider, cancellationToken).ConfigureAwait(false);
+            var time = GuardedTime.Unwrap(host.TimeProvider);
+            return await answer.Task.WaitAsync(timeout > TimeSpan.Zero ? timeout : TimeSpan.Zero, time, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -1,7 +1,6 @@
 using Gossip;
 using Gossip.Runtime;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Orleans.Clustering.Gossip;
 
@@ -15,9 +14,9 @@ internal abstract partial class SiloTask : ILifecycleParticipant<ISiloLifecycle>
     private Task _task = Task.CompletedTask;
     private volatile bool _isDisposed;
 
-    protected SiloTask(ILogger? logger = null)
+    protected SiloTask(ILogger logger)
     {
-        _logger = new SafeLogger(logger ?? NullLogger.Instance);
+        _logger = new SafeLogger(logger);
         Stopping = _stop.Token;
     }
 
