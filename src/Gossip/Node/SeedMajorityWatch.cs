@@ -1,5 +1,4 @@
 using Gossip.Agreement;
-using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Runtime;
 

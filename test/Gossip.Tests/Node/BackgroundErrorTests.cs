@@ -12,7 +12,7 @@ namespace Gossip.Tests.Node;
 
 /// <summary>An exception of the application's code leaves a node running. One of the node's own work stops that node. Neither ends the process.</summary>
 [Real]
-public sealed class BackgroundErrorTests
+public sealed class BackgroundErrorTests : IDisposable
 {
     private const int Type = 1000;
     private const string Stopped = "stopped because of an internal error";
@@ -200,6 +200,8 @@ public sealed class BackgroundErrorTests
 
         await cluster.UntilAllAsync(static node => node is { State: GossipNodeState.Stopped, FatalError: InvalidOperationException });
     }
+
+    public void Dispose() => _log.Dispose();
 
     private static async Task AskEachOtherAsync(GossipNode first, GossipNode second)
     {

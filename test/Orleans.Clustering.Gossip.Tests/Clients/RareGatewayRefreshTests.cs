@@ -1,12 +1,10 @@
 using Gossip;
-using Gossip.Tests;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
-using Samples;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
