@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Gossip.Tests.Node;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;
@@ -62,33 +63,36 @@ public sealed class IgnoredReloadTests
         Assert.Equal(1, log.Count("does not read it again"));
     }
 
+    /// <summary>A provider may hold its lock while it announces, and the code that reloads must not pay for our read.</summary>
     [Fact]
-    public async Task Configuration_is_read_only_while_a_reload_is_announced()
+    public async Task Configuration_is_not_read_by_the_thread_that_announces_a_reload()
     {
         var log = new LogLines();
         await using var services = Build(log);
         services.GetRequiredService<GossipNode>();
 
+        _refilled.Readers.Clear();
         Reload("Gossip:Tags", "gpu");
-        _refilled.IsRefilling = true;
 
+        Assert.DoesNotContain(Environment.CurrentManagedThreadId, _refilled.Readers);
         await log.FirstAsync("AddTagAsync");
     }
 
     [Fact]
-    public async Task Failed_read_does_not_reach_the_code_that_reloads()
+    public async Task Failed_read_ends_neither_the_process_nor_later_checks()
     {
         var log = new LogLines();
         await using var services = Build(log);
-        services.GetRequiredService<GossipNode>();
+        var node = services.GetRequiredService<GossipNode>();
 
         _refilled.IsRefilling = true;
         Reload("Gossip:Tags", "gpu");
-        Assert.NotEqual(0, log.Count("could not be read"));
+        await log.FirstAsync("could not be read");
 
         _refilled.IsRefilling = false;
         Reload("Gossip:Tags", "gpu");
         await log.FirstAsync("AddTagAsync");
+        Assert.Null(node.FatalError);
     }
 
     private ServiceProvider Build(LogLines log) => new ServiceCollection()
@@ -114,9 +118,14 @@ public sealed class IgnoredReloadTests
     {
         public bool IsRefilling { get; set; }
 
+        public ConcurrentQueue<int> Readers { get; } = new();
+
         public IConfigurationProvider Build(IConfigurationBuilder builder) => this;
 
-        public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath) =>
-            IsRefilling ? throw new InvalidOperationException("Collection was modified.") : base.GetChildKeys(earlierKeys, parentPath);
+        public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
+        {
+            Readers.Enqueue(Environment.CurrentManagedThreadId);
+            return IsRefilling ? throw new InvalidOperationException("Collection was modified.") : base.GetChildKeys(earlierKeys, parentPath);
+        }
     }
 }
