@@ -12,8 +12,11 @@ internal static class SlowLinks
     /// <summary>The size of a proposal with such a change, whose other fields have less than 200 bytes.</summary>
     public const int SmallProposalBytes = SmallChangeBytes + 256;
 
-    /// <summary>The total size of a node's changes that may be on the bypass. More would delay its renewals, by over 50 ms at 10 Mbit/s.</summary>
-    public const int MaxBypassedBytes = 64 * 1024;
+    /// <summary>
+    /// The total size of a node's changes that may be on the bypass. Each travels twice, so at 1 Mbit/s more would make answers late by themselves, and would
+    /// delay the node's renewals.
+    /// </summary>
+    public const int MaxBypassedBytes = 3 * SmallChangeBytes;
 
     /// <summary>The rate of the slowest transfer that is worth waiting for: that of one of four copies on a link of 4 Mbit/s.</summary>
     private const int SlowestBytesPerSecond = 128 * 1024;

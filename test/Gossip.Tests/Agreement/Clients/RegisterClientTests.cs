@@ -95,7 +95,7 @@ public sealed class RegisterClientTests
             _client.Change(_now, ticket, new byte[4096], Deadline);
         }
 
-        Assert.Equal(16, Take().Count(static sent => !sent.Proposal.KeepsOrder));
+        Assert.Equal(3, Take().Count(static sent => !sent.Proposal.KeepsOrder));
     }
 
     [Fact]
