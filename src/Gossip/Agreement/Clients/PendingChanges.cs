@@ -1,7 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>The changes of a <see cref="RegisterClient"/> that have a sequence number, but no answer yet. They are ordered by that number.</summary>
-internal sealed class PendingChanges(NodeInstance self)
+internal sealed class PendingChanges(NodeInstance self, int maxBypassedBytes)
 {
     /// <summary>
     /// The number of unanswered changes at which further ones wait in the backlog. It keeps the queues of the network, the coordinator and the disks short, so
@@ -59,7 +59,7 @@ internal sealed class PendingChanges(NodeInstance self)
             return false;
         }
 
-        if (_keepingOrder == 0 && Bytes <= SlowLinks.MaxBypassedBytes)
+        if (_keepingOrder == 0 && Bytes <= maxBypassedBytes)
         {
             return true;
         }
@@ -73,7 +73,7 @@ internal sealed class PendingChanges(NodeInstance self)
             }
 
             bytes += earlier.Body.Length;
-            if (earlier.KeepsOrder || bytes > SlowLinks.MaxBypassedBytes)
+            if (earlier.KeepsOrder || bytes > maxBypassedBytes)
             {
                 return false;
             }

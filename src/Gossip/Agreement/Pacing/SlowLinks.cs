@@ -18,6 +18,9 @@ internal static class SlowLinks
     /// </summary>
     public const int MaxBypassedBytes = 3 * SmallChangeBytes;
 
+    /// <summary>The same for a short lease, which cannot spare the 0.4 s of a full bypass beside an upload. A single change may be larger.</summary>
+    public const int MaxBypassedBytesForShortLease = SmallBytes / 2;
+
     /// <summary>The rate of the slowest transfer that is worth waiting for: that of one of four copies on a link of 4 Mbit/s.</summary>
     private const int SlowestBytesPerSecond = 128 * 1024;
 

@@ -14,7 +14,7 @@ public sealed class RegisterClientTests
     private static readonly NodeId A = new(1), B = new(2), C = new(3);
 
     private readonly ClientOutbox _outbox = new();
-    private readonly RegisterClient _client;
+    private RegisterClient _client;
     private long _now;
 
     public RegisterClientTests() => _client = new RegisterClient(Self, Timing, new SeededRandom(5), _outbox);
@@ -86,16 +86,19 @@ public sealed class RegisterClientTests
         Assert.False(Change(4).Proposal.KeepsOrder);
     }
 
-    [Fact]
-    public void Burst_of_small_changes_leaves_room_on_the_bypass()
+    [Theory]
+    [InlineData(SlowLinks.MaxBypassedBytes, 3)]
+    [InlineData(SlowLinks.MaxBypassedBytesForShortLease, 1)]
+    public void Burst_of_small_changes_leaves_room_on_the_bypass(int limit, int expected)
     {
+        _client = new RegisterClient(Self, Timing with { MaxBypassedBytes = limit }, new SeededRandom(5), _outbox);
         Follow();
         for (var ticket = 1; ticket <= 20; ticket++)
         {
             _client.Change(_now, ticket, new byte[4096], Deadline);
         }
 
-        Assert.Equal(3, Take().Count(static sent => !sent.Proposal.KeepsOrder));
+        Assert.Equal(expected, Take().Count(static sent => !sent.Proposal.KeepsOrder));
     }
 
     [Fact]
