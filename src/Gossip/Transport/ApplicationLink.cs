@@ -9,6 +9,8 @@ namespace Gossip.Transport;
 /// </summary>
 internal sealed class ApplicationLink(Stream stream, NodeEndpoint remote) : IByteLink
 {
+    private bool _hasStartedReading;
+
     public NodeEndpoint RemoteEndpoint => remote;
 
     /// <summary>An application's stream may carry each write as one message of another protocol, such as a WebSocket.</summary>
@@ -19,7 +21,9 @@ internal sealed class ApplicationLink(Stream stream, NodeEndpoint remote) : IByt
         using var registration = DisposeOnCancellation(cancellationToken);
         try
         {
-            return await stream.ReadAsync(buffer[..Math.Min(buffer.Length, IByteLink.MaxSegmentRead)], cancellationToken).ConfigureAwait(false);
+            var count = await stream.ReadAsync(buffer[..Math.Min(buffer.Length, IByteLink.MaxSegmentRead)], cancellationToken).ConfigureAwait(false);
+            ThrowIfPeerHasTls(buffer.Span[..count]);
+            return count;
         }
         catch (Exception e) when (cancellationToken.IsCancellationRequested)
         {
@@ -45,6 +49,17 @@ internal sealed class ApplicationLink(Stream stream, NodeEndpoint remote) : IByt
 
     public void Dispose() => stream.Dispose();
 
+    /// <summary>The stream may lead to the port of a node with TLS, which answers with an alert.</summary>
+    private void ThrowIfPeerHasTls(ReadOnlySpan<byte> received)
+    {
+        if (!_hasStartedReading && TlsRecord.IsRecordInsteadOfFrame(received))
+        {
+            throw TlsRefusedException.LocalHasNoTls(remote);
+        }
+
+        _hasStartedReading |= !received.IsEmpty;
+    }
+
     /// <summary>
     /// Disposes the stream on cancellation. Many streams ignore the token, and a pending read would otherwise delay the shutdown of the node forever.
     /// </summary>
@@ -53,7 +68,10 @@ internal sealed class ApplicationLink(Stream stream, NodeEndpoint remote) : IByt
 }
 
 /// <summary>Dials with the application's <see cref="IGossipDialer"/>. If that returns null, falls back to the built-in dialer.</summary>
-internal sealed class ApplicationDialer(IGossipDialer dialer, LinkDialer fallback)
+/// <param name="dialer">The application's dialer.</param>
+/// <param name="fallback">The built-in dialer.</param>
+/// <param name="tls">Establishes TLS on the application's streams, or null.</param>
+internal sealed class ApplicationDialer(IGossipDialer dialer, LinkDialer fallback, TlsLinks? tls = null)
 {
     public ILinkOpening Dial(NodeEndpoint peer) => new LinkDial(peer, OpenAsync);
 
@@ -65,7 +83,7 @@ internal sealed class ApplicationDialer(IGossipDialer dialer, LinkDialer fallbac
         {
             if (await dialTask.WaitAsync(cancellationToken).ConfigureAwait(false) is { } stream)
             {
-                return new ApplicationLink(stream, peer);
+                return new ApplicationLink(tls is null ? stream : await tls.SecureAsync(stream, peer, cancellationToken).ConfigureAwait(false), peer);
             }
         }
         catch (OperationCanceledException)

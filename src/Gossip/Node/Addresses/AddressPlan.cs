@@ -125,7 +125,12 @@ internal sealed class AddressPlan(
         }
 
         var router = new LinkRouter(transportOptions.Dialer, web.Dial, transportOptions);
-        return transportOptions with { Dialer = options.Dialer is { } customDialer ? new ApplicationDialer(customDialer, router.Dial).Dial : router.Dial };
+        if (options.Dialer is not { } customDialer)
+        {
+            return transportOptions with { Dialer = router.Dial };
+        }
+
+        return transportOptions with { Dialer = new ApplicationDialer(customDialer, router.Dial, options.HasTlsOnDialer ? tls : null).Dial };
     }
 
     private static string[] GetSeeds(GossipOptions options, NodeEndpoint advertised)

@@ -176,6 +176,9 @@ public class GossipOptions
     /// <inheritdoc cref="Agreement.BootstrapPlan.IsForOthers"/>
     internal bool CreatesTableForOthers { get; private set; }
 
+    /// <summary>Whether the streams of <see cref="Dialer"/> end at the peers' own ports, and so need <see cref="Tls"/>.</summary>
+    internal bool HasTlsOnDialer { get; private set; }
+
     /// <summary>
     /// The preset of protocol intervals and timeouts that suits the network. All nodes of a cluster should use the same profile. Default:
     /// <see cref="GossipProfile.Lan"/>.
@@ -346,6 +349,10 @@ public class GossipOptions
     /// <summary>Makes the other members the first voters of a table that this node creates. <c>gossip table init</c> calls it; applications do not.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public void CreateTableForOthers() => CreatesTableForOthers = true;
+
+    /// <summary>Applies <see cref="Tls"/> to the streams of <see cref="Dialer"/> too. Orleans.Gossip.Testcontainers calls it; applications do not.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public void UseTlsOnDialer() => HasTlsOnDialer = true;
 
     /// <summary>Takes the seeds from Orleans' membership, unless the application has given seeds. For the Orleans provider, and not for applications.</summary>
     /// <param name="silos">Provides the gossip addresses of the other silos.</param>

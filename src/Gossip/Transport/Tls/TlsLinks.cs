@@ -38,13 +38,27 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
 
     public ILinkOpening Accept(Socket socket) => new AcceptedOpening(this, socket);
 
+    /// <summary>Establishes TLS on a stream that an application has dialled.</summary>
+    public async Task<Stream> SecureAsync(Stream dialled, NodeEndpoint remote, CancellationToken cancellationToken)
+    {
+        var (stream, _) = await HandshakeAsync(dialled, remote, isDialled: true, cancellationToken).ConfigureAwait(false);
+        return stream;
+    }
+
+    private async ValueTask<IByteLink> OpenAsync(WatchedSocket socket, bool isDialled, CancellationToken cancellationToken)
+    {
+        var (stream, peer) = await HandshakeAsync(new TlsSocketStream(socket), socket.Remote, isDialled, cancellationToken).ConfigureAwait(false);
+        return new TlsLink(stream, socket, peer);
+    }
+
     [SuppressMessage(
         "Security", "CA5359", Justification = "The certificate is checked right after the handshake, before any data of the cluster is sent or read.")]
-    private async ValueTask<IByteLink> OpenAsync(WatchedSocket socket, bool isDialled, CancellationToken cancellationToken)
+    private async ValueTask<(SslStream Stream, NodeId Peer)> HandshakeAsync(
+        Stream inner, NodeEndpoint remote, bool isDialled, CancellationToken cancellationToken)
     {
         var credentials = _credentials.Current;
         var verdict = TlsVerdict.Missing;
-        var stream = new SslStream(new TlsSocketStream(socket), leaveInnerStreamOpen: false, (sender, certificate, chain, errors) =>
+        var stream = new SslStream(inner, leaveInnerStreamOpen: false, (sender, certificate, chain, errors) =>
         {
             verdict = _check.Check(sender, certificate as X509Certificate2, chain, errors, isDialled || options.RequireClientCertificate);
             return true;
@@ -59,15 +73,15 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
                 throw new AuthenticationException("the other side speaks TLS, but is not a gossip node");
             }
 
-            var introduction = new TlsIntroduction(stream, socket.Remote, Self, verdict, _check);
+            var introduction = new TlsIntroduction(stream, remote, Self, verdict, _check);
             var peer = await (isDialled ? introduction.RunAsClientAsync(cancellationToken) : introduction.RunAsServerAsync(cancellationToken))
                 .ConfigureAwait(false);
-            return new TlsLink(stream, socket, peer);
+            return (stream, peer);
         }
         catch (Exception e)
         {
             await stream.DisposeAsync().ConfigureAwait(false);
-            throw e is AuthenticationException ? TlsRefusedException.HandshakeFailed(socket.Remote, e) : e;
+            throw e is AuthenticationException ? TlsRefusedException.HandshakeFailed(remote, e) : e;
         }
     }
 
