@@ -35,6 +35,7 @@ internal static class GossipClusteringServices
         services.AddSingleton<IPostConfigureOptions<GossipClusteringOptions>, PostConfigureClusterName>();
         services.Replace(ServiceDescriptor.Singleton<IOptionsFactory<GossipOptions>, NodeOptionsFactory>());
         services.ConfigureFormatter<GossipClusteringOptions>();
+        TestOverrides.Register(services);
         AddMessages(services);
     }
 

@@ -40,6 +40,7 @@ internal static class SiloFeatures
         services.AddSingleton<SiloEndpoints>();
         services.AddSingleton<IValidateOptions<EndpointOptions>>(static provider => provider.GetRequiredService<SiloEndpoints>());
         services.AddSingleton(SiloSetup.Resolve);
+        TestSiloCheck.Register(services);
         services.AddSingleton<IConfigurationValidator, SiloClusteringValidator>();
         services.AddSingleton<IPostConfigureOptions<GossipClusteringOptions>>(static provider => provider.GetRequiredService<KubernetesPod>());
         services.PostConfigure<GossipClusteringOptions>(options => KeepVersionsRising(options, services));

@@ -1,0 +1,88 @@
+using Gossip;
+using Gossip.Containers;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>
+/// In a container of Orleans.Gossip.Testcontainers, undoes the production settings that no variable of the section <c>Gossip</c> can override. It is a
+/// validator because those run last, after any <c>PostConfigure</c> of the application.
+/// </summary>
+internal sealed class TestOverrides(IConfiguration? configuration = null) : IValidateOptions<GossipClusteringOptions>
+{
+    private const string AllNetworks = "0.0.0.0/0";
+
+    /// <summary>Every data directory has this file.</summary>
+    private const string IdentityFile = "identity";
+
+    public static void Register(IServiceCollection services)
+    {
+        if (TestVariables.Read(TestVariables.Undo).Length > 0)
+        {
+            services.AddSingleton<IValidateOptions<GossipClusteringOptions>, TestOverrides>();
+        }
+    }
+
+    public ValidateOptionsResult Validate(string? name, GossipClusteringOptions options)
+    {
+        foreach (var option in TestVariables.Read(TestVariables.Undo))
+        {
+            Undo(option, options);
+        }
+
+        return ValidateOptionsResult.Success;
+    }
+
+    private void Undo(string option, GossipClusteringOptions options)
+    {
+        switch (option)
+        {
+            case nameof(options.AllowedNetworks) when options.AllowedNetworks.Count > 0:
+                options.AllowedNetworks.Add(AllNetworks);
+                break;
+            case nameof(options.AdvertiseAddress) when IsConfigured(option, options.AdvertiseAddress):
+                options.AdvertiseAddress = null;
+                break;
+            case nameof(options.SeedsFile) when !File.Exists(options.SeedsFile):
+                options.SeedsFile = null;
+                break;
+            case nameof(options.DnsServers):
+                options.DnsServers.Clear();
+                break;
+            case nameof(options.Tls):
+                options.Tls = null;
+                break;
+            case nameof(options.DeathVotes):
+                options.DeathVotes = null;
+                break;
+            case nameof(TableOptions.DataDirectory) when options.Table is { DataDirectory: { } directory } table && !IsPreparedByTest(directory):
+                table.DataDirectory = Environment.GetEnvironmentVariable(TestVariables.DataDirectory) ?? directory;
+                break;
+            case nameof(TableOptions.Founding) when options.Table is { Founding: TableFounding.Never } table && !HasTableFiles(table.DataDirectory):
+                table.Founding = TableFounding.Seeds;
+                break;
+            default:
+                break;
+        }
+    }
+
+    /// <summary>An address in code stays, because the test should show whether the code finds the right one.</summary>
+    private bool IsConfigured(string option, string? value) =>
+        value == configuration?.GetSection(GossipOptions.SectionName)[option] || value == ProviderSection.Clustering.Find(configuration)?[option];
+
+    private static bool IsPreparedByTest(string directory)
+    {
+        if (string.IsNullOrWhiteSpace(directory))
+        {
+            return true; // the validation of the node names that mistake
+        }
+
+        var path = Path.GetFullPath(directory) + Path.DirectorySeparatorChar;
+        var isMounted = TestVariables.Read(TestVariables.Mounts).Any(mount => path.StartsWith(mount.TrimEnd('/') + '/', StringComparison.Ordinal));
+        return isMounted || HasTableFiles(path);
+    }
+
+    private static bool HasTableFiles(string? directory) => directory is not null && File.Exists(Path.Combine(directory, IdentityFile));
+}
