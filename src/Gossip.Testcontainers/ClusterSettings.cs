@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using DotNet.Testcontainers.Builders;
+using Gossip.Containers;
 using Orleans.Configuration;
 
 namespace Gossip.Testcontainers;
@@ -40,6 +41,13 @@ internal sealed record ClusterSettings(string? Image, string? Project)
 
     public const string DataVolume = "/gossip";
     public const string DataFolder = "data";
+    public const string DataDirectory = $"{DataVolume}/{DataFolder}";
+
+    /// <summary>
+    /// How long a silo that gossip has declared dead may take to recover. Gossip has its own threads, so a busy machine does not silence it, unlike Orleans'
+    /// probes. The time must outlast the longest <c>StopWithoutMajorityAfter</c> by two seconds.
+    /// </summary>
+    private const string QuickDeathsAfter = "00:00:05";
 
     public ImmutableList<SiloSettings> Silos { get; init; } = [];
 
@@ -50,6 +58,12 @@ internal sealed record ClusterSettings(string? Image, string? Project)
     public bool HasDataDirectories { get; init; } = true;
 
     public bool HasExternalTable { get; init; }
+
+    public bool DetectsFailuresQuickly { get; init; }
+
+    public bool FailsOnCrash { get; init; }
+
+    public Action<string>? WriteLog { get; init; }
 
     public int GossipPort { get; init; } = GossipAddress.DefaultPort;
 
@@ -104,7 +118,12 @@ internal sealed record ClusterSettings(string? Image, string? Project)
 
         if (HasDataDirectories)
         {
-            environment["Gossip__Table__DataDirectory"] = $"{DataVolume}/{DataFolder}";
+            environment[TestVariables.DataDirectory] = DataDirectory;
+        }
+
+        if (DetectsFailuresQuickly)
+        {
+            environment["Gossip__ReportDeathsAfter"] = QuickDeathsAfter;
         }
 
         return environment;

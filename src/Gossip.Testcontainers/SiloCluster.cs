@@ -12,11 +12,12 @@ public sealed class SiloCluster : IAsyncDisposable
     private TestClient? _client;
     private NetworkPartition? _partition;
     private string? _image;
+    private int _furtherContainers;
 
     internal SiloCluster(ClusterSettings settings)
     {
         Settings = settings;
-        Engine = new DockerEngine(settings.Id);
+        Engine = new DockerEngine(settings.Id, settings.WriteLog);
         _silos = settings.Silos.ConvertAll(silo => new SiloContainer(this, silo));
     }
 
@@ -40,6 +41,8 @@ public sealed class SiloCluster : IAsyncDisposable
     internal DockerEngine Engine { get; }
 
     internal bool IsDisposed { get; private set; }
+
+    internal TestEnvironment TestEnvironment => new(Settings, ClientHasTls: _client?.HasTls == true);
 
     private TestClient StartedClient => _client ?? throw NotStarted();
 
@@ -83,7 +86,9 @@ public sealed class SiloCluster : IAsyncDisposable
     /// Waits until the client and each running silo list exactly the running silos as active, both in Orleans and in gossip. Paused and isolated silos do not
     /// count as running. If all silos run, it also waits for all voters.
     /// </summary>
-    /// <exception cref="SiloClusterException">A silo has exited during its startup, or the timeout has passed.</exception>
+    /// <exception cref="SiloClusterException">
+    /// A silo has exited during its startup, or the timeout has passed. With <see cref="SiloClusterBuilder.FailOnCrash"/>, a later exit counts too.
+    /// </exception>
     public Task WaitUntilSettledAsync(CancellationToken cancellationToken = default)
     {
         var check = new SettleCheck(this, StartedClient);
@@ -102,7 +107,7 @@ public sealed class SiloCluster : IAsyncDisposable
         var image = _image ?? throw NotStarted();
         var silo = new SiloContainer(this, SiloSettings.Create(name, tags, configure, Names));
         ImmutableInterlocked.Update(ref _silos, silos => silos.Add(silo));
-        await RunStepAsync($"start silo {name}", token => silo.RunAsync(image, token), cancellationToken).ConfigureAwait(false);
+        await silo.LaunchAsync(token => silo.RunAsync(image, nodes: null, token), cancellationToken).ConfigureAwait(false);
         return silo;
     }
 
@@ -117,9 +122,18 @@ public sealed class SiloCluster : IAsyncDisposable
         SiloSettings.CheckName(name, Names);
         var builder = Engine.NewContainer(name, image).WithEnvironment(Settings.CommonEnvironment());
         builder = configure?.Invoke(builder) ?? builder;
-        var container = Engine.Own(builder.Build());
-        await RunStepAsync($"start container {name}", container.StartAsync, cancellationToken).ConfigureAwait(false);
-        return container;
+        IContainer? container = null;
+        Interlocked.Increment(ref _furtherContainers);
+        await RunStepAsync($"start container {name}", StartContainerAsync, cancellationToken).ConfigureAwait(false);
+        return container!;
+
+        async Task StartContainerAsync(CancellationToken token)
+        {
+            using var creation = new Creation(token);
+            container = Engine.Own(creation.Build(builder.WithCreateParameterModifier(TestEnvironment.AddToContainer)));
+            container.Created += (_, _) => Engine.Logs.AttachAsync(container.Id, name).GetAwaiter().GetResult();
+            await container.StartAsync(creation.Token).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Builds an image as <see cref="SiloClusterBuilder.FromProject"/> does, and returns its name. It is removed with the cluster.</summary>
@@ -147,12 +161,14 @@ public sealed class SiloCluster : IAsyncDisposable
     /// <returns>The partition. Dispose it to heal the network.</returns>
     /// <exception cref="ArgumentException">One side would have no running silo.</exception>
     /// <exception cref="InvalidOperationException">The network is already partitioned.</exception>
+    /// <exception cref="SiloClusterException">The helper cannot run in a silo's image. After any exception, no partition remains.</exception>
     public Task<NetworkPartition> PartitionAsync(params IEnumerable<string> silos) => PartitionAsync(silos, CancellationToken.None);
 
     /// <inheritdoc cref="PartitionAsync(IEnumerable{string})"/>
     public async Task<NetworkPartition> PartitionAsync(IEnumerable<string> silos, CancellationToken cancellationToken)
     {
         ThrowIfPartitioned();
+        cancellationToken.ThrowIfCancellationRequested();
         var named = silos.Select(name => this[name]).ToList();
         var sides = _silos.Where(static silo => silo.IsReachable).ToLookup(named.Contains);
         if (sides.Count < 2)
@@ -217,6 +233,13 @@ public sealed class SiloCluster : IAsyncDisposable
         }
     }
 
-    private Task RunSilosAsync(string image, CancellationToken cancellationToken) =>
-        Task.WhenAll(_silos.Select(silo => silo.RunAsync(image, cancellationToken)));
+    private Task RunSilosAsync(string image, CancellationToken cancellationToken)
+    {
+        var silos = _silos;
+        var nodes = silos.Count + _furtherContainers;
+        return ExitWatch.RunAsync(
+            token => Task.WhenAll(silos.Select(silo => silo.RunAsync(image, nodes, token))),
+            token => Task.WhenAll(silos.Select(silo => silo.ThrowIfLaunchHasFailedAsync(token))),
+            cancellationToken);
+    }
 }

@@ -22,8 +22,12 @@ public sealed class SiloClusterBuilder
     private SiloClusterBuilder(ClusterSettings settings) => _settings = settings;
 
     /// <summary>Creates a builder whose cluster builds its image with <c>dotnet publish</c> when it starts. The project needs no Dockerfile.</summary>
+    /// <remarks>
+    /// The image has the project's container settings, such as <c>ContainerUser</c>. Without that one, it keeps the base image's user, which is usually root.
+    /// An unchanged project is published once in a test process.
+    /// </remarks>
     /// <param name="project">The project file or its folder. A relative path is tried from the test's output folder and each folder above it.</param>
-    /// <param name="baseImage">An image with the .NET runtime. Default: the project's <c>ContainerBaseImage</c>, or the one that the SDK chooses.</param>
+    /// <param name="baseImage">The base image. Default: the project's <c>ContainerBaseImage</c>, or the one that the SDK chooses.</param>
     /// <exception cref="FileNotFoundException">The path leads to no project.</exception>
     public static SiloClusterBuilder FromProject(string project, string? baseImage = null) => new(new ClusterSettings(baseImage, ProjectImage.Find(project)));
 
@@ -64,6 +68,26 @@ public sealed class SiloClusterBuilder
         return new(_settings with { Timeout = timeout });
     }
 
+    /// <summary>
+    /// Lets the cluster settle about ten seconds after a partition or a pause, instead of a minute. A silo that is silent for that long is declared dead,
+    /// whatever its own <c>DeathVotes</c> are.
+    /// </summary>
+    public SiloClusterBuilder WithQuickFailureDetection() => new(_settings with { DetectsFailuresQuickly = true });
+
+    /// <summary>
+    /// Makes <see cref="SiloCluster.WaitUntilSettledAsync"/> fail if a silo has exited by itself, with any exit code. That holds until the test stops or starts
+    /// that silo. An exit because the silo was declared dead, or because of <c>StopWithoutMajorityAfter</c>, does not count.
+    /// </summary>
+    public SiloClusterBuilder FailOnCrash() => new(_settings with { FailsOnCrash = true });
+
+    /// <summary>Sends the output of all containers to the test, also after restarts. Each line begins with a name, as in <c>[ana]</c>.</summary>
+    /// <param name="writeLine">Gets one line at a time, such as <c>WriteLine</c> of xUnit's <c>ITestOutputHelper</c>. Its exceptions are ignored.</param>
+    public SiloClusterBuilder WithLogs(Action<string> writeLine)
+    {
+        ArgumentNullException.ThrowIfNull(writeLine);
+        return new(_settings with { WriteLog = _settings.WriteLog + writeLine });
+    }
+
     /// <summary>Changes the container of every silo, for example to set a variable or publish an HTTP port.</summary>
     public SiloClusterBuilder ConfigureContainers(Func<ContainerBuilder, ContainerBuilder> configure)
     {
@@ -71,7 +95,7 @@ public sealed class SiloClusterBuilder
         return new(_settings with { ConfigureContainer = container => configure(_settings.ConfigureContainer(container)) });
     }
 
-    /// <summary>Configures <see cref="SiloCluster.Client"/>, for example with serializers, streams, TLS or logging. The action may run twice.</summary>
+    /// <summary>Configures <see cref="SiloCluster.Client"/>, for example with serializers, streams, TLS or logging. The action may run again.</summary>
     public SiloClusterBuilder ConfigureClient(Action<IClientBuilder> configure)
     {
         ArgumentNullException.ThrowIfNull(configure);

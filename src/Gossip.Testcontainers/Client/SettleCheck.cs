@@ -16,7 +16,9 @@ internal sealed class SettleCheck(SiloCluster cluster, TestClient client)
     /// <summary>What the latest look has found missing, or null.</summary>
     public string? Problem { get; private set; }
 
-    public async Task WaitAsync(CancellationToken cancellationToken)
+    public Task WaitAsync(CancellationToken cancellationToken) => ExitWatch.RunAsync(LookUntilSettledAsync, ListRunningAsync, cancellationToken);
+
+    private async Task LookUntilSettledAsync(CancellationToken cancellationToken)
     {
         var good = 0;
         List<SiloContainer> running = [];
@@ -43,13 +45,7 @@ internal sealed class SettleCheck(SiloCluster cluster, TestClient client)
         List<SiloContainer> running = [];
         foreach (var silo in cluster.Silos)
         {
-            var state = await silo.GetStateAsync(cancellationToken).ConfigureAwait(false);
-            if (state is { Running: false } && silo.IsStarting)
-            {
-                throw new SiloClusterException(FormattableString.Invariant($"Silo {silo.Name} exited with code {state.ExitCode} during its startup."));
-            }
-
-            if (state is { Running: true, Paused: false } && silo.IsReachable)
+            if (await silo.CheckRunningAsync(cancellationToken).ConfigureAwait(false))
             {
                 running.Add(silo);
             }

@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using Orleans.Clustering.Gossip;
 using Orleans.Configuration;
 using Orleans.Messaging;
 
@@ -8,10 +10,17 @@ namespace Gossip.Testcontainers;
 /// <summary>The Orleans client in the test's process. Its gossip node starts first, and watches the silos start.</summary>
 internal sealed class TestClient : IAsyncDisposable
 {
+    /// <summary>One refusal is not enough, because other ids look like another key until a silo has told them.</summary>
+    private const int MaxRefusals = 3;
+
     private readonly ClusterSettings _settings;
     private readonly PublishedPorts _ports;
     private IHost _host;
     private bool _isConnected;
+    private int _refusals;
+
+    /// <summary>False until a silo has answered with TLS. Tests may give the client TLS options that their silos do not need.</summary>
+    private bool _usesTls;
 
     public TestClient(SiloCluster cluster)
     {
@@ -24,7 +33,12 @@ internal sealed class TestClient : IAsyncDisposable
 
     public GossipNode Node => _host.Services.GetRequiredService<GossipNode>();
 
+    public bool HasTls => Options.Tls is not null;
+
+    private GossipClusteringOptions Options => _host.Services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value;
+
     /// <summary>Joins the silos unless the node knows one. Returns why that has failed, or null.</summary>
+    /// <exception cref="SiloClusterException">The silos refuse the client, so waiting cannot help.</exception>
     public async Task<string?> JoinAsync(CancellationToken cancellationToken)
     {
         await Node.EnsureStartedAsync(cancellationToken).ConfigureAwait(false);
@@ -39,11 +53,9 @@ internal sealed class TestClient : IAsyncDisposable
             return null;
         }
 
-        // Ids that the silos set in code win over their environment.
-        if (!_isConnected && Node.OtherCluster is var (clusterId, serviceId))
+        if (!_isConnected)
         {
-            await DisposeAsync().ConfigureAwait(false);
-            _host = Build(clusterId, serviceId);
+            await AdaptAsync(results).ConfigureAwait(false);
         }
 
         return "No silo accepts the client. Each must call UseGossipClustering() and read environment variables. Ports in code need WithPorts. "
@@ -72,6 +84,42 @@ internal sealed class TestClient : IAsyncDisposable
         await ((IAsyncDisposable)_host).DisposeAsync().ConfigureAwait(false);
     }
 
+    private static string? AdviseOn(JoinFailure failure) => failure switch
+    {
+        JoinFailure.TlsMismatch => "The silos use Gossip:Tls. Give the client its Tls options with ConfigureClient, or set Gossip__Tls to false.",
+        JoinFailure.CertificateRefused or JoinFailure.NodeIdRefused => "Correct the Tls options that ConfigureClient gives the client.",
+        JoinFailure.KeyMismatch => "The silos' code may replace EncryptionKeys. Let it add its keys instead, or give the client those with ConfigureClient.",
+        JoinFailure.VersionMismatch => "If the silos set AcceptApplicationVersion, give the client an ApplicationVersion with ConfigureClient.",
+        _ => null,
+    };
+
+    /// <summary>Follows what the silos have answered. Ids that they set in code win over their environment.</summary>
+    private async Task AdaptAsync(IReadOnlyList<JoinResult> results)
+    {
+        if (Node.OtherCluster is var (clusterId, serviceId))
+        {
+            await RebuildAsync(clusterId, serviceId).ConfigureAwait(false);
+        }
+        else if (HasTls && !_usesTls && results.Any(static result => result.Failure == JoinFailure.TlsMismatch))
+        {
+            _usesTls = true;
+            await RebuildAsync(Options.ClusterName, Options.ServiceId).ConfigureAwait(false);
+        }
+        else if (results.Count > 0 && results.All(result => IsRefusal(result.Failure)) && ++_refusals == MaxRefusals)
+        {
+            throw new SiloClusterException($"The silos refuse the client. {AdviseOn(results[0].Failure)}\n{results[0].Error?.Message}");
+        }
+    }
+
+    /// <summary>A handshake also fails while a silo is starting behind its published port.</summary>
+    private bool IsRefusal(JoinFailure failure) => AdviseOn(failure) is not null && !(failure == JoinFailure.TlsMismatch && _usesTls);
+
+    private async Task RebuildAsync(string clusterId, string serviceId)
+    {
+        await DisposeAsync().ConfigureAwait(false);
+        _host = Build(clusterId, serviceId);
+    }
+
     private IHost Build(string clusterId, string serviceId)
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
@@ -91,6 +139,10 @@ internal sealed class TestClient : IAsyncDisposable
             options.SeedProviders.Add(SeedProvider.From(_ => new(_ports.Seeds)));
             options.Dialer = _ports;
             options.TcpOnly = true;
+            if (_usesTls)
+            {
+                options.UseTlsOnDialer();
+            }
         });
         if (_settings.HasExternalTable)
         {

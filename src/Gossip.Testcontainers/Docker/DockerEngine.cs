@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using System.Formats.Tar;
+using System.Globalization;
 using System.Net;
 using System.Security.Cryptography;
 using Docker.DotNet;
@@ -18,12 +18,13 @@ internal sealed class DockerEngine : IAsyncDisposable
     private const string Label = "orleans.gossip.cluster";
     private const int NameDigits = 12;
     private const string LogLines = "80";
+    private const string LastRunLines = "5000";
 
     private readonly ConcurrentStack<IAsyncDisposable> _resources = new();
     private readonly string _cluster;
     private readonly bool _isOnLoopback;
 
-    public DockerEngine(string cluster)
+    public DockerEngine(string cluster, Action<string>? writeLog)
     {
         var endpoint = TestcontainersSettings.OS.DockerEndpointAuthConfig ?? throw new SiloClusterException(
             "No Docker engine responds. Start Docker, or set DOCKER_HOST, and check that this user may use its socket. "
@@ -33,12 +34,15 @@ internal sealed class DockerEngine : IAsyncDisposable
             ? host is "localhost" or "127.0.0.1"
             : endpoint.Endpoint.Scheme is "unix" or "npipe" && !File.Exists("/.dockerenv");
         Api = endpoint.GetDockerClientBuilder().Build();
+        Logs = new LogRelay(Api, writeLog);
         Network = Own(new NetworkBuilder().WithName(cluster).WithLabel(Label, cluster).WithLogger(NullLogger.Instance).Build());
     }
 
     public DockerClient Api { get; }
 
     public INetwork Network { get; }
+
+    public LogRelay Logs { get; }
 
     public static string NewName() => $"gossip-{RandomNumberGenerator.GetHexString(NameDigits, lowercase: true)}";
 
@@ -61,23 +65,36 @@ internal sealed class DockerEngine : IAsyncDisposable
         .WithNetworkAliases(name)
         .WithCreateParameterModifier(KeepPortsLocal);
 
-    /// <summary>Writes a file or folder into a container, which need not run.</summary>
-    public async Task ExtractAsync(string container, string folder, TarEntry entry, CancellationToken cancellationToken)
+    public ContainerFiles FilesOf(string container) => new(Api, container);
+
+    /// <summary>Looks for a program in an image, without running anything.</summary>
+    public async Task<bool> HasProgramAsync(string image, string program, CancellationToken cancellationToken)
     {
-        using var archive = new MemoryStream();
-        var writer = new TarWriter(archive, leaveOpen: true);
-        await writer.WriteEntryAsync(entry, cancellationToken).ConfigureAwait(false);
-        await writer.DisposeAsync().ConfigureAwait(false);
-        archive.Position = 0;
-        await Api.Containers.ExtractArchiveToContainerAsync(container, new() { Path = folder }, archive, cancellationToken).ConfigureAwait(false);
+        var labels = new Dictionary<string, string>(StringComparer.Ordinal) { [Label] = _cluster };
+        var created = await Api.Containers.CreateContainerAsync(new() { Image = image, Labels = labels }, CancellationToken.None).ConfigureAwait(false);
+        try
+        {
+            var container = await Api.Containers.InspectContainerAsync(created.ID, cancellationToken).ConfigureAwait(false);
+            return await FilesOf(created.ID).FindProgramAsync(program, container.Config!, cancellationToken).ConfigureAwait(false) is not null;
+        }
+        finally
+        {
+            await RemoveAsync(created.ID).ConfigureAwait(false);
+        }
     }
 
     public async Task<string> ReadLogTailAsync(string container)
     {
-        var tail = new ContainerLogsParameters { ShowStdout = true, ShowStderr = true, Tail = LogLines };
-        using var log = await Api.Containers.GetContainerLogsAsync(container, tail).ConfigureAwait(false);
-        var (output, errors) = await log.ReadOutputToEndAsync(CancellationToken.None).ConfigureAwait(false);
+        var (output, errors) = await ReadLogAsync(container, new() { ShowStdout = true, ShowStderr = true, Tail = LogLines }).ConfigureAwait(false);
         return output + errors;
+    }
+
+    /// <summary>Reads the end of a container's latest run. It is long enough for an exception with several stack traces.</summary>
+    public Task<(string Output, string Errors)> ReadLastRunAsync(string container, State state)
+    {
+        var start = DateTimeOffset.Parse(state.StartedAt, CultureInfo.InvariantCulture);
+        var since = (start.ToUnixTimeMilliseconds() / (decimal)TimeSpan.MillisecondsPerSecond).ToString("F3", CultureInfo.InvariantCulture);
+        return ReadLogAsync(container, new() { ShowStdout = true, ShowStderr = true, Since = since, Tail = LastRunLines });
     }
 
     /// <summary>Describes each container with its state and its last log lines.</summary>
@@ -94,7 +111,12 @@ internal sealed class DockerEngine : IAsyncDisposable
         return string.Concat(parts.Order(StringComparer.Ordinal));
     }
 
-    public Task RemoveAsync(string container) => Api.Containers.RemoveContainerAsync(container, new() { Force = true, RemoveVolumes = true });
+    public async Task RemoveAsync(string container)
+    {
+        // Podman's forced removal only sends SIGTERM, and waits. The kill fails if the container does not run.
+        await Api.Containers.KillContainerAsync(container, new()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Api.Containers.RemoveContainerAsync(container, new() { Force = true, RemoveVolumes = true }).ConfigureAwait(false);
+    }
 
     /// <summary>Containers go by their label, because Testcontainers does not know the id of one whose creation was cancelled.</summary>
     public async ValueTask DisposeAsync()
@@ -108,7 +130,14 @@ internal sealed class DockerEngine : IAsyncDisposable
             removals.Add(resource.DisposeAsync().AsTask());
         }
 
+        await Logs.CloseAsync().ConfigureAwait(false);
         await Task.WhenAll(removals).ConfigureAwait(false);
+    }
+
+    private async Task<(string Output, string Errors)> ReadLogAsync(string container, ContainerLogsParameters parameters)
+    {
+        using var log = await Api.Containers.GetContainerLogsAsync(container, parameters).ConfigureAwait(false);
+        return await log.ReadOutputToEndAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
     private Task<IList<ContainerListResponse>> ListAsync()

@@ -7,7 +7,7 @@ namespace Gossip.Testcontainers;
 /// <summary>A network partition that drops all packets between two groups of silos. Disposing it heals the network.</summary>
 public sealed class NetworkPartition : IAsyncDisposable
 {
-    private const string HookFile = "Gossip.Testcontainers.dll";
+    private const string HooksVariable = "DOTNET_STARTUP_HOOKS";
 
     private readonly SiloCluster _cluster;
     private readonly List<SiloContainer> _isolated;
@@ -22,6 +22,16 @@ public sealed class NetworkPartition : IAsyncDisposable
 
     internal bool IsHealed { get; private set; }
 
+    private static ReadOnlySpan<byte> RuntimeConfiguration => """
+        {
+          "runtimeOptions": {
+            "rollForward": "Major",
+            "framework": { "name": "Microsoft.NETCore.App", "version": "10.0.0" },
+            "configProperties": { "System.Globalization.Invariant": true }
+          }
+        }
+        """u8;
+
     private DockerEngine Engine => _cluster.Engine;
 
     /// <summary>Heals the network. A silo that Orleans has declared dead in the meantime then exits, and can be started again.</summary>
@@ -33,17 +43,32 @@ public sealed class NetworkPartition : IAsyncDisposable
         }
 
         await ChangeAllAsync(StartupHook.Unblock, cancellationToken).ConfigureAwait(false);
-        _isolated.ForEach(static silo => silo.Reconnect());
-        IsHealed = true;
+        End();
     }
 
     /// <inheritdoc cref="HealAsync"/>
     public async ValueTask DisposeAsync() => await HealAsync().ConfigureAwait(false);
 
-    internal Task BeginAsync(CancellationToken cancellationToken)
+    internal async Task BeginAsync(CancellationToken cancellationToken)
     {
         _isolated.ForEach(static silo => silo.Isolate());
-        return ChangeAllAsync(StartupHook.Block, cancellationToken);
+        try
+        {
+            await ChangeAllAsync(StartupHook.Block, cancellationToken).ConfigureAwait(false);
+        }
+        catch
+        {
+            // The test gets no partition that it could heal. Where the helper cannot run, it has blocked nothing either.
+            await ChangeAllAsync(StartupHook.Unblock, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            End();
+            throw;
+        }
+    }
+
+    private void End()
+    {
+        _isolated.ForEach(static silo => silo.Reconnect());
+        IsHealed = true;
     }
 
     private Task ChangeAllAsync(string action, CancellationToken cancellationToken) => _cluster.RunStepAsync(
@@ -69,40 +94,52 @@ public sealed class NetworkPartition : IAsyncDisposable
         }
     }
 
-    /// <summary>The helper has the silo's image, command and network. So it needs no further image or shell, and the silo gets no privilege.</summary>
+    /// <summary>The helper has the silo's image, volumes and network. So it needs no further image or shell, and the silo gets no privilege.</summary>
     private async Task RunHookAsync(SiloContainer silo, string[] variables, CancellationToken cancellationToken)
     {
         var containers = Engine.Api.Containers;
         var original = await containers.InspectContainerAsync(silo.Container.Id, cancellationToken).ConfigureAwait(false);
         var config = original.Config!;
+        var command = await HookCommand.FindAsync(Engine, original, cancellationToken).ConfigureAwait(false);
+        var inherited = config.Env.Where(static variable => !variable.StartsWith($"{HooksVariable}=", StringComparison.Ordinal));
         var parameters = new CreateContainerParameters
         {
             Image = original.Image,
-            Entrypoint = config.Entrypoint,
-            Cmd = config.Cmd,
+            Entrypoint = command.Words,
+            Healthcheck = new() { Test = ["NONE"] },
             WorkingDir = config.WorkingDir,
             Labels = config.Labels,
             User = "0",
-            Env = [.. config.Env, .. variables, $"DOTNET_STARTUP_HOOKS=/{HookFile}"],
+            Env = [.. inherited, .. variables, $"{HooksVariable}={command.StartupHooks}"],
             HostConfig = new() { NetworkMode = $"container:{original.ID}", VolumesFrom = [$"{original.ID}:ro"], CapAdd = ["NET_ADMIN"] },
         };
         var helper = await containers.CreateContainerAsync(parameters, CancellationToken.None).ConfigureAwait(false);
         try
         {
-            using var hook = File.OpenRead(typeof(StartupHook).Assembly.Location);
-            var entry = new UstarTarEntry(TarEntryType.RegularFile, HookFile) { DataStream = hook };
-            await Engine.ExtractAsync(helper.ID, "/", entry, cancellationToken).ConfigureAwait(false);
-            await containers.StartContainerAsync(helper.ID, new(), cancellationToken).ConfigureAwait(false);
+            await CopyHookAsync(helper.ID, cancellationToken).ConfigureAwait(false);
+            await containers.StartContainerAsync(helper.ID, new(), CancellationToken.None).ConfigureAwait(false);
             await containers.WaitContainerAsync(helper.ID, cancellationToken).ConfigureAwait(false);
             var log = await Engine.ReadLogTailAsync(helper.ID).ConfigureAwait(false);
             if (!log.Contains(StartupHook.Done, StringComparison.Ordinal))
             {
-                throw new SiloClusterException($"The helper of {silo.Name} failed. It needs NET_ADMIN, and a program that allows .NET startup hooks.\n{log}");
+                throw new SiloClusterException($"The helper of {silo.Name} failed. It needs the capability NET_ADMIN.\n{log}");
             }
         }
         finally
         {
             await Engine.RemoveAsync(helper.ID).ConfigureAwait(false);
         }
+    }
+
+    private async Task CopyHookAsync(string helper, CancellationToken cancellationToken)
+    {
+        using var assembly = File.OpenRead(typeof(StartupHook).Assembly.Location);
+        using var configuration = new MemoryStream(RuntimeConfiguration.ToArray());
+        UstarTarEntry[] entries =
+        [
+            new(TarEntryType.RegularFile, HookCommand.AssemblyFile) { DataStream = assembly },
+            new(TarEntryType.RegularFile, Path.ChangeExtension(HookCommand.AssemblyFile, "runtimeconfig.json")) { DataStream = configuration },
+        ];
+        await Engine.FilesOf(helper).WriteAsync("/", entries, cancellationToken).ConfigureAwait(false);
     }
 }

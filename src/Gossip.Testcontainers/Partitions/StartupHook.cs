@@ -31,6 +31,8 @@ internal static partial class StartupHook
 
     private static ReadOnlySpan<byte> UnusedHardwareAddress => [0x02, 0, 0, 0, 0, 0];
 
+    public static void Main() => Initialize();
+
     public static void Initialize()
     {
         var blocks = Environment.GetEnvironmentVariable(ActionVariable) == Block;

@@ -1,0 +1,81 @@
+using DotNet.Testcontainers.Builders;
+using DotNet.Testcontainers.Images;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Gossip.Testcontainers;
+
+/// <summary>Builds an image from a project's present sources.</summary>
+internal static class ProjectImage
+{
+    public static string Find(string project)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(project);
+        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
+        {
+            var path = Path.GetFullPath(project, folder.FullName);
+            var candidates = Directory.Exists(path) ? Directory.GetFiles(path, "*.??proj") : [path];
+            if (candidates is [var file] && file.EndsWith("proj", StringComparison.OrdinalIgnoreCase) && File.Exists(file))
+            {
+                return file;
+            }
+        }
+
+        throw new FileNotFoundException(
+            $"No project was found at '{project}', from {AppContext.BaseDirectory} or a folder above it. Name a project file, or a folder with only one.");
+    }
+
+    public static async Task<string> BuildAsync(DockerEngine engine, string project, string? baseImage, CancellationToken cancellationToken)
+    {
+        var (image, facts) = await BuildAsync(engine, project, baseImage, Launcher.Dotnet, cancellationToken).ConfigureAwait(false);
+        var hasRuntime = await engine.HasProgramAsync(image, "dotnet", cancellationToken).ConfigureAwait(false);
+        if (hasRuntime && !facts.HasOwnCommand)
+        {
+            return image;
+        }
+
+        var launcher = hasRuntime ? Launcher.Executable : Launcher.SelfContained;
+        baseImage ??= facts.Property("ContainerBaseImage");
+        (image, _) = await BuildAsync(engine, project, baseImage, launcher, cancellationToken).ConfigureAwait(false);
+        return image;
+    }
+
+    private static async Task<(string Image, ProjectFacts Facts)> BuildAsync(
+        DockerEngine engine, string project, string? baseImage, Launcher launcher, CancellationToken cancellationToken)
+    {
+        var context = Directory.CreateTempSubdirectory("gossip-image-");
+        try
+        {
+            var output = context.CreateSubdirectory(Dockerfile.OutputFolder).FullName;
+            var facts = await PublishedProject.CopyAsync(project, launcher, output, cancellationToken).ConfigureAwait(false);
+            var name = DockerEngine.NewName();
+            var dockerfile = new Dockerfile(name, baseImage ?? facts.Property("ContainerBaseImage"), facts, launcher);
+            await File.WriteAllTextAsync(Path.Combine(context.FullName, "Dockerfile"), dockerfile.ToString(), cancellationToken).ConfigureAwait(false);
+
+            using var creation = new Creation(cancellationToken);
+            var builder = new ImageFromDockerfileBuilder()
+                .WithName(name)
+                .WithDockerfileDirectory(context.FullName)
+                .WithLogger(NullLogger.Instance)
+                .WithCreateParameterModifier(_ => creation.Begin());
+            var image = dockerfile.Arguments.Aggregate(builder, static (all, next) => all.WithBuildArgument(next.Key, next.Value)).Build();
+            engine.Own(new Removal(image));
+            await image.CreateAsync(creation.Token).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+            return (name, facts);
+        }
+        finally
+        {
+            context.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>Disposing an image of Testcontainers leaves it in the engine.</summary>
+    private sealed class Removal(IFutureDockerImage image) : IAsyncDisposable
+    {
+        public async ValueTask DisposeAsync()
+        {
+            await image.DeleteAsync().ConfigureAwait(false);
+            await image.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+}
