@@ -96,7 +96,7 @@ public sealed class SiloTests(NodeImage image) : IAsyncDisposable
     [Fact]
     public async Task Majority_survives_a_partition_and_the_isolated_silo_exits()
     {
-        var cluster = await StartSilosAsync();
+        var cluster = await StartSilosAsync(image.ThreeSilos().WithQuickFailureDetection());
         await cluster.AssertAllCallsSucceedAsync();
 
         await using (await cluster.PartitionAsync(["cy"], Token))
@@ -147,9 +147,9 @@ public sealed class SiloTests(NodeImage image) : IAsyncDisposable
         }
     }
 
-    private async Task<SiloCluster> StartSilosAsync(bool hasReminders = false)
+    private async Task<SiloCluster> StartSilosAsync(SiloClusterBuilder? silos = null, bool hasReminders = false)
     {
-        var cluster = image.ThreeSilos()
+        var cluster = (silos ?? image.ThreeSilos())
             .WithDataDirectories(hasReminders)
             .ConfigureContainers(container => container.WithEnvironment("Reminders", $"{hasReminders}"))
             .Build();

@@ -4,12 +4,25 @@ using Gossip.Containers.Tests.Engine;
 
 namespace Gossip.Containers.Tests.Images;
 
+/// <summary>The kinds of base image among which the SDK chooses.</summary>
+internal enum BaseImage
+{
+    /// <summary>Only the libraries that a self-contained program needs, and a shell.</summary>
+    Libraries,
+
+    /// <summary>Also the runtime, without ASP.NET Core.</summary>
+    Runtime,
+
+    /// <summary>Both frameworks and Redis, but no shell.</summary>
+    AspNet,
+}
+
 /// <summary>An image with this machine's own .NET runtime, its Redis and the libraries that they need, for where no image can be fetched.</summary>
 internal static class MachineImage
 {
     private const string DotnetFolder = "dotnet";
     private const string Redis = "/usr/bin/redis-server";
-    private static readonly string[] Frameworks = ["Microsoft.NETCore.App", "Microsoft.AspNetCore.App"];
+    private static readonly string[] ScriptPrograms = ["/bin/sh", "/usr/bin/setpriv"];
 
     /// <summary>The libraries that the runtime links to or loads, by the start of their names.</summary>
     private static readonly string[] Libraries =
@@ -25,9 +38,16 @@ internal static class MachineImage
     /// <summary>Where the runtime of this process is installed.</summary>
     private static DirectoryInfo DotnetRoot => new DirectoryInfo(RuntimeEnvironment.GetRuntimeDirectory()).Parent!.Parent!.Parent!;
 
-    public static async Task BuildAsync(ContainerEngine engine, string name, CancellationToken cancellationToken)
+    public static async Task BuildAsync(ContainerEngine engine, string name, BaseImage kind, CancellationToken cancellationToken)
     {
-        var libraries = (await FindLibrariesAsync(cancellationToken)).Union(await FindRedisAsync(cancellationToken)).ToList();
+        var libraries = (await FindLibrariesAsync(cancellationToken)).ToList();
+        var programs = kind == BaseImage.AspNet ? [Redis] : ScriptPrograms;
+        foreach (var program in programs.Where(File.Exists))
+        {
+            var linked = await CommandLine.RunAsync("ldd", [program], cancellationToken);
+            libraries = [.. libraries.Union([program, .. linked.Split().Where(Path.IsPathRooted)])];
+        }
+
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["PATH"] = $"/{DotnetFolder}:/usr/bin",
@@ -40,10 +60,10 @@ internal static class MachineImage
             ["DOTNET_TC_CallCountThreshold"] = "1000", // as in .ci/stages
             ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
         };
-        await engine.ImportAsync(name, environment, (stream, token) => WriteAsync(stream, libraries, token), cancellationToken);
+        await engine.ImportAsync(name, environment, (stream, token) => WriteAsync(stream, libraries, kind, token), cancellationToken);
     }
 
-    private static async Task WriteAsync(Stream stream, IReadOnlyList<string> libraries, CancellationToken cancellationToken)
+    private static async Task WriteAsync(Stream stream, IReadOnlyList<string> libraries, BaseImage kind, CancellationToken cancellationToken)
     {
         await using var archive = new TarWriter(stream, TarEntryFormat.Pax, leaveOpen: true);
         await archive.WriteEntryAsync(new PaxTarEntry(TarEntryType.Directory, "tmp/") { Mode = (UnixFileMode)0b1_111_111_111 }, cancellationToken);
@@ -54,10 +74,16 @@ internal static class MachineImage
             await WriteFileAsync(archive, library, library.TrimStart('/'), cancellationToken);
         }
 
+        if (kind == BaseImage.Libraries)
+        {
+            return;
+        }
+
+        string[] frameworks = kind == BaseImage.AspNet ? ["Microsoft.NETCore.App", "Microsoft.AspNetCore.App"] : ["Microsoft.NETCore.App"];
         var root = DotnetRoot;
         await WriteFileAsync(archive, Path.Combine(root.FullName, "dotnet"), $"{DotnetFolder}/dotnet", cancellationToken);
         var version = Path.GetFileName(Path.TrimEndingDirectorySeparator(RuntimeEnvironment.GetRuntimeDirectory()));
-        foreach (var folder in Frameworks.Select(framework => Path.Combine("shared", framework, version)).Append(Path.Combine("host", "fxr", version)))
+        foreach (var folder in frameworks.Select(framework => Path.Combine("shared", framework, version)).Append(Path.Combine("host", "fxr", version)))
         {
             foreach (var file in Directory.EnumerateFiles(Path.Combine(root.FullName, folder), "*", SearchOption.AllDirectories))
             {
@@ -79,9 +105,6 @@ internal static class MachineImage
         using var content = new MemoryStream(System.Text.Encoding.ASCII.GetBytes(text));
         await archive.WriteEntryAsync(new PaxTarEntry(TarEntryType.RegularFile, name) { Mode = UnixFileMode.UserRead | UnixFileMode.GroupRead | UnixFileMode.OtherRead, DataStream = content }, cancellationToken);
     }
-
-    private static async Task<IReadOnlyList<string>> FindRedisAsync(CancellationToken cancellationToken) =>
-        HasRedis ? [Redis, .. (await CommandLine.RunAsync("ldd", [Redis], cancellationToken)).Split().Where(Path.IsPathRooted)] : [];
 
     /// <summary>Asks the dynamic linker's cache; of several libraries of one name the first is meant, as the linker does.</summary>
     private static async Task<IReadOnlyList<string>> FindLibrariesAsync(CancellationToken cancellationToken)

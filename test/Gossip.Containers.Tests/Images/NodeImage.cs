@@ -68,7 +68,7 @@ public sealed class NodeImage : IAsyncLifetime
             return;
         }
 
-        await MachineImage.BuildAsync(Engine, MachineName, CancellationToken.None);
+        await MachineImage.BuildAsync(Engine, MachineName, BaseImage.AspNet, CancellationToken.None);
         Obstacle = await TryOutAsync();
         if (Obstacle is not null)
         {
@@ -81,6 +81,18 @@ public sealed class NodeImage : IAsyncLifetime
             .WithBuildArgument("ASPNET_RUNTIME", Machine)
             .Build().CreateAsync(CancellationToken.None);
     }
+
+    /// <summary>Gets the name of an image that <see cref="BuildBaseImagesAsync"/> builds.</summary>
+    internal static string NameOf(BaseImage kind) => $"{RepositoryOf(kind)}:{Run}";
+
+    /// <summary>Builds the smaller base images, which most tests do not need.</summary>
+    internal async Task BuildBaseImagesAsync(CancellationToken cancellationToken)
+    {
+        await MachineImage.BuildAsync(Engine, RepositoryOf(BaseImage.Runtime), BaseImage.Runtime, cancellationToken);
+        await MachineImage.BuildAsync(Engine, RepositoryOf(BaseImage.Libraries), BaseImage.Libraries, cancellationToken);
+    }
+
+    private static string RepositoryOf(BaseImage kind) => kind == BaseImage.Runtime ? "gossip-runtime" : "gossip-libraries";
 
     /// <summary>An engine may answer, and have no right to make networks or to run anything. Then it is as good as none.</summary>
     private async Task<string?> TryOutAsync()

@@ -27,6 +27,7 @@ internal static class SiloProgram
             .WithSilo("ben", ["odd"], static container => container.WithEnvironment("Gossip__Metadata__name", "ben"))
             .WithSilo("cy", ["even"], static container => container.WithEnvironment("Gossip__Metadata__name", "cy"))
             .WithTimeout(TimeSpan.FromMinutes(2))
+            .FailOnCrash()
             .ConfigureContainers(static container => container
                 .WithEnvironment("Silo", "true")
                 .WithEnvironment("Logging__LogLevel__Microsoft.AspNetCore", "Warning")
