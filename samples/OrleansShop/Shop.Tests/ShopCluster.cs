@@ -60,7 +60,8 @@ internal sealed class ShopCluster(string table) : IAsyncDisposable
             .WithSilo("ana", tags: ["catalog"])
             .WithSilo("ben", tags: ["catalog", "packing"])
             .WithSilo("cy", tags: ["packing"])
-            .ConfigureContainers(ChooseTable);
+            .ConfigureContainers(ChooseTable)
+            .FailOnCrash();
         return table == "Redis" ? silos.WithExternalMembershipTable() : silos;
     }
 
