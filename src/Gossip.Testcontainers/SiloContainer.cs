@@ -229,13 +229,13 @@ public sealed class SiloContainer
                 return; // the test has started it again
             }
 
-            var exit = await ReadExitAsync(state).ConfigureAwait(false);
             if (_phase == Phase.Starting)
             {
-                throw exit.ToException("during its startup");
+                var failure = await ReadExitAsync(state).ConfigureAwait(false);
+                throw failure.ToException("during its startup");
             }
 
-            if (_cluster.Settings.FailsOnCrash && !exit.WasDeclaredDead)
+            if (_cluster.Settings.FailsOnCrash && await ReadExitAsync(state).ConfigureAwait(false) is { WasDeclaredDead: false } exit)
             {
                 throw exit.ToException("although the test did not stop it");
             }

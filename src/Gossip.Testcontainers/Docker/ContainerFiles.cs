@@ -53,6 +53,22 @@ internal sealed class ContainerFiles(DockerClient api, string container)
         }
     }
 
+    /// <summary>Lists the files with any of these names. It reads the container's whole file system, without its volumes.</summary>
+    public async Task<List<string>> SearchAsync(HashSet<string> names, CancellationToken cancellationToken)
+    {
+        using var reader = new TarReader(await api.Containers.ExportContainerAsync(container, cancellationToken).ConfigureAwait(false));
+        List<string> paths = [];
+        while (await reader.GetNextEntryAsync(copyData: false, cancellationToken).ConfigureAwait(false) is { } entry)
+        {
+            if (entry.EntryType == TarEntryType.RegularFile && names.Contains(Path.GetFileName(entry.Name)))
+            {
+                paths.Add($"/{entry.Name}");
+            }
+        }
+
+        return paths;
+    }
+
     /// <summary>Whether a file contains a text. The file can be a whole program, so it is read in parts.</summary>
     public async Task<bool> ContainsAsync(string path, ReadOnlyMemory<byte> text, CancellationToken cancellationToken)
     {

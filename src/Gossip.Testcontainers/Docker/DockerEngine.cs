@@ -46,6 +46,9 @@ internal sealed class DockerEngine : IAsyncDisposable
 
     public static string NewName() => $"gossip-{RandomNumberGenerator.GetHexString(NameDigits, lowercase: true)}";
 
+    public static Dictionary<string, IDictionary<string, bool>> WithLabel(string name, string value) =>
+        new(StringComparer.Ordinal) { ["label"] = new Dictionary<string, bool>(StringComparer.Ordinal) { [$"{name}={value}"] = true } };
+
     public T Own<T>(T resource)
         where T : IAsyncDisposable
     {
@@ -71,7 +74,8 @@ internal sealed class DockerEngine : IAsyncDisposable
     public async Task<bool> HasProgramAsync(string image, string program, CancellationToken cancellationToken)
     {
         var labels = new Dictionary<string, string>(StringComparer.Ordinal) { [Label] = _cluster };
-        var created = await Api.Containers.CreateContainerAsync(new() { Image = image, Labels = labels }, CancellationToken.None).ConfigureAwait(false);
+        var parameters = new CreateContainerParameters { Image = image, Labels = labels, Entrypoint = [program] };
+        var created = await Api.Containers.CreateContainerAsync(parameters, CancellationToken.None).ConfigureAwait(false);
         try
         {
             var container = await Api.Containers.InspectContainerAsync(created.ID, cancellationToken).ConfigureAwait(false);
@@ -136,16 +140,18 @@ internal sealed class DockerEngine : IAsyncDisposable
 
     private async Task<(string Output, string Errors)> ReadLogAsync(string container, ContainerLogsParameters parameters)
     {
-        using var log = await Api.Containers.GetContainerLogsAsync(container, parameters).ConfigureAwait(false);
-        return await log.ReadOutputToEndAsync(CancellationToken.None).ConfigureAwait(false);
+        try
+        {
+            using var log = await Api.Containers.GetContainerLogsAsync(container, parameters).ConfigureAwait(false);
+            return await log.ReadOutputToEndAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (DockerApiException e)
+        {
+            return ($"The engine has no log of this container. {e.Message}", ""); // as with the log driver `none`
+        }
     }
 
-    private Task<IList<ContainerListResponse>> ListAsync()
-    {
-        var label = new Dictionary<string, bool>(StringComparer.Ordinal) { [$"{Label}={_cluster}"] = true };
-        var filters = new Dictionary<string, IDictionary<string, bool>>(StringComparer.Ordinal) { ["label"] = label };
-        return Api.Containers.ListContainersAsync(new() { All = true, Filters = filters });
-    }
+    private Task<IList<ContainerListResponse>> ListAsync() => Api.Containers.ListContainersAsync(new() { All = true, Filters = WithLabel(Label, _cluster) });
 
     /// <summary>A gateway has no authentication, so other machines reach it only if the test itself needs that.</summary>
     private void KeepPortsLocal(CreateContainerParameters container)

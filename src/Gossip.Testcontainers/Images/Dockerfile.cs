@@ -10,6 +10,8 @@ internal sealed class Dockerfile
     /// <summary>The folder of the build's context that has the project's output.</summary>
     public const string OutputFolder = "app";
 
+    public const string Label = "orleans.gossip.image";
+
     private static readonly JsonSerializerOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private readonly StringBuilder _text = new();
@@ -20,11 +22,13 @@ internal sealed class Dockerfile
     /// <param name="launcher">What starts the project.</param>
     public Dockerfile(string name, string baseImage, ProjectFacts facts, Launcher launcher)
     {
-        var folder = facts.Property("ContainerWorkingDirectory") is { Length: > 0 } named ? named.TrimEnd('/') : "/app";
+        // Tests put their own files into /app, so the folder moves only for a command that may name it.
+        var folder = facts.HasOwnCommand && facts.Property("ContainerWorkingDirectory") is { Length: > 0 } named ? named.TrimEnd('/') : "/app";
         var user = facts.Property("ContainerUser");
+        var owner = user.Contains(':', StringComparison.Ordinal) ? user : $"{user}:0"; // the engine would look for a group of the user's name
         Add($"FROM {baseImage}");
-        Add($"LABEL orleans.gossip.image={name}");
-        Add($"COPY {(user.Length > 0 ? $"--chown={user} " : "")}{ToJson([$"{OutputFolder}/", $"{folder}/"])}");
+        Add($"LABEL {Label}={name}");
+        Add($"COPY {(user.Length > 0 ? $"--chown={owner} " : "")}{ToJson([$"{OutputFolder}/", $"{folder}/"])}");
         Add($"WORKDIR {folder}/");
         AddPairs("ENV", facts.Items("ContainerEnvironmentVariable"), facts.Items("ContainerEnvironmentVariable", "Value"));
         AddPairs("LABEL", facts.Items("ContainerLabel"), facts.Items("ContainerLabel", "Value"));
@@ -80,10 +84,10 @@ internal sealed class Dockerfile
             case "DefaultArgs":
                 arguments = [.. application, .. arguments];
                 break;
-            case not "None" when entrypoint.Length == 0:
-                entrypoint = application;
+            case "None" when arguments.Length > 0:
                 break;
             default:
+                entrypoint = entrypoint.Length > 0 ? entrypoint : application;
                 break;
         }
 

@@ -10,9 +10,9 @@ internal sealed class ProjectFacts(JsonElement answer)
     [
         "-t:Publish",
         "-t:ComputeContainerBaseImage",
-        "-getProperty:AssemblyName,TargetFileName,ProjectAssetsFile",
+        "-getProperty:AssemblyName,TargetFileName",
         "-getProperty:ContainerBaseImage,ContainerUser,ContainerWorkingDirectory,ContainerAppCommandInstruction",
-        "-getItem:ContainerEnvironmentVariable,ContainerLabel,ContainerPort,Compile,Content,EmbeddedResource,None",
+        "-getItem:ContainerEnvironmentVariable,ContainerLabel,ContainerPort",
         "-getItem:ContainerEntrypoint,ContainerEntrypointArgs,ContainerAppCommand,ContainerAppCommandArgs,ContainerDefaultArgs",
     ];
 

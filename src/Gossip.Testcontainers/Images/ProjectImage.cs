@@ -58,7 +58,7 @@ internal static class ProjectImage
                 .WithLogger(NullLogger.Instance)
                 .WithCreateParameterModifier(_ => creation.Begin());
             var image = dockerfile.Arguments.Aggregate(builder, static (all, next) => all.WithBuildArgument(next.Key, next.Value)).Build();
-            engine.Own(new Removal(image));
+            engine.Own(new Removal(engine, name, image));
             await image.CreateAsync(creation.Token).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             return (name, facts);
@@ -69,13 +69,19 @@ internal static class ProjectImage
         }
     }
 
-    /// <summary>Disposing an image of Testcontainers leaves it in the engine.</summary>
-    private sealed class Removal(IFutureDockerImage image) : IAsyncDisposable
+    /// <summary>Disposing an image of Testcontainers leaves it in the engine. A failed build leaves its last layer, which only the label finds.</summary>
+    private sealed class Removal(DockerEngine engine, string name, IFutureDockerImage image) : IAsyncDisposable
     {
         public async ValueTask DisposeAsync()
         {
             await image.DeleteAsync().ConfigureAwait(false);
             await image.DisposeAsync().ConfigureAwait(false);
+            var remains = await engine.Api.Images.ListImagesAsync(new() { Filters = DockerEngine.WithLabel(Dockerfile.Label, name) }).ConfigureAwait(false);
+            foreach (var layer in remains.Where(static each => each.RepoTags is null or [] or ["<none>:<none>"]))
+            {
+                // An image that the test has built on this one keeps the layer.
+                await ((Task)engine.Api.Images.DeleteImageAsync(layer.ID, new())).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
     }
 }

@@ -1,37 +1,54 @@
 using System.Collections;
+using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 
 namespace Gossip.Testcontainers;
 
 /// <summary>Notices when a test has changed a project after it was published, as a test of an update may.</summary>
 internal sealed class ProjectSources
 {
-    private readonly List<string> _folders;
-    private readonly List<string> _files;
+    /// <summary>Lets each project of a build list the files that it reads. They can lie outside its folder.</summary>
+    private const string Listing = """
+        <Project>
+          <Target Name="GossipListInputs" BeforeTargets="CoreCompile">
+            <ItemGroup>
+              <GossipInput Include="@(Compile);@(Content);@(None);@(EmbeddedResource);@(AdditionalFiles);@(Protobuf)" />
+              <GossipInput Include="@(Reference->Metadata('HintPath'))" />
+            </ItemGroup>
+            <WriteLinesToFile File="$(MSBuildThisFileDirectory)$([System.Guid]::NewGuid()).inputs" Lines="@(GossipInput->'%(FullPath)')" />
+          </Target>
+        </Project>
+        """;
+
+    private readonly List<FileInfo> _files;
     private readonly string _published;
 
-    public ProjectSources(string project, ProjectFacts facts)
+    /// <summary>Reads what a build with the arguments of <see cref="Record"/> has written.</summary>
+    public ProjectSources(string folder)
     {
-        string[] types = ["Compile", "Content", "EmbeddedResource", "None"];
-        _folders = [.. ListReferences(project, facts).Append(project).Select(static file => Path.GetDirectoryName(file)!)];
-        _files = [.. types.SelectMany(type => facts.Items(type, "FullPath")).Where(static file => !IsInOutputFolder(file))];
+        using var imports = ZipFile.OpenRead(Path.Combine(folder, "build.ProjectImports.zip"));
+        var inputs = Directory.GetFiles(folder, "*.inputs").SelectMany(File.ReadLines).Concat(imports.Entries.Select(PathOf));
+        _files = [.. inputs.Where(static file => !IsGenerated(file)).Distinct(StringComparer.Ordinal).Select(static file => new FileInfo(file))];
         _published = ComputeFingerprint();
     }
 
     public bool AreUnchanged => ComputeFingerprint() == _published;
 
-    private static List<string> ListReferences(string project, ProjectFacts facts)
+    /// <summary>Gets the arguments with which a build records its inputs in a folder. Only the binary log has the imported files.</summary>
+    public static string[] Record(string folder)
     {
-        using var assets = JsonDocument.Parse(File.ReadAllText(facts.Property("ProjectAssetsFile")));
-        var libraries = assets.RootElement.GetProperty("libraries").EnumerateObject();
-        var paths = libraries.Select(static library => library.Value.TryGetProperty("msbuildProject", out var path) ? path.GetString() : null);
-        return [.. paths.OfType<string>().Select(path => Path.GetFullPath(path, Path.GetDirectoryName(project)!))];
+        var targets = Path.Combine(folder, "inputs.targets");
+        File.WriteAllText(targets, Listing);
+        return [$"-p:CustomAfterMicrosoftCSharpTargets={targets}", $"-bl:{Path.Combine(folder, "build.binlog")};ProjectImports=ZipFile"];
     }
 
-    private static bool IsInOutputFolder(string file) => file.Split(Path.DirectorySeparatorChar).Contains("obj", StringComparer.Ordinal);
+    /// <summary>An entry's name is a full path without its first slash, or without the colon of its drive.</summary>
+    private static string PathOf(ZipArchiveEntry entry) => OperatingSystem.IsWindows() ? entry.FullName.Insert(1, ":") : $"/{entry.FullName.TrimStart('/')}";
 
+    private static bool IsGenerated(string file) => file.Split('/', '\\').Contains("obj", StringComparer.Ordinal);
+
+    /// <summary>A file that is added to a project's folder belongs to that project.</summary>
     private static IEnumerable<FileInfo> ListWithin(DirectoryInfo folder)
     {
         var options = new EnumerationOptions { AttributesToSkip = FileAttributes.Hidden | FileAttributes.ReparsePoint };
@@ -39,14 +56,12 @@ internal sealed class ProjectSources
         return folder.EnumerateFiles().Concat(sources.SelectMany(ListWithin));
     }
 
-    private static IEnumerable<FileInfo> ListAbove(DirectoryInfo folder) =>
-        folder.Parent is { } parent ? parent.EnumerateFiles("Directory.*", new EnumerationOptions()).Concat(ListAbove(parent)) : [];
-
     /// <summary>Environment variables count, because they are properties in MSBuild.</summary>
     private string ComputeFingerprint()
     {
-        var folders = _folders.Select(static folder => new DirectoryInfo(folder)).Where(static folder => folder.Exists);
-        var files = folders.SelectMany(static folder => ListWithin(folder).Concat(ListAbove(folder))).Concat(_files.Select(static file => new FileInfo(file)));
+        _files.ForEach(static file => file.Refresh());
+        var projects = _files.Where(static file => file.Exists && file.Extension is ".csproj" or ".fsproj" or ".vbproj");
+        var files = _files.Concat(projects.SelectMany(static project => ListWithin(project.Directory!)));
         var stamps = files.Select(static file => FormattableString.Invariant($"{file.FullName} {file.LastWriteTimeUtc.Ticks}"));
         var variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(static variable => $"{variable.Key}={variable.Value}");
         var text = string.Join('\n', stamps.Concat(variables).Order(StringComparer.Ordinal));

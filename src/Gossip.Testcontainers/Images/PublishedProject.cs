@@ -73,10 +73,11 @@ internal sealed class PublishedProject(FileStream archive, ProjectFacts facts, P
             [
                 "--output", output, $"-getResultOutputFile:{answer}", .. ProjectFacts.Query, .. TurnedOff.Select(static property => $"-p:{property}=false"),
                 .. await DescribeAsync(launcher, project, cancellationToken).ConfigureAwait(false),
+                .. ProjectSources.Record(work.FullName),
             ];
             await RunPublishAsync(project, arguments, cancellationToken).ConfigureAwait(false);
             var facts = new ProjectFacts(JsonElement.Parse(await File.ReadAllTextAsync(answer, cancellationToken).ConfigureAwait(false)));
-            var sources = new ProjectSources(project, facts);
+            var sources = new ProjectSources(work.FullName);
             return new PublishedProject(Pack(output), facts, sources);
         }
         finally

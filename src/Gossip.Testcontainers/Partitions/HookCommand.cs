@@ -1,58 +1,63 @@
+using System.Runtime.CompilerServices;
 using Docker.DotNet.Models;
 
 namespace Gossip.Testcontainers;
 
-/// <summary>The command that runs <see cref="StartupHook"/> in a silo's image. It never reaches the silo's entry script or its <c>Main</c>.</summary>
+/// <summary>A command that runs <see cref="StartupHook"/> in a silo's image. It never reaches the silo's entry script or its <c>Main</c>.</summary>
 /// <param name="Words">The program and its arguments.</param>
 /// <param name="StartupHooks">The value of <c>DOTNET_STARTUP_HOOKS</c>.</param>
 internal sealed record HookCommand(string[] Words, string StartupHooks)
 {
     public const string AssemblyFile = "Gossip.Testcontainers.dll";
 
+    private const string Dotnet = "dotnet";
+
     private static readonly byte[] RuntimeOptions = [.. "\"runtimeOptions\""u8];
     private static readonly byte[] HooksOff = [.. "\"System.StartupHookProvider.IsSupported\": false"u8];
 
-    /// <summary>Prefers the image's <c>dotnet</c>, which runs this assembly as a program. A self-contained silo has only its own executable.</summary>
-    public static async Task<HookCommand> FindAsync(DockerEngine engine, ContainerInspectResponse silo, CancellationToken cancellationToken)
+    /// <summary>Lists the possible commands, the cheapest first. A <c>dotnet</c> runs this assembly, and a silo's executable loads it as a hook.</summary>
+    public static async IAsyncEnumerable<HookCommand> ListAsync(
+        DockerEngine engine, ContainerInspectResponse silo, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var files = engine.FilesOf(silo.ID);
-        var config = silo.Config!;
-        var named = config.Entrypoint?.FirstOrDefault(static word => word.EndsWith("/dotnet", StringComparison.Ordinal));
-        if (await files.FindProgramAsync(named ?? "dotnet", config, cancellationToken).ConfigureAwait(false) is { } dotnet)
+        await foreach (var program in ListProgramsAsync(engine, silo, cancellationToken).Distinct(StringComparer.Ordinal).ConfigureAwait(false))
         {
-            return new([dotnet, $"/{AssemblyFile}"], StartupHooks: "");
-        }
-
-        foreach (var word in await ListWordsAsync(engine, silo, cancellationToken).ConfigureAwait(false))
-        {
-            if (await files.FindProgramAsync(word, config, cancellationToken).ConfigureAwait(false) is not { } program)
+            if (Path.GetFileName(program) == Dotnet)
             {
-                continue;
+                yield return new([program, $"/{AssemblyFile}"], StartupHooks: "");
             }
-
-            if (program.EndsWith("/dotnet", StringComparison.Ordinal))
+            else if (await RunsStartupHooksAsync(files, program, cancellationToken).ConfigureAwait(false))
             {
-                return new([program, $"/{AssemblyFile}"], StartupHooks: "");
-            }
-
-            if (await RunsStartupHooksAsync(files, program, cancellationToken).ConfigureAwait(false))
-            {
-                return new([program], StartupHooks: $"/{AssemblyFile}");
+                yield return new([program], StartupHooks: $"/{AssemblyFile}");
             }
         }
-
-        throw new SiloClusterException(
-            $"The image of {config.Hostname} has neither `dotnet` nor a program that allows .NET startup hooks. Trimming, native AOT and "
-            + "StartupHookSupport=false turn them off. Test partitions with an image that has the .NET runtime, such as that of FromProject.");
     }
 
-    /// <summary>An entry script hides the silo's executable, so the running processes count too.</summary>
-    private static async Task<IEnumerable<string>> ListWordsAsync(DockerEngine engine, ContainerInspectResponse silo, CancellationToken cancellationToken)
+    /// <summary>An entry script hides the silo's executable, and can change the folders in which a name is looked up.</summary>
+    private static async IAsyncEnumerable<string> ListProgramsAsync(
+        DockerEngine engine, ContainerInspectResponse silo, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        var files = engine.FilesOf(silo.ID);
+        if (await files.FindProgramAsync(Dotnet, silo.Config!, cancellationToken).ConfigureAwait(false) is { } dotnet)
+        {
+            yield return dotnet;
+        }
+
         var running = await engine.Api.Containers.ListProcessesAsync(silo.ID, new(), cancellationToken).ConfigureAwait(false);
-        string[] commands = [.. silo.Config!.Entrypoint ?? [], .. silo.Config.Cmd ?? [], .. running.Processes.Select(static columns => columns[^1])];
-        var words = commands.SelectMany(static command => command.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries));
-        return words.Prepend(silo.Path).Distinct(StringComparer.Ordinal);
+        var commands = running.Processes.Select(static columns => columns[^1].Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries));
+        List<string> words = [silo.Path, .. commands.SelectMany(static command => command)];
+        foreach (var word in words)
+        {
+            if (await files.FindProgramAsync(word, silo.Config!, cancellationToken).ConfigureAwait(false) is { } program)
+            {
+                yield return program;
+            }
+        }
+
+        foreach (var program in await files.SearchAsync([Dotnet, .. words.Select(static word => word.Split('/')[^1])], cancellationToken).ConfigureAwait(false))
+        {
+            yield return program;
+        }
     }
 
     /// <summary>Reads the runtime's configuration, which lies beside the executable, or within one that is a single file.</summary>

@@ -94,13 +94,30 @@ public sealed class NetworkPartition : IAsyncDisposable
         }
     }
 
-    /// <summary>The helper has the silo's image, volumes and network. So it needs no further image or shell, and the silo gets no privilege.</summary>
     private async Task RunHookAsync(SiloContainer silo, string[] variables, CancellationToken cancellationToken)
     {
+        var original = await Engine.Api.Containers.InspectContainerAsync(silo.Container.Id, cancellationToken).ConfigureAwait(false);
+        var logs = "";
+        await foreach (var command in HookCommand.ListAsync(Engine, original, cancellationToken).ConfigureAwait(false))
+        {
+            logs += await RunHelperAsync(original, command, variables, cancellationToken).ConfigureAwait(false);
+            if (logs.Contains(StartupHook.Done, StringComparison.Ordinal))
+            {
+                return;
+            }
+        }
+
+        throw new SiloClusterException(logs.Length > 0
+            ? $"The helper of {silo.Name} failed. It needs the capability NET_ADMIN, and .NET 10 or later.\n{logs}"
+            : $"The image of {silo.Name} has neither `dotnet` nor a program that allows .NET startup hooks. Trimming, native AOT and "
+                + "StartupHookSupport=false turn them off. Test partitions with an image that has the .NET runtime, such as that of FromProject.");
+    }
+
+    /// <summary>Returns the helper's log. It has the silo's image and network, so it needs no further image or shell, and the silo gets no privilege.</summary>
+    private async Task<string> RunHelperAsync(ContainerInspectResponse original, HookCommand command, string[] variables, CancellationToken cancellationToken)
+    {
         var containers = Engine.Api.Containers;
-        var original = await containers.InspectContainerAsync(silo.Container.Id, cancellationToken).ConfigureAwait(false);
         var config = original.Config!;
-        var command = await HookCommand.FindAsync(Engine, original, cancellationToken).ConfigureAwait(false);
         var inherited = config.Env.Where(static variable => !variable.StartsWith($"{HooksVariable}=", StringComparison.Ordinal));
         var parameters = new CreateContainerParameters
         {
@@ -119,11 +136,7 @@ public sealed class NetworkPartition : IAsyncDisposable
             await CopyHookAsync(helper.ID, cancellationToken).ConfigureAwait(false);
             await containers.StartContainerAsync(helper.ID, new(), CancellationToken.None).ConfigureAwait(false);
             await containers.WaitContainerAsync(helper.ID, cancellationToken).ConfigureAwait(false);
-            var log = await Engine.ReadLogTailAsync(helper.ID).ConfigureAwait(false);
-            if (!log.Contains(StartupHook.Done, StringComparison.Ordinal))
-            {
-                throw new SiloClusterException($"The helper of {silo.Name} failed. It needs the capability NET_ADMIN.\n{log}");
-            }
+            return await Engine.ReadLogTailAsync(helper.ID).ConfigureAwait(false);
         }
         finally
         {

@@ -58,7 +58,7 @@ internal sealed class TestOverrides(IConfiguration? configuration = null) : IVal
                 options.DeathVotes = null;
                 break;
             case nameof(TableOptions.DataDirectory) when options.Table is { DataDirectory: { } directory } table && !IsPreparedByTest(directory):
-                table.DataDirectory = Environment.GetEnvironmentVariable(TestVariables.DataDirectory) ?? directory;
+                table.DataDirectory = MoveToVolume(directory);
                 break;
             case nameof(TableOptions.Founding) when options.Table is { Founding: TableFounding.Never } table && !HasTableFiles(table.DataDirectory):
                 table.Founding = TableFounding.Seeds;
@@ -82,6 +82,28 @@ internal sealed class TestOverrides(IConfiguration? configuration = null) : IVal
         var path = Path.GetFullPath(directory) + Path.DirectorySeparatorChar;
         var isMounted = TestVariables.Read(TestVariables.Mounts).Any(mount => path.StartsWith(mount.TrimEnd('/') + '/', StringComparison.Ordinal));
         return isMounted || HasTableFiles(path);
+    }
+
+    /// <summary>Leaves a link where the container allows one, so that a test still finds the files at the silo's own path.</summary>
+    private static string MoveToVolume(string directory)
+    {
+        var volume = Environment.GetEnvironmentVariable(TestVariables.DataDirectory) ?? directory;
+        var original = new DirectoryInfo(Path.TrimEndingDirectorySeparator(directory));
+        try
+        {
+            if (original.FullName != Path.GetFullPath(volume))
+            {
+                original.Create();
+                original.Delete(recursive: false);
+                original.CreateAsSymbolicLink(volume);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The folder has other files, or this user may not change it.
+        }
+
+        return volume;
     }
 
     private static bool HasTableFiles(string? directory) => directory is not null && File.Exists(Path.Combine(directory, IdentityFile));

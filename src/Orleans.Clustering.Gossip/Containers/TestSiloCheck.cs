@@ -85,6 +85,12 @@ internal sealed class TestSiloCheck(IOptions<GossipClusteringOptions> options, I
             TableFounding.Expect => table.Expect,
             _ => 0,
         };
+        if (needed == nodes && !table.Votes)
+        {
+            yield return "Table.Votes is false, but the first table waits for all of the test's first silos. Add this silo with AddSiloAsync, "
+                + "or let the test set the variable Gossip__Table__InitialNodes to the number of silos that may vote.";
+        }
+
         if (needed > nodes)
         {
             yield return FormattableString.Invariant(

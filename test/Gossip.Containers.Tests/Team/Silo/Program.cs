@@ -37,6 +37,9 @@ void ConfigureGossip(GossipClusteringOptions options)
         case "WithPorts":
             options.BindAddress = "0.0.0.0:12000";
             break;
+        case "Votes":
+            table.Votes = false;
+            break;
         case "InitialNodes":
             table.InitialNodes = 5;
             break;

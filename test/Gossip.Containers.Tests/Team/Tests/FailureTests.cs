@@ -58,7 +58,9 @@ public sealed class FailureTests
     [Fact]
     public async Task Crash_without_the_opt_in_lets_the_wait_succeed_and_shows_in_the_container()
     {
-        await using var cluster = await SiloClusterBuilder.FromProject("Silo").WithSilo("ana").WithSilo("ben").WithSilo("cy").StartAsync();
+        await using var cluster = await SiloClusterBuilder.FromProject("Silo").WithSilo("ana").WithSilo("ben").WithSilo("cy")
+            .ConfigureContainers(static container => container.WithCreateParameterModifier(static each => each.HostConfig!.LogConfig = new() { Type = "none" }))
+            .StartAsync();
         var silo = await CrashOneAsync(cluster);
 
         await cluster.WaitUntilSettledAsync(Token);

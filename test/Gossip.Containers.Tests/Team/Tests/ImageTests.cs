@@ -36,9 +36,14 @@ public sealed class ImageTests
     {
         const string Script = """
             test -z "$GOSSIP_PARTITION_ACTION" || exit 9
+            cd /app
             exec ./Silo
             """;
-        await using var cluster = await Three(baseImage: WithoutDotnet).WithEntryScript(Script).WithQuickFailureDetection().StartAsync();
+        await using var cluster = await Three(baseImage: WithoutDotnet)
+            .WithEntryScript(Script)
+            .ConfigureContainers(static container => container.WithWorkingDirectory("/tmp"))
+            .WithQuickFailureDetection()
+            .StartAsync();
 
         await cluster.AssertPartitionEndsCyAsync();
     }
@@ -63,13 +68,15 @@ public sealed class ImageTests
         var folder = Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, "../../../../Greeter")).FullName;
         File.WriteAllText(Path.Combine(folder, "Greeter.csproj"), """
             <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><OutputType>Exe</OutputType><ContainerWorkingDirectory>/srv</ContainerWorkingDirectory></PropertyGroup>
-              <ItemGroup><ContainerAppCommand Include="./Greeter" /><ContainerDefaultArgs Include="ana" /></ItemGroup>
+              <PropertyGroup><OutputType>Exe</OutputType><ContainerUser>root</ContainerUser><ContainerWorkingDirectory>/srv</ContainerWorkingDirectory></PropertyGroup>
+              <Import Project="../Guest.props" />
+              <ItemGroup><ContainerAppCommand Include="./Greeter" /><ContainerDefaultArgs Include="$(Guest)" /></ItemGroup>
               <Target Name="Mark" AfterTargets="Publish"><WriteLinesToFile File="../published.txt" Lines="once" /></Target>
             </Project>
             """);
         var mark = Path.Combine(folder, "../published.txt");
 
+        WriteGuest("ana");
         WriteProgram("Hello");
         Assert.Equal("Hello ana in /srv", await RunAsync());
         Assert.True(File.Exists(mark));
@@ -78,6 +85,11 @@ public sealed class ImageTests
         Assert.False(File.Exists(mark));
         WriteProgram("Bye");
         Assert.Equal("Bye ana in /srv", await RunAsync());
+        WriteGuest("ben");
+        Assert.Equal("Bye ben in /srv", await RunAsync());
+
+        void WriteGuest(string name) =>
+            File.WriteAllText(Path.Combine(folder, "../Guest.props"), $"<Project><PropertyGroup><Guest>{name}</Guest></PropertyGroup></Project>");
 
         void WriteProgram(string word)
         {

@@ -34,6 +34,14 @@ public sealed class SettingTests
     public Task Production_settings_in_code_keep_the_store() => AssertStoreOutlastsAllContainersAsync(Three().WithVariable("InCode", "production"));
 
     [Fact]
+    public async Task Directory_in_code_still_shows_the_silos_files()
+    {
+        await using var cluster = await Three().WithVariable("InCode", "production").StartAsync();
+
+        Assert.NotEmpty(await cluster["ana"].Container.ReadFileAsync("/var/lib/shop/table/identity", Token));
+    }
+
+    [Fact]
     public async Task Client_with_a_certificate_joins_silos_with_TLS_and_creates_their_table()
     {
         await using var cluster = await WithClientTls(WithSiloTls(Three())).WithVariable("InCode", "Never").StartAsync();
@@ -60,6 +68,7 @@ public sealed class SettingTests
     [InlineData("EncryptionKeys")]
     [InlineData("gateway")]
     [InlineData("InitialNodes")]
+    [InlineData("Votes")]
     [InlineData("WithPorts")]
     public async Task Setting_in_code_that_cannot_work_is_named(string setting) =>
         Assert.Contains(setting, await Three().WithVariable("InCode", setting).ReadFailureAsync());
