@@ -79,8 +79,8 @@ internal static class ProjectImage
             var remains = await engine.Api.Images.ListImagesAsync(new() { Filters = DockerEngine.WithLabel(Dockerfile.Label, name) }).ConfigureAwait(false);
             foreach (var layer in remains.Where(static each => each.RepoTags is null or [] or ["<none>:<none>"]))
             {
-                // An image that the test has built on this one keeps the layer.
-                await ((Task)engine.Api.Images.DeleteImageAsync(layer.ID, new())).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                Task deletion = engine.Api.Images.DeleteImageAsync(layer.ID, new() { Force = true });
+                await deletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // an image that the test has built on this one keeps the layer
             }
         }
     }

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Diagnostics;
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
@@ -21,30 +22,42 @@ internal sealed class ProjectSources
         </Project>
         """;
 
+    /// <summary>As an environment variable, this property yields to a project's own value. That project then lists nothing.</summary>
+    private const string ListingProperty = "CustomAfterMicrosoftCSharpTargets";
+
     private readonly List<FileInfo> _files;
+    private readonly List<DirectoryInfo> _projects;
+    private readonly List<DirectoryInfo> _neighbours;
     private readonly string _published;
 
-    /// <summary>Reads what a build with the arguments of <see cref="Record"/> has written.</summary>
-    public ProjectSources(string folder)
+    /// <summary>Reads what a build has written into the folder of <see cref="Record"/>.</summary>
+    public ProjectSources(DirectoryInfo folder)
     {
-        using var imports = ZipFile.OpenRead(Path.Combine(folder, "build.ProjectImports.zip"));
-        var inputs = Directory.GetFiles(folder, "*.inputs").SelectMany(File.ReadLines).Concat(imports.Entries.Select(PathOf));
-        _files = [.. inputs.Where(static file => !IsGenerated(file)).Distinct(StringComparer.Ordinal).Select(static file => new FileInfo(file))];
+        using var log = ZipFile.OpenRead(Path.Combine(folder.FullName, "build.ProjectImports.zip"));
+        var items = ToSources(folder.GetFiles("*.inputs").SelectMany(static list => File.ReadLines(list.FullName)));
+        var imports = ToSources(log.Entries.Select(PathOf).Where(path => !path.Contains(folder.Name, StringComparison.Ordinal)));
+        _files = [.. items, .. imports];
+        _projects = [.. imports.Where(static file => file.Extension is ".csproj" or ".fsproj" or ".vbproj").Select(static file => file.Directory!)];
+        _neighbours = [.. items.Select(static file => file.Directory!).DistinctBy(static each => each.FullName, StringComparer.Ordinal)];
         _published = ComputeFingerprint();
     }
 
     public bool AreUnchanged => ComputeFingerprint() == _published;
 
-    /// <summary>Gets the arguments with which a build records its inputs in a folder. Only the binary log has the imported files.</summary>
-    public static string[] Record(string folder)
+    /// <summary>Makes a build record its inputs in a folder. Only the binary log has the imported files.</summary>
+    public static void Record(ProcessStartInfo build, DirectoryInfo folder)
     {
-        var targets = Path.Combine(folder, "inputs.targets");
+        var targets = Path.Combine(folder.FullName, "inputs.targets");
         File.WriteAllText(targets, Listing);
-        return [$"-p:CustomAfterMicrosoftCSharpTargets={targets}", $"-bl:{Path.Combine(folder, "build.binlog")};ProjectImports=ZipFile"];
+        build.Environment.TryAdd(ListingProperty, targets);
+        build.ArgumentList.Add($"-bl:{Path.Combine(folder.FullName, "build.binlog")};ProjectImports=ZipFile");
     }
 
-    /// <summary>An entry's name is a full path without its first slash, or without the colon of its drive.</summary>
-    private static string PathOf(ZipArchiveEntry entry) => OperatingSystem.IsWindows() ? entry.FullName.Insert(1, ":") : $"/{entry.FullName.TrimStart('/')}";
+    /// <summary>An entry's name is a full path with backslashes, and without the colon of a drive.</summary>
+    private static string PathOf(ZipArchiveEntry entry) => OperatingSystem.IsWindows() ? entry.FullName.Insert(1, ":") : entry.FullName.Replace('\\', '/');
+
+    private static List<FileInfo> ToSources(IEnumerable<string> paths) =>
+        [.. paths.Where(static path => !IsGenerated(path)).Distinct(StringComparer.Ordinal).Select(static path => new FileInfo(path))];
 
     private static bool IsGenerated(string file) => file.Split('/', '\\').Contains("obj", StringComparer.Ordinal);
 
@@ -56,12 +69,17 @@ internal sealed class ProjectSources
         return folder.EnumerateFiles().Concat(sources.SelectMany(ListWithin));
     }
 
-    /// <summary>Environment variables count, because they are properties in MSBuild.</summary>
+    private static IEnumerable<FileInfo> ListAbove(DirectoryInfo folder) =>
+        folder.Parent is { } parent ? parent.EnumerateFiles("Directory.*", new EnumerationOptions()).Concat(ListAbove(parent)) : [];
+
+    /// <summary>A wildcard may match a new file beside an item. Environment variables count, because they are properties in MSBuild.</summary>
     private string ComputeFingerprint()
     {
+        var ofProjects = _projects.Where(static each => Directory.Exists(each.FullName)).SelectMany(static each => ListWithin(each).Concat(ListAbove(each)));
+        var beside = _neighbours.Where(static each => Directory.Exists(each.FullName)).SelectMany(static each => each.EnumerateFiles());
+        var types = _files.Select(static file => file.Extension).ToHashSet(StringComparer.Ordinal);
         _files.ForEach(static file => file.Refresh());
-        var projects = _files.Where(static file => file.Exists && file.Extension is ".csproj" or ".fsproj" or ".vbproj");
-        var files = _files.Concat(projects.SelectMany(static project => ListWithin(project.Directory!)));
+        FileInfo[] files = [.. _files, .. ofProjects, .. beside.Where(file => types.Contains(file.Extension))];
         var stamps = files.Select(static file => FormattableString.Invariant($"{file.FullName} {file.LastWriteTimeUtc.Ticks}"));
         var variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(static variable => $"{variable.Key}={variable.Value}");
         var text = string.Join('\n', stamps.Concat(variables).Order(StringComparer.Ordinal));

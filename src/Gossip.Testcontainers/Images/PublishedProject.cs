@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Formats.Tar;
 using System.Runtime.InteropServices;
 using System.Text.Json;
@@ -73,11 +74,12 @@ internal sealed class PublishedProject(FileStream archive, ProjectFacts facts, P
             [
                 "--output", output, $"-getResultOutputFile:{answer}", .. ProjectFacts.Query, .. TurnedOff.Select(static property => $"-p:{property}=false"),
                 .. await DescribeAsync(launcher, project, cancellationToken).ConfigureAwait(false),
-                .. ProjectSources.Record(work.FullName),
             ];
-            await RunPublishAsync(project, arguments, cancellationToken).ConfigureAwait(false);
+            var publish = Sdk.Describe("publish", project, arguments);
+            ProjectSources.Record(publish, work);
+            await RunPublishAsync(project, publish, cancellationToken).ConfigureAwait(false);
             var facts = new ProjectFacts(JsonElement.Parse(await File.ReadAllTextAsync(answer, cancellationToken).ConfigureAwait(false)));
-            var sources = new ProjectSources(work.FullName);
+            var sources = new ProjectSources(work);
             return new PublishedProject(Pack(output), facts, sources);
         }
         finally
@@ -101,11 +103,11 @@ internal sealed class PublishedProject(FileStream archive, ProjectFacts facts, P
     }
 
     /// <summary>Of several target frameworks, it takes that of the test, or else the last one.</summary>
-    private static async Task RunPublishAsync(string project, string[] arguments, CancellationToken cancellationToken)
+    private static async Task RunPublishAsync(string project, ProcessStartInfo publish, CancellationToken cancellationToken)
     {
         try
         {
-            await Sdk.RunAsync("publish", project, arguments, cancellationToken).ConfigureAwait(false);
+            await Sdk.RunAsync(publish, cancellationToken).ConfigureAwait(false);
         }
         catch (SiloClusterException e) when (e.Message.Contains(NoFrameworkChosen, StringComparison.Ordinal))
         {
@@ -113,13 +115,15 @@ internal sealed class PublishedProject(FileStream archive, ProjectFacts facts, P
             var frameworks = list.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
             var own = FormattableString.Invariant($"net{Environment.Version.Major}.0");
             var framework = frameworks.Contains(own, StringComparer.Ordinal) ? own : frameworks[^1];
-            await Sdk.RunAsync("publish", project, [.. arguments, "--framework", framework], cancellationToken).ConfigureAwait(false);
+            publish.ArgumentList.Add($"--framework={framework}");
+            await Sdk.RunAsync(publish, cancellationToken).ConfigureAwait(false);
         }
     }
 
     private static async Task<string> ReadAsync(string project, string property, CancellationToken cancellationToken)
     {
-        var value = await Sdk.RunAsync("msbuild", project, ["-p:Configuration=Release", $"-getProperty:{property}"], cancellationToken).ConfigureAwait(false);
+        var query = Sdk.Describe("msbuild", project, ["-p:Configuration=Release", $"-getProperty:{property}"]);
+        var value = await Sdk.RunAsync(query, cancellationToken).ConfigureAwait(false);
         return value.Trim();
     }
 

@@ -5,9 +5,7 @@ namespace Gossip.Testcontainers;
 /// <summary>Runs the .NET SDK on a project.</summary>
 internal static class Sdk
 {
-    /// <summary>Runs a command, and returns its output.</summary>
-    /// <exception cref="SiloClusterException">The command has failed.</exception>
-    public static async Task<string> RunAsync(string command, string project, IEnumerable<string> arguments, CancellationToken cancellationToken)
+    public static ProcessStartInfo Describe(string command, string project, IEnumerable<string> arguments)
     {
         // A build server would outlive the command, and keep its output open.
         var start = new ProcessStartInfo("dotnet", [command, project, "--disable-build-servers", .. arguments])
@@ -21,6 +19,13 @@ internal static class Sdk
         // `dotnet test` sets these to its own SDK, and the project may use another one.
         start.Environment.Remove("MSBuildSDKsPath");
         start.Environment.Remove("MSBuildExtensionsPath");
+        return start;
+    }
+
+    /// <summary>Runs a command, and returns its output.</summary>
+    /// <exception cref="SiloClusterException">The command has failed.</exception>
+    public static async Task<string> RunAsync(ProcessStartInfo start, CancellationToken cancellationToken)
+    {
         using var process = Process.Start(start)!;
         using var killing = cancellationToken.Register(() => process.Kill(entireProcessTree: true));
         var texts = await Task.WhenAll(
@@ -28,6 +33,8 @@ internal static class Sdk
             process.StandardError.ReadToEndAsync(CancellationToken.None)).ConfigureAwait(false);
         await process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
-        return process.ExitCode == 0 ? texts[0] : throw new SiloClusterException($"`dotnet {command}` failed for {project}:\n{string.Concat(texts)}");
+        return process.ExitCode == 0
+            ? texts[0]
+            : throw new SiloClusterException($"`dotnet {start.ArgumentList[0]}` failed for {start.ArgumentList[1]}:\n{string.Concat(texts)}");
     }
 }

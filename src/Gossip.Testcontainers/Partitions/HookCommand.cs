@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Docker.DotNet;
 using Docker.DotNet.Models;
 
 namespace Gossip.Testcontainers;
@@ -43,9 +45,8 @@ internal sealed record HookCommand(string[] Words, string StartupHooks)
             yield return dotnet;
         }
 
-        var running = await engine.Api.Containers.ListProcessesAsync(silo.ID, new(), cancellationToken).ConfigureAwait(false);
-        var commands = running.Processes.Select(static columns => columns[^1].Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries));
-        List<string> words = [silo.Path, .. commands.SelectMany(static command => command)];
+        var commands = await ListCommandsAsync(engine, silo, cancellationToken).ConfigureAwait(false);
+        List<string> words = [silo.Path, .. commands.SelectMany(static command => command.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))];
         foreach (var word in words)
         {
             if (await files.FindProgramAsync(word, silo.Config!, cancellationToken).ConfigureAwait(false) is { } program)
@@ -58,6 +59,25 @@ internal sealed record HookCommand(string[] Words, string StartupHooks)
         {
             yield return program;
         }
+    }
+
+    /// <summary>Docker runs <c>ps</c> on its host, with the first arguments. Podman would need it in the image, unless it gets the second ones.</summary>
+    private static async Task<IEnumerable<string>> ListCommandsAsync(DockerEngine engine, ContainerInspectResponse silo, CancellationToken cancellationToken)
+    {
+        foreach (var arguments in (string[])["-ef", "args"])
+        {
+            try
+            {
+                var running = await engine.Api.Containers.ListProcessesAsync(silo.ID, new() { PsArgs = arguments }, cancellationToken).ConfigureAwait(false);
+                return running.Processes.Select(static columns => columns[^1]);
+            }
+            catch (Exception e) when (e is DockerApiException or JsonException)
+            {
+                // The engine cannot list the processes in this way.
+            }
+        }
+
+        return silo.Args;
     }
 
     /// <summary>Reads the runtime's configuration, which lies beside the executable, or within one that is a single file.</summary>
