@@ -96,6 +96,8 @@ internal static class Scripts
         ["slow-save-then-clear"] = SlowTransfers.SaveThenClearAsync,
         ["slow-parts"] = SlowTransfers.SendInPartsAsync,
         ["same-voters-after-cut-link"] = On(new(5, Seeds: 1), ReplaceVoterBehindCutsAsync),
+        ["third-voter-fails-before-store-follows"] = On(BriefVoters.Two, BriefVoters.GrowAsync),
+        ["spare-voter-fails-before-store-follows"] = On(BriefVoters.Four, BriefVoters.ReplaceAsync),
         ["client-through-rolling-update"] = On(new(3, Seeds: 3), Subscribers.RollBesideClientAsync),
         ["client-while-most-members-stop"] = On(new(7, Seeds: 1), Subscribers.StopMostMembersAsync),
         ["publisher-before-seed"] = On(new(1, Seeds: 1, Directories.All), Subscribers.PublishBeforeJoiningAsync),

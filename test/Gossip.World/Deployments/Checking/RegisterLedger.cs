@@ -127,7 +127,7 @@ internal sealed class RegisterLedger
             throw new ViolationException("min-voters", $"the voters shrink from {register.Voters} to {voters}");
         }
 
-        register.Voters = voters;
+        register.ChangeVoters(voters, _world.Time.Now);
     }
 
     private bool HasMajority(RegisterRecord register) => register.Voters.Majority <= _replicas.Count(

@@ -14,7 +14,13 @@ internal sealed class RegisterRecord(bool isTable, Configuration voters)
     /// <summary>Whether it arose after an operator had given up its predecessors.</summary>
     public bool IsOfOperator { get; init; }
 
-    public Configuration Voters { get; set; } = voters;
+    public Configuration Voters { get; private set; } = voters;
+
+    /// <summary>When each node last became a voter. The first voters have no entry.</summary>
+    public Dictionary<NodeId, TimeSpan> SeatedAt { get; } = [];
+
+    /// <summary>When each node last ceased to be a voter.</summary>
+    public Dictionary<NodeId, TimeSpan> UnseatedAt { get; } = [];
 
     public bool HasSuccessor { get; set; }
 
@@ -32,4 +38,19 @@ internal sealed class RegisterRecord(bool isTable, Configuration voters)
 
     /// <summary>The values of the counter that calls have returned.</summary>
     public HashSet<long> Results { get; } = [];
+
+    public void ChangeVoters(Configuration next, TimeSpan now)
+    {
+        foreach (var voter in next.Acceptors.Where(voter => !Voters.HasVoterOn(voter.Node)))
+        {
+            SeatedAt[voter.Node] = now;
+        }
+
+        foreach (var voter in Voters.Acceptors.Where(voter => !next.HasVoterOn(voter.Node)))
+        {
+            UnseatedAt[voter.Node] = now;
+        }
+
+        Voters = next;
+    }
 }
