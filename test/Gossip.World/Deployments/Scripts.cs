@@ -87,6 +87,7 @@ internal static class Scripts
         ["coordinator-vanishes"] = static world => SickCoordinators.VanishAsync(world, voters: 1),
         ["coordinator-and-next-vanish"] = static world => SickCoordinators.VanishAsync(world, voters: 2),
         ["coordinator-pauses-beside-client"] = SickCoordinators.PauseBesideClientAsync,
+        ["reads-after-outage"] = ReturningLinks.ReadAsync,
         ["voter-works-while-it-stops"] = StoppingVoters.FinishWorkAsync,
         ["voter-works-while-it-stops-on-fast-link"] = StoppingVoters.FinishWorkOnFastLinkAsync,
         ["quorum-returns-without-spares"] = On(ReturningQuorum.Five, ReturningQuorum.LoseSparesAsync),

@@ -1,0 +1,53 @@
+namespace Gossip.World;
+
+/// <summary>What happens in the first moments after an outage.</summary>
+internal static class ReturningLinks
+{
+    /// <summary>A heartbeat, and a read's second attempt.</summary>
+    private const double AllowedLagSeconds = 0.5;
+
+    /// <summary>Reads complete as soon as a write does. The write shows when a connection works again, which depends on TCP's own timers.</summary>
+    public static async Task ReadAsync(NodeWorld world)
+    {
+        world.Network.BacksOff = true;
+        var cluster = await StartAsync(world);
+        var follower = cluster.Voters[1];
+        foreach (var seconds in new[] { 2.3, 2.4, 2.5, 2.6, 2.7, 2.8 })
+        {
+            await world.PassAsync(15);
+            cluster.Voters.Where(voter => voter != follower).ToList().ForEach(voter => Cut(world, follower, voter));
+            world.Time.After(TimeSpan.FromSeconds(seconds), world.Network.Heal);
+
+            var times = await Task.WhenAll(
+                MeasureAsync(world, cluster.WriteAsync(follower, size: 100)),
+                MeasureAsync(world, follower.Node.Store.GetAsync("anything")),
+                MeasureAsync(world, follower.Node.Table.ReadAllAsync()));
+
+            if (times.Max() > times[0] + AllowedLagSeconds)
+            {
+                throw new ViolationException("delay", $"after an outage of {seconds} s, a write took {times[0]:F2} s, and a read {times.Max():F2} s");
+            }
+        }
+    }
+
+    private static async Task<NetworkCluster> StartAsync(NodeWorld world)
+    {
+        world.Network.Quality = new LinkQuality(RoundTripMs: 2, Mbit: 1000);
+        var cluster = new NetworkCluster(world);
+        await cluster.StartAsync(count: 3);
+        return cluster;
+    }
+
+    private static void Cut(NodeWorld world, NodeProcess one, NodeProcess other)
+    {
+        world.Network.Cut(one.Machine, other.Machine);
+        world.Network.Cut(other.Machine, one.Machine);
+    }
+
+    private static async Task<double> MeasureAsync(NodeWorld world, Task call)
+    {
+        var began = world.Time.Now;
+        await call;
+        return (world.Time.Now - began).TotalSeconds;
+    }
+}
