@@ -88,6 +88,8 @@ internal static class Scripts
         ["coordinator-and-next-vanish"] = static world => SickCoordinators.VanishAsync(world, voters: 2),
         ["coordinator-pauses-beside-client"] = SickCoordinators.PauseBesideClientAsync,
         ["reads-after-outage"] = ReturningLinks.ReadAsync,
+        ["holder-pauses-behind-cut-link"] = PausingVoters.StarveHolderAsync,
+        ["coordinator-pauses-during-own-write"] = PausingVoters.PauseCoordinatorAsync,
         ["voter-works-while-it-stops"] = StoppingVoters.FinishWorkAsync,
         ["voter-works-while-it-stops-on-fast-link"] = StoppingVoters.FinishWorkOnFastLinkAsync,
         ["quorum-returns-without-spares"] = On(ReturningQuorum.Five, ReturningQuorum.LoseSparesAsync),

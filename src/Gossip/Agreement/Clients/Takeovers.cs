@@ -11,6 +11,9 @@ namespace Gossip.Agreement;
 internal sealed class Takeovers(
     NodeId self, ClientEpoch epoch, PendingChanges changes, CoordinatorGuess coordinator, ChangeSender sender, VoterPoll poll, ClientTiming timing)
 {
+    /// <summary>A poll lasts at least one part in so many of a change's timeout. A poll that begins in time has half of it.</summary>
+    private const int PartsOfPoll = 3;
+
     private long _nextInquiry;
 
     public long NextDeadline => poll.IsRunning ? poll.NextDeadline : FindPollTime();
@@ -210,7 +213,7 @@ internal sealed class Takeovers(
         var silent = overdue[0].Target;
         var hearsMajority = voters.Acceptors.Count(voter => poll.Hears(now, voter.Node)) >= voters.Majority;
         var isTargetAtWork = poll.CanPoll(silent) && poll.Hears(now, silent) && overdue[0].HasCopyAt(silent);
-        var isInDoubt = poll.SeesRounds || !hearsMajority || isTargetAtWork;
+        var isInDoubt = poll.SeesRounds || !hearsMajority || isTargetAtWork || IsPollTooShort(now, overdue[0]);
 
         // A node that is cut off from a running coordinator sees none of its ballots, and so cannot outbid it. Another voter can, and may reach both.
         var mayBeSelf = !isInDoubt && (coordinator.HasFailed(silent) || !poll.Lags(self));
@@ -230,6 +233,13 @@ internal sealed class Takeovers(
             _nextInquiry = now + timing.TakeoverTimeout.Ticks;
             sender.SendCopy(now, overdue.MinBy(static pending => pending.Body.Length)!, voter, takeOver: false);
         }
+    }
+
+    /// <summary>Whether the target has had too little time to reply. After a pause of this node, the poll may begin when the change is overdue.</summary>
+    private bool IsPollTooShort(long now, PendingChange pending)
+    {
+        var mayStillReply = !pending.IsPausing && poll.CanPoll(pending.Target) && !coordinator.HasFailed(pending.Target);
+        return mayStillReply && poll.GetAge(now) < pending.MinTimeout.Ticks / PartsOfPoll;
     }
 
     /// <summary>Chooses the next voter after the silent one that this node hears. All nodes use that order, so they rarely ask different voters.</summary>

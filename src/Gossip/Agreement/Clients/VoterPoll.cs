@@ -9,12 +9,13 @@ internal sealed class VoterPoll(ClientTiming timing, ClientOutbox outbox, IClien
     /// <summary>The time of what has been so for as long as this node knows.</summary>
     private const long Always = long.MinValue / 2;
 
-    /// <summary>Each voter's last reply to the running poll.</summary>
-    private readonly Dictionary<NodeId, (long At, ulong Round)> _replies = [];
+    /// <summary>Each voter's last reply to the running poll, with the poll's age at that time.</summary>
+    private readonly Dictionary<NodeId, (long Age, ulong Round)> _replies = [];
 
     /// <summary>When each voter's last silence ended. It outlasts a poll.</summary>
     private readonly Dictionary<NodeId, long> _heardSince = [];
     private long _beganAt;
+    private long _pausedFor;
     private ulong _firstRound;
 
     public bool IsRunning => NextDeadline != long.MaxValue;
@@ -33,12 +34,14 @@ internal sealed class VoterPoll(ClientTiming timing, ClientOutbox outbox, IClien
         if (!IsRunning)
         {
             _beganAt = now;
+            _pausedFor = 0;
         }
         else if (now < NextDeadline)
         {
             return;
         }
 
+        _pausedFor += GetLatestPause(now);
         NextDeadline = now + timing.Timeout.Ticks;
         foreach (var voter in voters.Acceptors.Where(voter => CanPoll(voter.Node)))
         {
@@ -90,7 +93,7 @@ internal sealed class VoterPoll(ClientTiming timing, ClientOutbox outbox, IClien
             _firstRound = Math.Max(_firstRound, reply.PromisedRound);
         }
 
-        _replies[voter] = (now, reply.PromisedRound);
+        _replies[voter] = (GetAge(now), reply.PromisedRound);
     }
 
     public bool Hears(long now, NodeId voter) => !CanPoll(voter) || (_replies.ContainsKey(voter) && !IsSilent(now, voter));
@@ -101,6 +104,9 @@ internal sealed class VoterPoll(ClientTiming timing, ClientOutbox outbox, IClien
     /// <summary>Whether the poll has begun so recently that a healthy voter's first reply may be under way.</summary>
     public bool IsNew(long now) => now - _beganAt < timing.Timeout.Ticks;
 
+    /// <summary>Gets the ticks for which the poll has run. This node's own pauses do not count, because it has asked no voter in them.</summary>
+    public long GetAge(long now) => now - _beganAt - _pausedFor - GetLatestPause(now);
+
     /// <summary>Gets the time since which this node has heard a majority without a break. If it hears fewer, the time is that for all of those.</summary>
     public long GetContactTime(long now, Configuration voters) => voters.Acceptors
         .Where(voter => Hears(now, voter.Node))
@@ -109,5 +115,8 @@ internal sealed class VoterPoll(ClientTiming timing, ClientOutbox outbox, IClien
         .Take(voters.Majority)
         .LastOrDefault(now);
 
-    private bool IsSilent(long now, NodeId voter) => now - (_replies.TryGetValue(voter, out var reply) ? reply.At : _beganAt) >= timing.TakeoverTimeout.Ticks;
+    private bool IsSilent(long now, NodeId voter) => GetAge(now) - _replies.GetValueOrDefault(voter).Age >= timing.TakeoverTimeout.Ticks;
+
+    /// <summary>Gets the ticks by which the poll's next run is late. A long pause counts as an outage, because earlier replies are outdated.</summary>
+    private long GetLatestPause(long now) => now > NextDeadline && now - NextDeadline < timing.Patience.Ticks ? now - NextDeadline : 0;
 }
