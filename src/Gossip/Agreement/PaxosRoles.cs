@@ -25,7 +25,7 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
         context.Proposer.HoldRound();
         foreach (var proposal in proposals)
         {
-            if (Proposals.Submit(now, proposal) is { } refusal)
+            if ((RedirectWhilePatient(proposal) ?? Proposals.Submit(now, proposal)) is { } refusal)
             {
                 context.Outbox.Answers.Add(refusal);
             }
@@ -105,6 +105,19 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
     }
 
     private static bool HasOutput(ProposerOutbox output) => output.Requests.Count + output.Outcomes.Count + output.Lost.Count + output.Reconfigured.Count > 0;
+
+    /// <summary>
+    /// A voter sees no rounds during an outage, so its proposer would bid for the first change that arrives afterwards. While this node's own changes still
+    /// wait for the coordinator, other changes go there too.
+    /// </summary>
+    private ProposalAnswer? RedirectWhilePatient(Proposal proposal)
+    {
+        var leader = context.Proposer.Leader;
+        var wouldBid = context.Proposer is { IsLeading: false, AwaitsVotes: false } && leader.Id != context.Setup.Self.Id;
+        return wouldBid && !proposal.TakeOver && context.IsPeerPresent(leader.Id) && context.Client.IsPatientWith(leader.Id)
+            ? new ProposalAnswer(proposal.Change.Id, Verdict.NotLeader, Leader: leader)
+            : null;
+    }
 
     private void FlushProposer(long now, ProposerOutbox output)
     {

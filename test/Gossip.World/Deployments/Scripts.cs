@@ -88,6 +88,7 @@ internal static class Scripts
         ["coordinator-and-next-vanish"] = static world => SickCoordinators.VanishAsync(world, voters: 2),
         ["coordinator-pauses-beside-client"] = SickCoordinators.PauseBesideClientAsync,
         ["reads-after-outage"] = ReturningLinks.ReadAsync,
+        ["change-reaches-voter-after-outage"] = ReturningLinks.DelayChangeAsync,
         ["holder-pauses-behind-cut-link"] = PausingVoters.StarveHolderAsync,
         ["coordinator-pauses-during-own-write"] = PausingVoters.PauseCoordinatorAsync,
         ["voter-works-while-it-stops"] = StoppingVoters.FinishWorkAsync,

@@ -30,6 +30,33 @@ internal static class ReturningLinks
         }
     }
 
+    /// <summary>A follower asks another voter who the coordinator is. An outage of all links delays that change until the voter has seen no round for seconds.</summary>
+    public static async Task DelayChangeAsync(NodeWorld world)
+    {
+        var cluster = await StartAsync(world);
+        var coordinator = cluster.Coordinator;
+        var asking = cluster.Voters[1];
+        var asked = cluster.Voters[2];
+        var rounds = cluster.FloodAsync("a write", callers: 1, seconds: 5, () => Task.WhenAll(cluster.WriteAsync(asked, size: 100), world.PassAsync(0.05)));
+        Cut(world, asking, coordinator);
+        var write = cluster.WriteAsync(asking, size: 100);
+        await world.PassAsync(1.15);
+
+        Cut(world, asked, coordinator);
+        Cut(world, asked, asking);
+        await world.PassAsync(2.5);
+        world.Network.Heal(asked.Machine, asking.Machine);
+        world.Network.Heal(asking.Machine, asked.Machine);
+        await world.PassAsync(0.3);
+        world.Network.Heal();
+        await Task.WhenAll(rounds, write);
+
+        if (cluster.Coordinator != coordinator)
+        {
+            throw new ViolationException("coordinator-stays", $"{cluster.Coordinator} has replaced the working {coordinator} after an outage");
+        }
+    }
+
     private static async Task<NetworkCluster> StartAsync(NodeWorld world)
     {
         world.Network.Quality = new LinkQuality(RoundTripMs: 2, Mbit: 1000);
