@@ -26,6 +26,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
         [
             ("old-machine-beside-lone-copy", "advice"),
             ("old-machine-of-only-voter-boots", "writes-stay"),
+            ("outages-in-succession", "locks-stay"),
             ("pods-restart-before-listed", "one-table"),
             ("reattached-last-member", "advice"),
         ];
@@ -44,6 +45,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [InlineData("scripts 1 4 client-between-two-clusters", "no-handover", "publications")]
     [InlineData("scripts min-voters-any-two-resume", "ignored-min-voters", "min-voters")]
     [InlineData("scripts never-all-disks-lost", "ignored-never", "never")]
+    [InlineData("outages 380052588 1", "short-lease", "locks-stay")]
     [Long(IsPatient = true)]
     public async Task Excuse_hides_no_injected_bug(string scenario, string bug, string rule) =>
         Assert.Matches($"VIOLATION .* s: {rule}: ", (await world.RunAsync($"{scenario} --bug={bug}")).Output);

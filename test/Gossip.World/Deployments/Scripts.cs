@@ -200,6 +200,7 @@ internal static class Scripts
     /// <summary>Stories that still fail. Each shows a <see cref="KnownLimit"/>, and moves to <see cref="All"/> with its fix.</summary>
     public static SortedDictionary<string, Func<NodeWorld, Task>> Open { get; } = new(StringComparer.Ordinal)
     {
+        ["outages-in-succession"] = ReturningLinks.RepeatOutageAsync,
         ["reattached-last-member"] = SharedVolumes.ReattachLastMemberAsync,
         ["old-machine-beside-lone-copy"] = MovedDirectories.PlayWithoutMembersAsync,
         ["pods-restart-before-listed"] = On(Pods.Of(1), Pods.RestartBeforeListedAsync),

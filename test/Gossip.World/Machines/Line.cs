@@ -27,6 +27,9 @@ internal sealed class Line
 
     public bool IsOver => Near.IsClosed && Far.IsClosed;
 
+    /// <summary>Whether bytes wait behind a cut, or for TCP's next retransmission.</summary>
+    public bool IsStuck => _there.IsStuck || _back.IsStuck;
+
     public void Break()
     {
         _there.Break();

@@ -42,6 +42,9 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     /// <summary>The bytes that all machines have sent over links with a <see cref="Quality"/>, without TCP's retransmissions.</summary>
     public long BytesSent { get; private set; }
 
+    /// <summary>When a connection has last delivered bytes from one machine to another.</summary>
+    public Dictionary<(int From, int To), TimeSpan> DeliveredAt { get; } = [];
+
     /// <summary>The share of the datagrams that are lost.</summary>
     public double Loss { get; set; }
 

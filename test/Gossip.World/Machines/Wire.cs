@@ -189,6 +189,7 @@ internal sealed class Wire(NodeNetwork network, int from, int to)
         else
         {
             _arrived.Enqueue(part);
+            network.DeliveredAt[(from, to)] = network.Time.Now;
         }
 
         Change();

@@ -60,6 +60,7 @@ internal sealed class OutageStory(NodeWorld world)
         await world.PassAsync(world.Between(2, 5));
         _coordinator = _cluster.Coordinator;
         world.Happened += CountChange;
+        var paths = new RenewalPaths(world, _cluster);
         _cluster.Members.ForEach(member => world.Watch(KeepPausingAsync(member, machines)));
 
         await accident.Strike(this);
@@ -68,10 +69,6 @@ internal sealed class OutageStory(NodeWorld world)
         world.Result = $"{name} on {machines} machines: {_changes} changes of coordinator, "
             + $"healthy members waited up to {_slowestCall.TotalSeconds:F1} s"
             + string.Concat(_failures.Select(static calls => $", {calls.Value} {calls.Key} failed"));
-        if (_cluster.Members.Find(member => !_struck.Contains(member) && !_cluster.HoldsLock(member)) is { } robbed)
-        {
-            throw new ViolationException("locks-stay", $"the healthy {robbed} has lost its lock ({world.Result})");
-        }
 
         // The rounds of a slow coordinator are a reason of their own to replace it, and a starved one is silent for longer than a timeout.
         var allowed = machines switch
@@ -84,6 +81,8 @@ internal sealed class OutageStory(NodeWorld world)
         {
             throw new ViolationException("coordinator-stays", world.Result);
         }
+
+        paths.DemandLocks(_cluster.Members.Except(_struck));
     }
 
     private Task FlapAsync(bool reportsNoRoute)

@@ -57,6 +57,25 @@ internal static class ReturningLinks
         }
     }
 
+    /// <summary>No outage lasts half a lease, but TCP does not retransmit between them.</summary>
+    public static async Task RepeatOutageAsync(NodeWorld world)
+    {
+        world.Network.BacksOff = true;
+        var cluster = await StartAsync(world);
+        var paths = new RenewalPaths(world, cluster);
+        var voters = cluster.Voters;
+        for (var outage = 0; outage < 4; outage++)
+        {
+            Cut(world, voters[1], voters[0]);
+            Cut(world, voters[1], voters[2]);
+            await world.PassAsync(4);
+            world.Network.Heal();
+            await world.PassAsync(0.05);
+        }
+
+        paths.DemandLocks(cluster.Members);
+    }
+
     private static async Task<NetworkCluster> StartAsync(NodeWorld world)
     {
         world.Network.Quality = new LinkQuality(RoundTripMs: 2, Mbit: 1000);

@@ -10,6 +10,7 @@ internal static class InjectedBugs
         ["no-relay"] = Configure(static options => options.Messaging.RelayBytes = 0),
         ["no-handover"] = Configure(static options => options.StopTimeout = TimeSpan.FromMilliseconds(1)),
         ["ignored-min-voters"] = Configure(static options => options.Table!.MinVoters = 1),
+        ["short-lease"] = Configure(static options => options.Table!.LeaseTime /= 2),
         ["ignored-never"] = Configure(static options => options.Table!.Founding = TableFounding.Seeds),
     };
 

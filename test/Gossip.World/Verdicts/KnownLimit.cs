@@ -22,4 +22,7 @@ internal sealed record KnownLimit(string Text, string Page, params string[] Rule
 
     public static KnownLimit LoneCopyStopped { get; } =
         new("a copy that had met no member stopped when it found its original", "docs/internals/disk.md#copied-directories", "advice");
+
+    public static KnownLimit NoPathForRenewal { get; } =
+        new("outages and pauses left a holder no time to renew its lease", "docs/reference/limits.md#messages-the-cache-and-locks", "locks-stay");
 }

@@ -54,6 +54,10 @@ internal static class UsualRates
         {
             [Excuse.SuccessorLacksWrites] = 7,
         },
+        ["outages"] = new()
+        {
+            [KnownLimit.NoPathForRenewal] = 1,
+        },
         ["caches"] = new()
         {
             [Excuse.CacheCopiesLost] = 280,
