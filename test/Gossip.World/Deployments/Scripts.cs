@@ -47,6 +47,7 @@ internal static class Scripts
         ["client-copy-lists-dead-silo"] = static world => new SiloStory(world, bug: null).SendWithLateCopyAsync(),
         ["client-vanished"] = On(new(3, Seeds: 3), VanishedClient.PlayAsync),
         ["client-backlog"] = OverloadStory.PlayClientBacklogAsync,
+        ["burst-beside-long-calls"] = OverloadStory.PlayCrowdedSlotsAsync,
         ["past-clients"] = On(new(1, Seeds: 1), Visits.PlayAsync),
         ["never-ordinary-life"] = EmptyDirectories.LiveWithNeverAsync,
         ["never-all-disks-lost"] = EmptyDirectories.LoseAllWithNeverAsync,

@@ -44,6 +44,15 @@ internal static class OverloadStory
         await new SteadyLoads(scene, pattern).PlayCrowdedBatchAsync();
     }
 
+    /// <summary>Long calls fill all slots of a handler before the first one times out, so a burst costs the workers more calls than it has.</summary>
+    public static async Task PlayCrowdedSlotsAsync(NodeWorld world)
+    {
+        var scene = new OverloadScene(world);
+        await scene.StartAsync(plant: null);
+        var pattern = new Call(scene.Silos[0], scene.Silos[1], Way.Request, Work.Plain) { Runs = 3.5 };
+        await new SteadyLoads(scene, pattern).PlayCrowdedBatchAsync();
+    }
+
     public static async Task PlayAsync(NodeWorld world, IEnumerable<string> chapters, Action<MessagingOptions>? plant = null)
     {
         var scene = new OverloadScene(world);

@@ -147,26 +147,49 @@ internal sealed class SteadyLoads
     }
 
     /// <summary>Workers wait for most of their timeout, and a burst adds a little too much. That may cost some calls, but no worker may run through its jobs.</summary>
+    /// <remarks>
+    /// A handler refuses nothing until a call has timed out. The calls that it has begun by then are beyond its help, so they do not count against the burst.
+    /// </remarks>
     public async Task PlayCrowdedBatchAsync()
     {
         var workers = ConcurrencyOf(_pattern.Work) + (int)(0.8 * (Timeout - (2 * LongestRun)) * Capacity);
         var burst = (int)(0.4 * Timeout * Capacity);
         var end = _world.Time.Now + TimeSpan.FromSeconds(3 * Timeout);
-        var failed = 0;
-        var working = Task.WhenAll(Enumerable.Range(0, workers).Select(async _ =>
-        {
-            while (_world.Time.Now < end && failed <= burst)
-            {
-                var call = await _users.CallAsync(Vary(_pattern));
-                failed += call.IsHandled ? 0 : 1;
-            }
-        }));
+        HashSet<Call>? runningAtFirstFailure = null;
+        var working = Task.WhenAll(Enumerable.Range(0, workers).Select(_ => WorkAsync()));
 
         await _world.PassAsync(1.2 * Timeout);
-        await Task.WhenAll(Enumerable.Range(0, burst).Select(_ => _users.CallAsync(Vary(_pattern))));
-        await working;
+        await Task.WhenAll(Enumerable.Range(0, burst).Select(_ => CallOnceAsync()));
+        var failuresByWorker = await working;
 
-        Demand("waits", failed <= burst, $"a burst of {burst} calls has cost {workers} workers more than that: {_pattern}");
+        var failed = failuresByWorker.SelectMany(static calls => calls).Count(call => !runningAtFirstFailure!.Contains(call));
+        Demand("waits", Array.TrueForAll(failuresByWorker, static calls => calls.Count <= 1), $"one burst has cost a worker two calls: {_pattern}");
+        Demand("waits", failed <= burst, $"a burst of {burst} calls has cost {workers} workers {failed} calls: {_pattern}");
+
+        async Task<List<Call>> WorkAsync()
+        {
+            List<Call> failures = [];
+            while (_world.Time.Now < end && failures.Count <= 1)
+            {
+                if (await CallOnceAsync() is { IsHandled: false } call)
+                {
+                    failures.Add(call);
+                }
+            }
+
+            return failures;
+        }
+
+        async Task<Call> CallOnceAsync()
+        {
+            var call = await _users.CallAsync(Vary(_pattern));
+            if (!call.IsHandled)
+            {
+                runningAtFirstFailure ??= new(_users.Running, ReferenceEqualityComparer.Instance);
+            }
+
+            return call;
+        }
     }
 
     /// <summary>The load is only a little too much, but it lasts. The handler must not spend its time on calls that end too late.</summary>
