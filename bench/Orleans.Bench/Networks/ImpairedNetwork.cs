@@ -31,7 +31,7 @@ internal sealed class ImpairedNetwork : IAsyncDisposable
         {
             Hosts.Add(await NetworkNamespace.TryCreateAsync($"{name}-{i}")
                 ?? throw new InvalidOperationException("Network namespaces are needed: Linux, root and the package iproute2."));
-            _devices.Add(await TunDevice.CreateAsync(Hosts[i]));
+            _devices.Add(await TunDevice.CreateAsync($"/run/netns/{Hosts[i].Name}"));
             await RunAsync(Hosts[i], "ip", $"link set {TunDevice.Name} txqueuelen 10000 up");
             await RunAsync(Hosts[i], "ip", $"address add {AddressOf(i)}/24 dev {TunDevice.Name} noprefixroute");
             await RunAsync(Hosts[i], "ip", $"route add 10.201.0.0/24 dev {TunDevice.Name} congctl cubic");

@@ -17,12 +17,13 @@ internal static class TunDevice
     private const uint SetInterface = 0x400454CA;
 
     /// <summary>Uses a thread of its own, which stays in the namespace until it ends.</summary>
-    public static Task<FileStream> CreateAsync(NetworkNamespace network) =>
+    /// <param name="network">The file of a network namespace.</param>
+    public static Task<FileStream> CreateAsync(string network) =>
         Task.Factory.StartNew(() => Create(network), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private static FileStream Create(NetworkNamespace network)
+    private static FileStream Create(string network)
     {
-        using var target = File.OpenHandle($"/run/netns/{network.Name}");
+        using var target = File.OpenHandle(network);
         Check(EnterNamespace(target, kind: 0));
         var device = new FileStream("/dev/net/tun", FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite, bufferSize: 0);
         var request = new byte[RequestBytes];

@@ -85,6 +85,9 @@ internal sealed class Application(IHost[] hosts)
                 case Command.BlockThreads:
                     BlockThreads(TimeSpan.FromSeconds(number));
                     break;
+                case Command.Upload when Observer is not null:
+                    _ = new Caller(hosts[0].Services).UploadAsync(_round, TimeSpan.FromSeconds(number));
+                    break;
                 case Command.ReadTable:
                     _ = Observer!.ReadTableAsync(number);
                     break;

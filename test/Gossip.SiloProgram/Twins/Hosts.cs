@@ -7,7 +7,7 @@ using Orleans.Configuration;
 
 namespace Gossip.SiloProgram.Twins;
 
-/// <summary>Builds silos and clients as the manual does. All options of Orleans keep their defaults.</summary>
+/// <summary>Builds silos and clients as the manual does. All options of Orleans keep their defaults, unless a setting says otherwise.</summary>
 internal static class Hosts
 {
     public const string Tag = "web";
@@ -25,6 +25,13 @@ internal static class Hosts
         builder.UseOrleans(silo =>
         {
             silo.ConfigureEndpoints(address, EndpointOptions.DEFAULT_SILO_PORT, EndpointOptions.DEFAULT_GATEWAY_PORT);
+#if !OLDEST_ORLEANS
+            if (builder.Configuration.GetValue<bool>(Protocol.IgnoresConnections))
+            {
+                silo.Configure<ClusterMembershipOptions>(static options => options.EnableConnectionLivenessCheck = false);
+            }
+#endif
+
             switch (WayOf(builder.Configuration))
             {
                 case Way.Redis:
@@ -50,6 +57,11 @@ internal static class Hosts
         var redis = builder.Configuration["Redis"]!;
         builder.UseOrleansClient(client =>
         {
+            if (builder.Configuration.GetValue<TimeSpan?>(Protocol.GatewayRefresh) is { } period)
+            {
+                client.Configure<GatewayOptions>(options => options.GatewayListRefreshPeriod = period);
+            }
+
             switch (WayOf(builder.Configuration))
             {
                 case Way.Redis:

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Serialization;
 
 namespace Gossip.SiloProgram.Twins;
@@ -34,6 +35,9 @@ internal enum Command
     /// <summary>Blocks the thread pool for this number of seconds.</summary>
     BlockThreads,
 
+    /// <summary>Fills this silo's link with large grain calls for this number of seconds.</summary>
+    Upload,
+
     /// <summary>Reads the membership table at the end of the round with this number.</summary>
     ReadTable,
 
@@ -61,6 +65,15 @@ internal static class Protocol
     /// <summary>The number of Orleans clients. They share one process, which saves most of their start.</summary>
     public const int Clients = 5;
 
+    /// <summary>Clients call only some of the grains, which saves processor time.</summary>
+    public const int GrainsOfClient = 3;
+
+    /// <summary>The setting that turns off Orleans' <c>EnableConnectionLivenessCheck</c>.</summary>
+    public const string IgnoresConnections = nameof(IgnoresConnections);
+
+    /// <summary>The setting for a client's <c>GatewayListRefreshPeriod</c>.</summary>
+    public const string GatewayRefresh = nameof(GatewayRefresh);
+
     public const int SidecarPort = 15001;
 
     /// <summary>Marks a sidecar's own packets, which must not be redirected to it.</summary>
@@ -72,6 +85,10 @@ internal static class Protocol
 
     /// <summary>Gets the time since the machine started, which is the same in all its processes.</summary>
     public static TimeSpan Now => TimeSpan.FromMilliseconds(Environment.TickCount64);
+
+    public static string GrainKey(int round, int number) => $"{round}.{number}";
+
+    public static bool IsCalledByClients(string grainKey) => int.Parse(grainKey.Split('.')[1], CultureInfo.InvariantCulture) < GrainsOfClient;
 
     public static void SleepUntil(TimeSpan time) => Thread.Sleep((int)Math.Max(0, (time - Now).TotalMilliseconds));
 }
@@ -85,10 +102,16 @@ internal sealed record Burst(int Round, JobKind Kind, int Failed, string? Error)
 /// <summary>A silo's view. <c>Changing</c> has the silos that are neither active nor dead.</summary>
 internal sealed record SiloView(string Address, string[] Active, string[] Changing, Voting? Voting, Activation[] Activations, TableCopy? Table);
 
-internal sealed record Voting(bool IsVoter, int Voters, string Diagnosis);
+internal sealed record Voting(bool IsVoter, bool IsCoordinator, int Voters, string Diagnosis);
 
 /// <summary>When the latest successful calls and message of a silo or client began, and the latest errors.</summary>
-internal sealed record Traffic(TimeSpan CallsWorked, string? CallError, TimeSpan MessageWorked, int Receivers, string? MessageError);
+internal sealed record Traffic(TimeSpan CallsWorked, string? CallError, TimeSpan MessageWorked, int Receivers, string? MessageError)
+{
+    /// <summary>Gets when the latest run of successful calls began to be answered. After an outage, that is the time of the recovery.</summary>
+    public TimeSpan CallsResumed { get; init; }
+
+    public int FailedCalls { get; init; }
+}
 
 /// <summary>An activation of a grain, with the times of its first and last call.</summary>
 internal sealed record Activation(int Round, string Grain, TimeSpan First, TimeSpan Last);

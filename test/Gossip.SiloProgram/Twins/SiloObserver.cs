@@ -64,6 +64,6 @@ internal sealed class SiloObserver(
         }
 
         var status = await services.GetRequiredService<GossipNode>().GetTableStatusAsync();
-        return new Voting(status.IsVoter, status.Voters.Length, status.Diagnosis);
+        return new Voting(status.IsVoter, status.IsCoordinator, status.Voters.Length, status.Diagnosis);
     }
 }

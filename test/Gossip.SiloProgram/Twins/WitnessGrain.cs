@@ -7,6 +7,8 @@ namespace Gossip.SiloProgram.Twins;
 public interface IWitnessGrain : IGrainWithStringKey
 {
     Task ServeAsync(int round);
+
+    Task TakeAsync(byte[] upload);
 }
 
 [RandomPlacement] // so that each silo gets some
@@ -21,6 +23,8 @@ internal sealed class WitnessGrain(Activations activations) : Grain, IWitnessGra
         activations[GrainContext.ActivationId] = new Activation(round, this.GetPrimaryKeyString(), _first.Value, now);
         return Task.CompletedTask;
     }
+
+    public Task TakeAsync(byte[] upload) => Task.CompletedTask;
 }
 
 /// <summary>All activations that a silo has had.</summary>

@@ -40,7 +40,7 @@ internal sealed class ClusterRound(TwinCluster cluster, Fault fault)
         {
             Lost = [.. cluster.Processes.Where(static process => process.Process.HasExited).Select(static process => process.ToString())],
             Votes = [.. FindVotes().Distinct()],
-            Accusations = [.. FindAccusations().Distinct()],
+            Accusations = [.. cluster.FindAccusations().Distinct()],
             Overlap = TwinComparison.LongestOverlap(activations.Where(activation => activation.Round == cluster.Round)),
             DeadAfter = _deadAfter,
             Trouble = _trouble?.Message,
@@ -99,14 +99,6 @@ internal sealed class ClusterRound(TwinCluster cluster, Fault fault)
         from vote in reader.View?.Table?.Votes ?? []
         where cluster.Silos.Any(healthy => healthy.View?.Address == vote.Suspect)
         select $"{vote.Voter} against {vote.Suspect} at {vote.Time:HH:mm:ss.f}";
-
-    private IEnumerable<string> FindAccusations() =>
-        from accuser in cluster.History
-        from request in accuser.DeathRequests
-        from accused in cluster.History
-        where accused.View is not null && request.Line.Contains(accused.View.Address, StringComparison.Ordinal)
-        where accused.WasHealthyAt(request.Time)
-        select $"{accuser} against {accused}";
 
     private async Task UnlessTroubledAsync(Func<Task> step)
     {

@@ -39,6 +39,10 @@ internal static class Recovery
     public static Task WaitForCallsAsync(TwinCluster cluster, TimeSpan after) =>
         WaitAsync(() => ViewTroubles(cluster).Concat(VoterTroubles(cluster)).Concat(CallTroubles(cluster, after)).FirstOrDefault());
 
+    /// <summary>Waits as <see cref="WaitForCallsAsync"/> does, for a cluster that may lack a voter.</summary>
+    public static Task WaitForGrainsAsync(TwinCluster cluster, TimeSpan after) =>
+        WaitAsync(() => ViewTroubles(cluster).Concat(CallTroubles(cluster, after)).FirstOrDefault());
+
     /// <summary>Waits until each silo and client has sent a message to all silos after some time.</summary>
     public static Task WaitForMessagesAsync(TwinCluster cluster, TimeSpan after) => WaitAsync(() => MessageTroubles(cluster, after).FirstOrDefault(), MessagePatience);
 

@@ -81,8 +81,10 @@ internal sealed class TwinCluster(TwinScene scene, Way way, string folder) : IAs
         return machine;
     }
 
-    public async Task<AppProcess> StartAsync(Role role, Machine machine, string? key = null)
+    /// <summary>Starts a process. New seeds also apply to all later processes.</summary>
+    public async Task<AppProcess> StartAsync(Role role, Machine machine, string? key = null, IEnumerable<Machine>? seeds = null)
     {
+        _seeds = seeds is null ? _seeds : string.Join(',', seeds.Select(static seed => seed.Address));
         var program = scene.HasOldestOrleans ? BuiltProgram.OfOldestSilos : BuiltProgram.OfSilos;
         var process = await AppProcess.StartAsync(program, role, machine, SettingsOf(role, machine, key ?? _key));
         _history.Add(process);
@@ -105,6 +107,15 @@ internal sealed class TwinCluster(TwinScene scene, Way way, string folder) : IAs
         return silo.View?.Voting is { } voting && 2 * otherVoters <= voting.Voters;
     }
 
+    /// <summary>Lists this library's requests to declare a healthy silo dead.</summary>
+    public IEnumerable<string> FindAccusations() =>
+        from accuser in History
+        from request in accuser.DeathRequests
+        from accused in History
+        where accused.View is not null && request.Line.Contains(accused.View.Address, StringComparison.Ordinal)
+        where accused.WasHealthyAt(request.Time)
+        select $"{accuser} against {accused}";
+
     public async Task<long> CountReadsAsync() => Redis is null ? _history.Sum(static process => process.Status?.Reads ?? 0) : await Redis.CountReadsAsync();
 
     public void Note(string text) => _launcher.Log.Add($"== {text}");
@@ -118,6 +129,12 @@ internal sealed class TwinCluster(TwinScene scene, Way way, string folder) : IAs
         yield return $"--Address={machine.Address}";
         yield return $"--Redis={RoutedNetwork.RouterAddress}";
         yield return $"--Gossip:EncryptionKeys:0={key}";
+        var ofClients = way == Way.Alone ? [] : scene.Detection.SettingsOfClientsBeside;
+        foreach (var setting in role == Role.Silo ? scene.Detection.Settings : ofClients)
+        {
+            yield return setting;
+        }
+
         if (way != Way.Alone)
         {
             yield break;

@@ -20,6 +20,18 @@ internal static class Firewall
         await machine.RunAsync("nft", "delete table ip fault");
     }
 
+    /// <summary>Drops all packets from and to a machine, until <see cref="EndIsolationAsync"/>.</summary>
+    public static Task IsolateAsync(Machine router, Machine machine)
+    {
+        var rules = $"ip saddr {machine.Address} drop; ip daddr {machine.Address} drop;";
+        string[] hooks = ["input", "forward", "output"];
+        var chains = hooks.Select(hook => $"chain {hook} {{ type filter hook {hook} priority 0; {rules} }}; ");
+        return router.RunAsync("nft", $"table ip isolation {{ {string.Concat(chains)} }}");
+    }
+
+    /// <summary>Does nothing if no machine is isolated.</summary>
+    public static Task EndIsolationAsync(Machine router) => router.RunAsync("nft", "add table ip isolation; delete table ip isolation");
+
     /// <summary>Drops the gossip of a machine during an action.</summary>
     public static async Task BlockGossipAsync(Machine machine, Func<Task> action)
     {

@@ -16,6 +16,9 @@ internal sealed record TwinScene(Way Way, int Silos, NetworkKind Network, IReadO
     /// <summary>Whether the silos have the oldest Orleans that the package allows. The scene's text does not say that.</summary>
     public bool HasOldestOrleans { get; init; }
 
+    /// <summary>How the silos find a lost machine. The scene's text does not say that either.</summary>
+    public DetectionSetup Detection { get; init; } = DetectionSetup.Defaults;
+
     public bool HasUdp => Network is NetworkKind.Plain or NetworkKind.Sidecars;
 
     public bool HasSidecars => Network is NetworkKind.Sidecars or NetworkKind.SidecarsNoUdp;
