@@ -61,8 +61,9 @@ switch (args)
         return await Starts.MeasureAsync(count, ended.Token);
     default:
         await Console.Error.WriteLineAsync("""
-            compare RUNS [kill] [container] [pause] [host] [tuned] [start]
-                             failures and starts beside Redis clustering; needs root. With beside- before a failure, our silos call AddGossip
+            compare RUNS [kill] [container] [pause] [host] [tuned] [votes] [votes-tuned] [start]
+                             failures and starts beside Redis clustering; needs root. With beside- before a failure, our silos call AddGossip.
+                             In the rows with votes, only ours have DeathVotes, and with -tuned the peer has Orleans' switch
             messages ROUNDS  a message to five silos beside a grain service without and with TLS, in several shapes; needs root
             sizes ROUNDS     large messages to three silos beside the same peers; needs root
             network          writes under latency, loss and a low bandwidth, beside etcd and grain calls; needs root and etcd

@@ -21,6 +21,9 @@ internal sealed record FailureRow(Failure Failure)
     /// <summary>Whether our silos keep their table in Redis, and call <c>AddGossip()</c>.</summary>
     public bool KeepsRedis { get; init; }
 
-    /// <summary>Whether both sides turn off Orleans' <c>EnableConnectionLivenessCheck</c>.</summary>
+    /// <summary>Whether the peer turns off Orleans' <c>EnableConnectionLivenessCheck</c>. Ours do too, unless they have death votes.</summary>
     public bool IgnoresConnections { get; init; }
+
+    /// <summary>Whether our silos have the <c>DeathVotes</c> that the manual recommends.</summary>
+    public bool HasDeathVotes { get; init; }
 }

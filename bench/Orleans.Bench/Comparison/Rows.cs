@@ -19,6 +19,8 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
     /// <summary>How long a container's address outlasts its process.</summary>
     private static readonly TimeSpan ContainerRemoval = TimeSpan.FromMilliseconds(50);
 
+    private static readonly TimeSpan RecommendedDeathVotes = TimeSpan.FromSeconds(3);
+
     private static readonly Dictionary<string, FailureRow> Failures = new(StringComparer.Ordinal)
     {
         ["kill"] = new(Failure.Kill),
@@ -26,11 +28,15 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
         ["pause"] = new(Failure.Pause),
         ["host"] = new(Failure.LostHost),
         ["tuned"] = new(Failure.LostHost) { IgnoresConnections = true },
+        ["votes"] = new(Failure.LostHost) { HasDeathVotes = true },
+        ["votes-tuned"] = new(Failure.LostHost) { HasDeathVotes = true, IgnoresConnections = true },
         ["beside-kill"] = new(Failure.Kill) { KeepsRedis = true },
         ["beside-container"] = new(Failure.Container) { KeepsRedis = true },
         ["beside-pause"] = new(Failure.Pause) { KeepsRedis = true },
         ["beside-host"] = new(Failure.LostHost) { KeepsRedis = true },
         ["beside-tuned"] = new(Failure.LostHost) { KeepsRedis = true, IgnoresConnections = true },
+        ["beside-votes"] = new(Failure.LostHost) { KeepsRedis = true, HasDeathVotes = true },
+        ["beside-votes-tuned"] = new(Failure.LostHost) { KeepsRedis = true, HasDeathVotes = true, IgnoresConnections = true },
     };
 
     public static string[] Names { get; } = [.. Failures.Keys, "start", "tag"];
@@ -55,7 +61,9 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
     {
         var victim = run % (FailingSilos - 1); // each voter in turn
         await using var site = await Site.CreateAsync();
-        site.IgnoresConnections = row.IgnoresConnections;
+        var hasDeathVotes = row.HasDeathVotes && !isPeer;
+        site.DeathVotesAfter = hasDeathVotes ? RecommendedDeathVotes : null;
+        site.IgnoresConnections = row.IgnoresConnections && !hasDeathVotes;
         site.AddsGossip = row.KeepsRedis && !isPeer;
         await site.StartAsync(FailingSilos, usesRedis: row.KeepsRedis || isPeer, victim, cancellationToken);
         var caller = site.Silos[^1];

@@ -19,6 +19,9 @@ internal sealed class Site(SeverableNetwork network) : IAsyncDisposable
     /// <inheritdoc cref="SiloSettings.IgnoresConnections"/>
     public bool IgnoresConnections { get; set; }
 
+    /// <inheritdoc cref="SiloSettings.DeathVotesAfter"/>
+    public TimeSpan? DeathVotesAfter { get; set; }
+
     /// <inheritdoc cref="SiloSettings.AddsGossip"/>
     public bool AddsGossip { get; set; }
 
@@ -41,6 +44,7 @@ internal sealed class Site(SeverableNetwork network) : IAsyncDisposable
             Seeds = [.. settings.Seeds.Select(Move)],
             Key = key,
             IgnoresConnections = IgnoresConnections,
+            DeathVotesAfter = DeathVotesAfter,
             AddsGossip = AddsGossip,
             Certificate = Certificate,
             Redis = usesRedis ? network.Left.Address : null,

@@ -28,6 +28,9 @@ internal sealed record SiloSettings(
     /// <summary>Whether Orleans' <c>EnableConnectionLivenessCheck</c> is off, which makes its probes quicker.</summary>
     public bool IgnoresConnections { get; init; }
 
+    /// <summary>The time of our silos' <c>DeathVotes</c>, or null for the default.</summary>
+    public TimeSpan? DeathVotesAfter { get; init; }
+
     /// <summary>The address of the Redis server that keeps the table in place of gossip, or null.</summary>
     public string? Redis { get; init; }
 

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
 using Orleans.Bench.Messages;
+using Orleans.Clustering.Gossip;
 using Orleans.Configuration;
 using StackExchange.Redis;
 
@@ -52,6 +53,11 @@ internal static class SiloHost
                     options.EncryptionKeys.Add(settings.Key!);
                     Array.ForEach(settings.Tags, tag => options.Tags.Add(tag));
                 });
+            }
+
+            if (settings.DeathVotesAfter is { } silence)
+            {
+                silo.Configure<GossipClusteringOptions>(options => options.DeathVotes = DeathVotes.AfterSilence(silence));
             }
 
             ConfigureGrains(silo, settings);
