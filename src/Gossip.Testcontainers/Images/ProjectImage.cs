@@ -58,8 +58,10 @@ internal static class ProjectImage
                 .WithLogger(NullLogger.Instance)
                 .WithCreateParameterModifier(_ => creation.Begin());
             var image = dockerfile.Arguments.Aggregate(builder, static (all, next) => all.WithBuildArgument(next.Key, next.Value)).Build();
-            engine.Own(new Removal(engine, name, image));
+            var removal = new Removal(engine, name, image);
+            engine.Own(removal);
             await image.CreateAsync(creation.Token).ConfigureAwait(false);
+            removal.IsBuilt = true;
             cancellationToken.ThrowIfCancellationRequested();
             return (name, facts);
         }
@@ -72,15 +74,22 @@ internal static class ProjectImage
     /// <summary>Disposing an image of Testcontainers leaves it in the engine. A failed build leaves its last layer, which only the label finds.</summary>
     private sealed class Removal(DockerEngine engine, string name, IFutureDockerImage image) : IAsyncDisposable
     {
+        public bool IsBuilt { get; set; }
+
         public async ValueTask DisposeAsync()
         {
             await image.DeleteAsync().ConfigureAwait(false);
             await image.DisposeAsync().ConfigureAwait(false);
+            if (IsBuilt)
+            {
+                return; // an image that the test has built on this one inherits the label
+            }
+
             var remains = await engine.Api.Images.ListImagesAsync(new() { Filters = DockerEngine.WithLabel(Dockerfile.Label, name) }).ConfigureAwait(false);
             foreach (var layer in remains.Where(static each => each.RepoTags is null or [] or ["<none>:<none>"]))
             {
                 Task deletion = engine.Api.Images.DeleteImageAsync(layer.ID, new() { Force = true });
-                await deletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // an image that the test has built on this one keeps the layer
+                await deletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

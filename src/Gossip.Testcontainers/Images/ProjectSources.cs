@@ -14,7 +14,7 @@ internal sealed class ProjectSources
         <Project>
           <Target Name="GossipListInputs" BeforeTargets="CoreCompile">
             <ItemGroup>
-              <GossipInput Include="@(Compile);@(Content);@(None);@(EmbeddedResource);@(AdditionalFiles);@(Protobuf)" />
+              <GossipInput Include="$(MSBuildProjectFullPath);@(Compile);@(Content);@(None);@(EmbeddedResource);@(AdditionalFiles);@(Protobuf)" />
               <GossipInput Include="@(Reference->Metadata('HintPath'))" />
             </ItemGroup>
             <WriteLinesToFile File="$(MSBuildThisFileDirectory)$([System.Guid]::NewGuid()).inputs" Lines="@(GossipInput->'%(FullPath)')" />
@@ -22,12 +22,13 @@ internal sealed class ProjectSources
         </Project>
         """;
 
-    /// <summary>As an environment variable, this property yields to a project's own value. That project then lists nothing.</summary>
+    /// <summary>As an environment variable, this property yields to a project's own value. That project then lists nothing, and is published each time.</summary>
     private const string ListingProperty = "CustomAfterMicrosoftCSharpTargets";
 
     private readonly List<FileInfo> _files;
     private readonly List<DirectoryInfo> _projects;
     private readonly List<DirectoryInfo> _neighbours;
+    private readonly bool _areKnown;
     private readonly string _published;
 
     /// <summary>Reads what a build has written into the folder of <see cref="Record"/>.</summary>
@@ -37,12 +38,14 @@ internal sealed class ProjectSources
         var items = ToSources(folder.GetFiles("*.inputs").SelectMany(static list => File.ReadLines(list.FullName)));
         var imports = ToSources(log.Entries.Select(PathOf).Where(path => !path.Contains(folder.Name, StringComparison.Ordinal)));
         _files = [.. items, .. imports];
-        _projects = [.. imports.Where(static file => file.Extension is ".csproj" or ".fsproj" or ".vbproj").Select(static file => file.Directory!)];
+        var projects = imports.FindAll(static file => file.Extension is ".csproj" or ".fsproj" or ".vbproj");
+        _areKnown = projects.TrueForAll(project => items.Exists(item => item.FullName == project.FullName));
+        _projects = [.. projects.Select(static file => file.Directory!)];
         _neighbours = [.. items.Select(static file => file.Directory!).DistinctBy(static each => each.FullName, StringComparer.Ordinal)];
         _published = ComputeFingerprint();
     }
 
-    public bool AreUnchanged => ComputeFingerprint() == _published;
+    public bool AreUnchanged => _areKnown && ComputeFingerprint() == _published;
 
     /// <summary>Makes a build record its inputs in a folder. Only the binary log has the imported files.</summary>
     public static void Record(ProcessStartInfo build, DirectoryInfo folder)
