@@ -10,6 +10,8 @@ namespace Team;
 
 public sealed class FailureTests
 {
+    public static TheoryData<int> BusyRuns => [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("GOSSIP_BUSY_RUNS") ?? "1"))];
+
     [Fact]
     public async Task Startup_task_that_fails_everywhere_is_named_in_the_first_lines()
     {
@@ -107,8 +109,9 @@ public sealed class FailureTests
     }
 
     /// <summary>Orleans' own probes need a minute, so the limit shows that the call has worked. The silos' code sets DeathVotes to more than that limit.</summary>
-    [Fact]
-    public async Task Quick_detection_ends_a_paused_and_an_isolated_silo_and_no_healthy_one_on_a_busy_machine()
+    [Theory]
+    [MemberData(nameof(BusyRuns))]
+    public async Task Quick_detection_ends_a_paused_and_an_isolated_silo_and_no_healthy_one_on_a_busy_machine(int run)
     {
         await using var cluster = Three().WithVariable("InCode", "production").WithQuickFailureDetection().Build();
         await cluster.BuildImageAsync("Silo", cancellationToken: Token);
@@ -130,7 +133,7 @@ public sealed class FailureTests
         {
             var start = TimeProvider.System.GetTimestamp();
             await cluster.WaitUntilSettledAsync(Token).WaitAsync(TimeSpan.FromSeconds(29), Token);
-            TestContext.Current.TestOutputHelper!.WriteLine($"The {fault} has settled after {TimeProvider.System.GetElapsedTime(start).TotalSeconds:F1} s.");
+            TestContext.Current.TestOutputHelper!.WriteLine($"The {fault} of run {run} has settled after {TimeProvider.System.GetElapsedTime(start).TotalSeconds:F1} s.");
             Assert.All(cluster.Silos, static silo => Assert.True(silo.IsRunning));
         }
     }
