@@ -91,11 +91,13 @@ public sealed class FailureTests
             await warm.BuildImageAsync("Silo", cancellationToken: Token);
         }
 
+        // These silos wait for a fourth one, so no machine is fast enough to finish the start.
+        var silos = Three().WithVariable("Gossip__Table__InitialNodes", "4");
         var before = await ListAsync();
         foreach (var delay in (double[])[0.01, 0.5, 1.5, 2, 2.5, 3, 4])
         {
             using var cancellation = new CancellationTokenSource(TimeSpan.FromSeconds(delay));
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Three().Build().StartAsync(cancellation.Token));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => silos.Build().StartAsync(cancellation.Token));
             Assert.Empty((await ListAsync()).Except(before));
         }
 
