@@ -235,10 +235,13 @@ internal sealed class Takeovers(
         }
     }
 
-    /// <summary>Whether the target has had too little time to reply. After a pause of this node, the poll may begin when the change is overdue.</summary>
+    /// <summary>
+    /// Whether this node is the target, and has had too little time to reply. After its pause, the poll may begin when the change is overdue. Another target
+    /// gets no such time, because it may be lost, and each further pause of this node would delay the takeover.
+    /// </summary>
     private bool IsPollTooShort(long now, PendingChange pending)
     {
-        var mayStillReply = !pending.IsPausing && poll.CanPoll(pending.Target) && !coordinator.HasFailed(pending.Target);
+        var mayStillReply = pending.Target == self && !pending.IsPausing && poll.CanPoll(self) && !coordinator.HasFailed(self);
         return mayStillReply && poll.GetAge(now) < pending.MinTimeout.Ticks / PartsOfPoll;
     }
 

@@ -33,12 +33,13 @@ public sealed class ReadBackoffTests
     }
 
     [Fact]
-    public void Replaced_connection_ends_the_backoff_only_if_it_leads_to_a_voter()
+    public void Replaced_connection_repeats_the_request_only_if_it_leads_to_a_voter()
     {
         Run(seconds: 2.5, isHeard: false);
 
         _client.OnConnectionReplaced(_now, Stranger);
-        Assert.True(_client.NextDeadline > _now);
+        _client.OnTick(_now);
+        Assert.Empty(_outbox.Requests);
         _client.OnConnectionReplaced(_now, Voter);
         _client.OnTick(_now);
 
