@@ -8,7 +8,7 @@ using Xunit;
 namespace Gossip.Containers.Tests;
 
 /// <summary>
-/// Runs the tests of the solution in the folder Team, which has the projects and images that teams have. It is built from the packages, outside the checkout.
+/// Runs the tests of the solution in Programs/Team, which has the projects and images that teams have. It is built from the packages, outside the checkout.
 /// <c>GOSSIP_TEAM_TESTS</c> chooses some of its tests by a pattern, such as <c>*Quick*</c>.
 /// </summary>
 [Long]
@@ -41,7 +41,7 @@ public sealed class TeamTests(NodeImage image) : IDisposable
 
     private async Task CopySolutionAsync()
     {
-        var source = Path.Combine(RepositoryFile.Folder, "test", "Gossip.Containers.Tests", "Team");
+        var source = Path.Combine(RepositoryFile.Folder, "test", "Gossip.Containers.Tests", "Programs", "Team");
         foreach (var file in Directory.EnumerateFiles(source, "*", SearchOption.AllDirectories))
         {
             var copy = Path.Combine(Solution, Path.GetRelativePath(source, file));

@@ -49,7 +49,7 @@ public sealed partial class DocumentedSettingsTests
     {
         var sections = JsonElement.Parse(json).EnumerateObject().Select(static section => section.Name).ToList();
         Assert.Empty(sections.Except(["Orleans", "Gossip", "Logging"]));
-        var isSilo = sections.Contains("Orleans");
+        var isSilo = sections.Contains("Orleans") || json.Contains(nameof(GossipClusteringOptions.DeathVotes), StringComparison.Ordinal);
         using var warnings = new Warnings();
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(json)));

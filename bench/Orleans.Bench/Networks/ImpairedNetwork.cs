@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Gossip.Twins.Tests;
 
 namespace Orleans.Bench.Networks;
 

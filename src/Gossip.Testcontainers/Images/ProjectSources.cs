@@ -22,7 +22,7 @@ internal sealed class ProjectSources
         </Project>
         """;
 
-    /// <summary>As an environment variable, this property yields to a project's own value. That project then lists nothing, and is published each time.</summary>
+    /// <summary>As an environment variable, this property yields to a project's own value. That project then lists nothing.</summary>
     private const string ListingProperty = "CustomAfterMicrosoftCSharpTargets";
 
     private readonly List<FileInfo> _files;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Orleans.Bench.Networks;
 
 namespace Gossip.Twins.Tests;
 

@@ -3,9 +3,9 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 
-namespace Orleans.Bench.Networks;
+namespace Gossip.Twins.Tests;
 
-/// <summary>Creates a network interface whose IP packets this process reads and writes. Needs Linux and root.</summary>
+/// <summary>Creates a network interface whose IP packets this process reads and writes. Needs Linux and root. Orleans.Bench compiles this file too.</summary>
 internal static class TunDevice
 {
     public const string Name = "uplink";
