@@ -23,10 +23,12 @@ jobs:
           - seeds
           - processes capacity
           - soak
+          - teams
           - history
           - native platforms
           - twins
           - oldest
+          - detection
           - behaviour
           - procedures
     runs-on: ubuntu-latest
