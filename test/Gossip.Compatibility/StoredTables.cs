@@ -13,7 +13,7 @@ public static class StoredTables
     private const int CheckpointBytes = 1024 * 1024;
     private const int MaxRowBytes = 64 * 1024;
 
-    /// <summary>Writes one file for each story.</summary>
+    /// <summary>Writes one file for each scenario.</summary>
     public static async Task WriteAsync(string folder)
     {
         await WriteAsync(folder, "log", LogAsync);
@@ -23,73 +23,73 @@ public static class StoredTables
     }
 
     /// <summary>One voter, and rows of every kind.</summary>
-    private static async Task LogAsync(Story story)
+    private static async Task LogAsync(Scenario scenario)
     {
-        var node = await story.StartAsync(1, TableFounding.Single);
+        var node = await scenario.StartAsync(1, TableFounding.Single);
         await InsertAsync(node, "empty", []);
         await InsertAsync(node, "bytes", [0, 1, 254, 255]);
         await InsertAsync(node, "Schlüssel 鍵", "Wert"u8.ToArray());
         await InsertAsync(node, "ended", [1], isTerminal: true);
         await InsertAsync(node, "changed", [1]);
         await UpdateAsync(node, "changed", [2, 3]);
-        await story.EndAsync(node);
+        await scenario.EndAsync(node);
     }
 
     /// <summary>A checkpoint with later changes. It is written while the rows are small, so that it is small.</summary>
-    private static async Task CheckpointAsync(Story story)
+    private static async Task CheckpointAsync(Scenario scenario)
     {
-        var node = await story.StartAsync(1, TableFounding.Single);
+        var node = await scenario.StartAsync(1, TableFounding.Single);
         await InsertAsync(node, "kept", "before the checkpoint"u8.ToArray());
         await InsertAsync(node, "grown", []);
-        while (story.LogBytes(1) < CheckpointBytes - (MaxRowBytes * 3 / 2))
+        while (scenario.LogBytes(1) < CheckpointBytes - (MaxRowBytes * 3 / 2))
         {
             await UpdateAsync(node, "grown", new byte[MaxRowBytes / 2]);
         }
 
-        while (story.LogBytes(1) > CheckpointBytes / 2)
+        while (scenario.LogBytes(1) > CheckpointBytes / 2)
         {
             await UpdateAsync(node, "grown", new byte[1024]);
         }
 
         await UpdateAsync(node, "grown", [7]);
         await InsertAsync(node, "late", "after the checkpoint"u8.ToArray());
-        await story.EndAsync(node);
+        await scenario.EndAsync(node);
     }
 
     /// <summary>Three voters. One was lost for good, and another node replaced it.</summary>
-    private static async Task ReconfiguredAsync(Story story)
+    private static async Task ReconfiguredAsync(Scenario scenario)
     {
-        GossipNode[] nodes = [await story.StartAsync(1, TableFounding.Single), await story.StartAsync(2), await story.StartAsync(3)];
+        GossipNode[] nodes = [await scenario.StartAsync(1, TableFounding.Single), await scenario.StartAsync(2), await scenario.StartAsync(3)];
         await UntilAsync(nodes, status => status.Acceptors.Length == 3);
         await InsertAsync(nodes[0], "before", [1]);
-        var next = await story.StartAsync(4);
-        await story.LoseAsync(nodes[2]);
+        var next = await scenario.StartAsync(4);
+        await scenario.LoseAsync(nodes[2]);
         await UntilAsync([nodes[0], nodes[1], next], status => status.HasSeat && status.Acceptors.Length == 3);
         await InsertAsync(next, "after", [2]);
-        await story.EndAsync(nodes[0], nodes[1], next);
+        await scenario.EndAsync(nodes[0], nodes[1], next);
     }
 
     /// <summary>Most of the voters were lost for good, and an operator had the table recovered from what was left.</summary>
-    private static async Task SucceededAsync(Story story)
+    private static async Task SucceededAsync(Scenario scenario)
     {
-        GossipNode[] nodes = [await story.StartAsync(1, TableFounding.Single), await story.StartAsync(2), await story.StartAsync(3)];
+        GossipNode[] nodes = [await scenario.StartAsync(1, TableFounding.Single), await scenario.StartAsync(2), await scenario.StartAsync(3)];
         await UntilAsync(nodes, status => status.Acceptors.Length == 3);
         await InsertAsync(nodes[0], "before", [1]);
-        await Task.WhenAll(story.LoseAsync(nodes[1]), story.LoseAsync(nodes[2]));
+        await Task.WhenAll(scenario.LoseAsync(nodes[1]), scenario.LoseAsync(nodes[2]));
         await UntilAsync([nodes[0]], status => !status.HasQuorum);
         await nodes[0].TableRecovery.RecoverAsync();
         await UntilAsync([nodes[0]], status => status.HasQuorum);
         await InsertAsync(nodes[0], "after", [2]);
-        await story.EndAsync(nodes[0]);
+        await scenario.EndAsync(nodes[0]);
     }
 
-    private static async Task WriteAsync(string folder, string name, Func<Story, Task> tell)
+    private static async Task WriteAsync(string folder, string name, Func<Scenario, Task> run)
     {
-        var story = new Story();
-        await tell(story);
+        var scenario = new Scenario();
+        await run(scenario);
         Directory.CreateDirectory(folder);
-        await File.WriteAllTextAsync(Path.Combine(folder, name + ".txt"), story.Text.ToString());
-        Console.WriteLine($"{name}: {story.Text.Length} characters");
+        await File.WriteAllTextAsync(Path.Combine(folder, name + ".txt"), scenario.Text.ToString());
+        Console.WriteLine($"{name}: {scenario.Text.Length} characters");
     }
 
     private static async Task InsertAsync(GossipNode node, string key, byte[] value, bool isTerminal = false) =>
@@ -118,7 +118,7 @@ public static class StoredTables
     }
 
     /// <summary>Nodes with directories, and what they leave.</summary>
-    private sealed class Story
+    private sealed class Scenario
     {
         private readonly string _folder = Directory.CreateTempSubdirectory("gossip-stored-").FullName;
         private string? _seed;

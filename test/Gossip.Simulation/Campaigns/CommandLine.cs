@@ -18,7 +18,7 @@ internal sealed record CommandLine
           --without NAME    turn off nacks, awareness, confirmations or broadcastdigests, to see which checks fail
           --list            list the scenarios
 
-        Other simulations run N seeds from S on. BUG is the name of a subclass of Plant, or of CoordinationPlant for locks
+        Other simulations run N seeds from S on. BUG is the name of a subclass of RegisterBug, or of CoordinationBug for locks
         and store. The nodes then have this bug, to see which check finds it.
 
           messages S N [BUG]        whole nodes, whose users send messages and requests, publish, and open streams

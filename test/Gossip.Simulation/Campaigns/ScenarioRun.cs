@@ -43,9 +43,9 @@ internal static class ScenarioRun
     /// <param name="scenario">A fresh scenario.</param>
     /// <param name="seed">The seed, which determines the run.</param>
     /// <param name="trace">The output for the trace, or null.</param>
-    /// <param name="plant">Puts a bug into the world, for tests of the checks.</param>
+    /// <param name="bug">Puts a bug into the world, for tests of the checks.</param>
     /// <param name="without">The protection that is removed, if any.</param>
-    public static RunResult Play(Scenario scenario, ulong seed, TextWriter? trace = null, Action<SimWorld>? plant = null, Protection? without = null)
+    public static RunResult Play(Scenario scenario, ulong seed, TextWriter? trace = null, Action<SimWorld>? bug = null, Protection? without = null)
     {
         var setup = scenario.Draw(seed, new SeededRandom(~seed));
         var world = new SimWorld(without is { } lacking ? Protections.Without(lacking, setup) : setup, trace);
@@ -53,7 +53,7 @@ internal static class ScenarioRun
         ViolationException? violation = null;
         try
         {
-            plant?.Invoke(world);
+            bug?.Invoke(world);
             if (without is { } disabled)
             {
                 Protections.Disable(disabled, world);

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Gossip.Simulation.Coordination;
 
-/// <summary>Runs many seeds as a command: first seed, number of seeds, and a bug to plant.</summary>
+/// <summary>Runs many seeds as a command: first seed, number of seeds, and a bug to inject.</summary>
 internal static class CoordinationCommand
 {
     /// <summary>Runs histories of the store.</summary>
@@ -12,12 +12,12 @@ internal static class CoordinationCommand
     {
         var first = int.Parse(arguments[0], CultureInfo.InvariantCulture);
         var count = int.Parse(arguments[1], CultureInfo.InvariantCulture);
-        var plant = arguments.Length > 2 ? CoordinationPlant.All[arguments[2]] : null;
+        var createBug = arguments.Length > 2 ? CoordinationBug.All[arguments[2]] : null;
         var violations = 0;
         var hash = 0UL;
         Parallel.For(first, first + count, seed =>
         {
-            var history = StoreRun.Play(CoordinationRun.Draw((ulong)seed), out var violation, plant?.Invoke());
+            var history = StoreRun.Play(CoordinationRun.Draw((ulong)seed), out var violation, createBug?.Invoke());
             var trace = new TraceHash();
             trace.Add(Encoding.UTF8.GetBytes(string.Join('\n', history.Select(static call => (call.Begun, call.Ended, call.Result?.Version, call.Seen?.Version)))));
             Interlocked.Add(ref hash, trace.Value);
@@ -35,9 +35,9 @@ internal static class CoordinationCommand
     {
         var first = int.Parse(arguments[0], CultureInfo.InvariantCulture);
         var count = int.Parse(arguments[1], CultureInfo.InvariantCulture);
-        var plant = arguments.Length > 2 ? CoordinationPlant.All[arguments[2]] : null;
+        var createBug = arguments.Length > 2 ? CoordinationBug.All[arguments[2]] : null;
         var runs = new ConcurrentBag<CoordinationResultOfSeed>();
-        Parallel.For(first, first + count, seed => runs.Add(CoordinationRun.Play(CoordinationRun.Draw((ulong)seed), plant?.Invoke())));
+        Parallel.For(first, first + count, seed => runs.Add(CoordinationRun.Play(CoordinationRun.Draw((ulong)seed), createBug?.Invoke())));
         foreach (var run in runs.Where(run => run.Violation is not null).OrderBy(run => run.Seed))
         {
             Console.WriteLine($"VIOLATION locks seed {run.Seed}: {run.Violation!.Message}");

@@ -190,13 +190,13 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         Begin((engine, now, ticket) => engine.Change(now, ticket, OperationFormat.Encode(change), now + timeout.Ticks), then);
 
     public void Read(TimeSpan timeout, Action<CoordinationState?> then) =>
-        Begin((engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks), result => then(world.Plant.StateOf(result.Value?.State)));
+        Begin((engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks), result => then(world.Bug.StateOf(result.Value?.State)));
 
     /// <summary>Reads the first page of an answer. <paramref name="then"/> also learns whether a voter sent it.</summary>
     public void Read(ReadQuestion question, TimeSpan timeout, Action<ReadAnswer?, bool> then) => Begin(
         (engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks, question),
         result => then(
-            result.Value is { } value ? question.Answer(world.Plant.StateOf(value.State)!, value.HistoryId.Incarnation)
+            result.Value is { } value ? question.Answer(world.Bug.StateOf(value.State)!, value.HistoryId.Incarnation)
             : result.Status != ClientStatus.Done ? null
             : ReadAnswer.TryRead(result.Result.Span, out var answer) ? answer
             : throw new ViolationException("codec", "an answer cannot be read"),
@@ -205,7 +205,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     private static CoordinationResult? ResultOf(ClientResult result) =>
         result.Status == ClientStatus.Done && OperationFormat.TryReadResult(result.Result.Span, out var read) ? read : null;
 
-    private long GetFloor() => world.Plant.Floor((long)Clock.Now.WallMicros);
+    private long GetFloor() => world.Bug.Floor((long)Clock.Now.WallMicros);
 
     private void Begin(Action<AgreementEngine, long, long> call, Action<ClientResult> then)
     {
@@ -279,7 +279,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         foreach (var (ticket, change, deadline) in changes)
         {
             _changes.Add(ticket, change);
-            Engine.Change(Clock.Now.Ticks, ticket, OperationFormat.Encode(change.WithFloor(GetFloor())), world.Plant.Deadline(change, Clock.Now.Ticks, deadline), change.IsUrgent);
+            Engine.Change(Clock.Now.Ticks, ticket, OperationFormat.Encode(change.WithFloor(GetFloor())), world.Bug.Deadline(change, Clock.Now.Ticks, deadline), change.IsUrgent);
         }
 
         foreach (var item in news)
@@ -296,7 +296,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
             }
             else if (_changes.Remove(result.Ticket, out var change))
             {
-                world.Plant.OnResult(Agent, Clock.Now, result.Ticket, change, ResultOf(result));
+                world.Bug.OnResult(Agent, Clock.Now, result.Ticket, change, ResultOf(result));
             }
         }
     }
@@ -304,13 +304,13 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     public void OnProposal(Proposal proposal)
     {
         world.OnProposal(proposal);
-        if (world.Plant.AnswersAlone(this, proposal.Change))
+        if (world.Bug.AnswersAlone(this, proposal.Change))
         {
             Answer(new ProposalAnswer(proposal.Change.Id, Verdict.Decided, OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Done, 0))));
             return;
         }
 
-        Call((engine, now) => engine.OnProposal(now, world.Plant.Receive(proposal)));
+        Call((engine, now) => engine.OnProposal(now, world.Bug.Receive(proposal)));
     }
 
     private void Answer(ProposalAnswer answer) => world.Send(Index, answer.Id.Session.Id, node =>
@@ -340,7 +340,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
             _unflushed.Add(gated.Record);
         }
 
-        if (gated.Reply is not null && !world.Plant.WaitsForFlush)
+        if (gated.Reply is not null && !world.Bug.WaitsForFlush)
         {
             Reply(gated.To, gated.Reply);
         }

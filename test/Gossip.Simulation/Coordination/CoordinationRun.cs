@@ -27,9 +27,9 @@ internal static class CoordinationRun
         };
     }
 
-    public static CoordinationResultOfSeed Play(CoordinationSetup setup, CoordinationPlant? plant = null)
+    public static CoordinationResultOfSeed Play(CoordinationSetup setup, CoordinationBug? bug = null)
     {
-        var world = new CoordinationWorld(setup, plant);
+        var world = new CoordinationWorld(setup, bug);
         ViolationException? violation = null;
         try
         {

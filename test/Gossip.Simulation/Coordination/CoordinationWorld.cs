@@ -12,10 +12,10 @@ internal sealed class CoordinationWorld
     private readonly HashSet<(int, int)> _cuts = [];
     private long _order;
 
-    public CoordinationWorld(CoordinationSetup setup, CoordinationPlant? plant = null)
+    public CoordinationWorld(CoordinationSetup setup, CoordinationBug? bug = null)
     {
-        (Setup, Plant, Random) = (setup, plant ?? new CoordinationPlant(), new SeededRandom(setup.Seed));
-        States = Plant.Format(new CoordinationFormat(setup.LeaseTime));
+        (Setup, Bug, Random) = (setup, bug ?? new CoordinationBug(), new SeededRandom(setup.Seed));
+        States = Bug.Format(new CoordinationFormat(setup.LeaseTime));
         Values = new ValueFormat(States);
         Messages = new AgreementFormat(Values);
         for (var i = 0; i < setup.Nodes; i++)
@@ -28,7 +28,7 @@ internal sealed class CoordinationWorld
 
     public CoordinationSetup Setup { get; }
 
-    public CoordinationPlant Plant { get; }
+    public CoordinationBug Bug { get; }
 
     public SeededRandom Random { get; }
 

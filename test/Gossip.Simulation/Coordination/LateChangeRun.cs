@@ -7,13 +7,13 @@ namespace Gossip.Simulation.Coordination;
 /// Runs one seed in which an increment is repeated after its result has expired. Either its machine is suspended before the answer arrives, or copies of its
 /// packets arrive minutes late. The increment must count at most once, and the writes of running nodes must not be refused.
 /// </summary>
-internal sealed class LateChangeRun(CoordinationSetup setup, CoordinationPlant? plant = null)
+internal sealed class LateChangeRun(CoordinationSetup setup, CoordinationBug? bug = null)
 {
     public const string Once = "once";
     private const string Counter = "counter";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    private readonly CoordinationWorld _world = new(setup with { Users = 0, Loss = 0 }, plant);
+    private readonly CoordinationWorld _world = new(setup with { Users = 0, Loss = 0 }, bug);
     private ClientResult? _increment;
 
     /// <summary>Suspends a machine some milliseconds after it began the increment. Packets that arrive meanwhile are lost.</summary>
@@ -108,7 +108,7 @@ internal sealed class LateChangeRun(CoordinationSetup setup, CoordinationPlant? 
 }
 
 /// <summary>Proposers do not check whether a change's result may have been forgotten.</summary>
-internal sealed class RepeatedChange : CoordinationPlant
+internal sealed class RepeatedChange : CoordinationBug
 {
     public override Proposal Receive(Proposal proposal) => proposal with { After = null };
 }

@@ -15,7 +15,7 @@ internal sealed class NodeClock(CoordinationWorld world, double rate)
     public Moment Now => new(
         Steady(_asleepSince >= 0 ? _asleepSince : world.Now),
         (ulong)((Epoch + (long)(world.Now * rate) + _set) / TimeSpan.TicksPerMicrosecond),
-        world.Plant.BootTicks((long)(world.Now * rate)));
+        world.Bug.BootTicks((long)(world.Now * rate)));
 
     /// <summary>Converts a steady time to the time of the world.</summary>
     public long ToWorld(long steady) => steady == long.MaxValue ? long.MaxValue : (long)(steady / rate) + _slept + 1;

@@ -21,20 +21,20 @@ internal sealed class StoreRun
     private readonly CoordinationWorld _world;
     private readonly List<StoreOperation> _history = [];
 
-    private StoreRun(CoordinationSetup setup, CoordinationPlant? plant) => _world = new CoordinationWorld(setup, plant);
+    private StoreRun(CoordinationSetup setup, CoordinationBug? bug) => _world = new CoordinationWorld(setup, bug);
 
-    public static IReadOnlyList<StoreOperation> Play(CoordinationSetup setup, out ViolationException? violation, CoordinationPlant? plant = null)
+    public static IReadOnlyList<StoreOperation> Play(CoordinationSetup setup, out ViolationException? violation, CoordinationBug? bug = null)
     {
-        var run = new StoreRun(setup with { Users = 0, Loss = 0.1 }, plant);
+        var run = new StoreRun(setup with { Users = 0, Loss = 0.1 }, bug);
         violation = run.Play(new StoreFaults(run._world).Begin);
         return run._history;
     }
 
     /// <summary>Runs a seed in which some or all machines lose their power while they write to slow disks.</summary>
     /// <returns>The fates of the interrupted writes.</returns>
-    public static IReadOnlyList<WriteFate> PlayPowerFailures(CoordinationSetup setup, out ViolationException? violation, CoordinationPlant? plant = null)
+    public static IReadOnlyList<WriteFate> PlayPowerFailures(CoordinationSetup setup, out ViolationException? violation, CoordinationBug? bug = null)
     {
-        var run = new StoreRun(setup with { Users = 0, Loss = 0, IsDurable = true }, plant);
+        var run = new StoreRun(setup with { Users = 0, Loss = 0, IsDurable = true }, bug);
         run._world.SlowFlush = TimeSpan.FromMilliseconds(30);
         violation = run.Play(run.PlanPowerFailure);
         return run._world.InterruptedWrites;
@@ -147,7 +147,7 @@ internal sealed class StoreRun
 }
 
 /// <summary>Voters reply before their records are durable.</summary>
-internal sealed class EarlyReply : CoordinationPlant
+internal sealed class EarlyReply : CoordinationBug
 {
     public override bool WaitsForFlush => false;
 }

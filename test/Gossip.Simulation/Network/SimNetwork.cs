@@ -20,7 +20,7 @@ internal sealed class SimNetwork(SimWorld world)
 
     public LinkConditions Conditions { get; set; } = world.Setup.Conditions;
 
-    /// <summary>Changes packets before they are sent, for planted bugs. An empty result drops the packet.</summary>
+    /// <summary>Changes packets before they are sent, for injected bugs. An empty result drops the packet.</summary>
     public PacketTamper? Tamper { get; set; }
 
     /// <summary>Decides whether a firewall drops a datagram from one node to another. Streams still work.</summary>
@@ -153,5 +153,5 @@ internal enum SendTrouble : byte
     Refused,
 }
 
-/// <summary>Replaces a packet between two nodes, for a planted bug.</summary>
+/// <summary>Replaces a packet between two nodes, for an injected bug.</summary>
 internal delegate ReadOnlySpan<byte> PacketTamper(int from, int to, ReadOnlySpan<byte> packet);

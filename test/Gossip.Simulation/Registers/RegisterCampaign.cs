@@ -25,13 +25,13 @@ internal sealed class RegisterCampaign
     /// <summary>The sum of the hashes of all runs, so their order does not matter.</summary>
     public ulong Hash { get; private set; }
 
-    public static RegisterCampaign Play(ulong firstSeed, int seeds, int jobs, string? plant = null, bool isLarge = false)
+    public static RegisterCampaign Play(ulong firstSeed, int seeds, int jobs, string? bugName = null, bool isLarge = false)
     {
         var campaign = new RegisterCampaign();
         Parallel.For(0, seeds, new ParallelOptions { MaxDegreeOfParallelism = jobs }, i =>
         {
             var seed = firstSeed + (ulong)i;
-            var bug = plant is null ? null : Plant.All[plant]();
+            var bug = bugName is null ? null : RegisterBug.All[bugName]();
             var setup = bug?.Draw(seed) ?? (seed % PassingEvery == 0 ? RegisterRun.DrawPassingFaults(seed) : RegisterRun.Draw(seed));
             var result = RegisterRun.Play(isLarge ? setup with { IsLarge = true } : setup, bug);
             lock (campaign._lock)
@@ -53,7 +53,7 @@ internal sealed class RegisterCampaign
         return campaign;
     }
 
-    /// <summary>Runs as a command: first seed, number of seeds, jobs, and a bug to plant.</summary>
+    /// <summary>Runs as a command: first seed, number of seeds, jobs, and a bug to inject.</summary>
     public static int Run(ReadOnlySpan<string> arguments, bool isLarge = false)
     {
         var first = ulong.Parse(arguments[0], CultureInfo.InvariantCulture);

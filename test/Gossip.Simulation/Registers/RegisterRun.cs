@@ -31,9 +31,9 @@ internal static class RegisterRun
     /// </summary>
     private static readonly TimeSpan Bound = Timing.LeaderTimeout + Timing.StageTimeout + (6 * Timing.ResendInterval) + (2 * Timing.BackoffMax) + (ClientTurns * TimeSpan.FromSeconds(2));
 
-    public static RegisterResult Play(RegisterSetup setup, Plant? plant = null)
+    public static RegisterResult Play(RegisterSetup setup, RegisterBug? bug = null)
     {
-        var world = new RegisterWorld(setup, plant);
+        var world = new RegisterWorld(setup, bug);
         ViolationException? violation = null;
         try
         {

@@ -45,7 +45,7 @@ internal sealed class BroadcastRepairScenario(string name, int minNodes, int max
 
     public override string Name => name;
 
-    public override string Story => "broadcasts of all sizes reach each process once, despite 20 % loss, crashes, joins and a short partition";
+    public override string Description => "broadcasts of all sizes reach each process once, despite 20 % loss, crashes, joins and a short partition";
 
     /// <summary>Loss lasts until the broadcasts are checked, shortly before the views.</summary>
     public override double RepairShare => 0.2;

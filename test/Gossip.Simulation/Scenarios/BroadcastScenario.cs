@@ -25,7 +25,7 @@ internal sealed class BroadcastScenario : Scenario
 
     public override string Name => "broadcast";
 
-    public override string Story => "broadcasts under up to 20 % loss reach each process at most once; coverage is counted";
+    public override string Description => "broadcasts under up to 20 % loss reach each process at most once; coverage is counted";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.Dropped, Fault.BroadcastExpected, Fault.BroadcastReceived];
 

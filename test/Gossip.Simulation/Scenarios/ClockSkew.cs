@@ -18,7 +18,7 @@ internal sealed class ClockSkew : Scenario
 
     public override string Name => "clock-skew";
 
-    public override string Story => "wall clocks are up to five minutes wrong and jump while facts change; all nodes get the last value of each fact";
+    public override string Description => "wall clocks are up to five minutes wrong and jump while facts change; all nodes get the last value of each fact";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.ClockStep, Fault.FactChange];
 

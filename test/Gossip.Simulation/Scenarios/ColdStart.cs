@@ -11,7 +11,7 @@ internal sealed class ColdStart(int nodes) : Scenario
 
     public override string Name => string.Create(CultureInfo.InvariantCulture, $"cold-start-{nodes}");
 
-    public override string Story => string.Create(CultureInfo.InvariantCulture, $"{nodes} processes start within a second and join one seed");
+    public override string Description => string.Create(CultureInfo.InvariantCulture, $"{nodes} processes start within a second and join one seed");
 
     public override bool OnDemand => nodes >= Many;
 

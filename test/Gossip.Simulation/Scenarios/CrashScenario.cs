@@ -12,7 +12,7 @@ internal sealed class CrashScenario(string name, int minNodes, int maxNodes, int
 
     public override string Name => name;
 
-    public override string Story => _victims switch
+    public override string Description => _victims switch
     {
         0 => "one node or a tenth of all nodes crash; the survivors declare them dead, and no other node",
         1 => "one of many nodes crashes; the survivors declare it dead, and no other node",

@@ -14,7 +14,7 @@ internal sealed class CrossedSeeds : Scenario
 
     public override string Name => "crossed-seeds";
 
-    public override string Story => "two clusters have each other's seeds; each forms on its own, and neither learns of the other";
+    public override string Description => "two clusters have each other's seeds; each forms on its own, and neither learns of the other";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.ForeignCluster, Fault.FactChange];
 

@@ -16,7 +16,7 @@ internal sealed class Flapping : Scenario
 
     public override string Name => "flapping";
 
-    public override string Story => "a few nodes are killed, cut off and paused again and again for a minute";
+    public override string Description => "a few nodes are killed, cut off and paused again and again for a minute";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.Flap];
 

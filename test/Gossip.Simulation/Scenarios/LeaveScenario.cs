@@ -19,7 +19,7 @@ internal sealed class LeaveScenario : Scenario
 
     public override string Name => "leave";
 
-    public override string Story => "nodes leave and some rejoin; all others see them as left, and none as dead";
+    public override string Description => "nodes leave and some rejoin; all others see them as left, and none as dead";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.Leave];
 

@@ -24,7 +24,7 @@ internal sealed class LifeguardExperiment : Scenario
 
     public override string Name => "lifeguard";
 
-    public override string Story => "1 to 32 of 128 members stop for 0.1 to 32 s, again and again; the healthy declare no healthy one dead";
+    public override string Description => "1 to 32 of 128 members stop for 0.1 to 32 s, again and again; the healthy declare no healthy one dead";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.Pause];
 

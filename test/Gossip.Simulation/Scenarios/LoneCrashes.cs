@@ -18,7 +18,7 @@ internal sealed class LoneCrashes : Scenario
 
     public override string Name => "lone-crashes";
 
-    public override string Story => "hosts lose power one at a time; several accusers shorten the detection, and the health scores of the survivors stay good";
+    public override string Description => "hosts lose power one at a time; several accusers shorten the detection, and the health scores of the survivors stay good";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.Crash, Fault.Suspicion, Fault.Death];
 

@@ -16,7 +16,7 @@ internal sealed class LossScenario : Scenario
 
     public override string Name => "loss";
 
-    public override string Story => "a minute of up to 30 % loss, duplicates and jitter; no false suspicion may remain";
+    public override string Description => "a minute of up to 30 % loss, duplicates and jitter; no false suspicion may remain";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.Dropped, Fault.Duplicated, Fault.Reordered, Fault.FactChange];
 

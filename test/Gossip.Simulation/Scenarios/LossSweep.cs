@@ -19,7 +19,7 @@ internal sealed class LossSweep : Scenario
 
     public override string Name => "loss-sweep";
 
-    public override string Story => "a minute of 0, 5, ... or 30 % loss, by the seed; no suspicions without loss, and with loss all are refuted";
+    public override string Description => "a minute of 0, 5, ... or 30 % loss, by the seed; no suspicions without loss, and with loss all are refuted";
 
     public override IReadOnlyList<Fault> EachRun => _loss > 0 ? [Fault.Dropped, Fault.FactChange] : [Fault.FactChange];
 

@@ -17,7 +17,7 @@ internal sealed class OneWayCut : Scenario
 
     public override string Name => "one-way-cut";
 
-    public override string Story => "some links fail in one direction or both for a minute";
+    public override string Description => "some links fail in one direction or both for a minute";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.Cut];
 

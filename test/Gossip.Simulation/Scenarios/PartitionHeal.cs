@@ -15,7 +15,7 @@ internal sealed class PartitionHeal : Scenario
 
     public override string Name => "partition-heal";
 
-    public override string Story => "random halves declare each other dead, change facts, and merge again";
+    public override string Description => "random halves declare each other dead, change facts, and merge again";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.Cut, Fault.Suspicion, Fault.Death, Fault.FalseDeath, Fault.Refutation, Fault.Revival, Fault.FactChange, Fault.SyncDifference];
 

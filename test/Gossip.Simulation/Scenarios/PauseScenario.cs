@@ -15,7 +15,7 @@ internal sealed class PauseScenario : Scenario
 
     public override string Name => "pause";
 
-    public override string Story => "processes stop for up to half a minute and continue; no false death may remain";
+    public override string Description => "processes stop for up to half a minute and continue; no false death may remain";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.Pause];
 

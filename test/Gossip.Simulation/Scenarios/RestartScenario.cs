@@ -15,7 +15,7 @@ internal sealed class RestartScenario : Scenario
 
     public override string Name => "restart";
 
-    public override string Story => "processes restart with a new generation, some with the clock set back; nothing of the earlier generations stays";
+    public override string Description => "processes restart with a new generation, some with the clock set back; nothing of the earlier generations stays";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.Crash, Fault.Restart];
 

@@ -24,7 +24,7 @@ internal sealed class RollingUpgrade : Scenario
 
     public override string Name => "rolling-upgrade";
 
-    public override string Story => "nodes are replaced by a version that also reads a new protocol; all write the old one until the last is replaced";
+    public override string Description => "nodes are replaced by a version that also reads a new protocol; all write the old one until the last is replaced";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.Restart, Fault.ForeignVersion, Fault.FactChange];
 

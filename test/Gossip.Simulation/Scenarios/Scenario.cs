@@ -42,7 +42,7 @@ internal abstract class Scenario
 
     public abstract string Name { get; }
 
-    public abstract string Story { get; }
+    public abstract string Description { get; }
 
     /// <summary>The share of runs in which rumours may miss a node, so that all agree only after the next view exchange.</summary>
     public virtual double RepairShare => 0.05;

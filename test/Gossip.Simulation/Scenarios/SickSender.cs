@@ -30,7 +30,7 @@ internal sealed class SickSender : Scenario
 
     public override string Name => "sick-sender";
 
-    public override string Story => "one node cannot send; its health score gets worse, it declares no member dead too early, and it recovers";
+    public override string Description => "one node cannot send; its health score gets worse, it declares no member dead too early, and it recovers";
 
     public override IReadOnlyList<Fault> EachRun => [];
 

@@ -10,7 +10,7 @@ public sealed class BootstrapRuleTests
 {
     public static TheoryData<string> Scenes => [.. CreationScene.All.Keys];
 
-    public static TheoryData<string> Planted => [.. CreationScene.Planted.Keys];
+    public static TheoryData<string> WithBugs => [.. CreationScene.WithBugs.Keys];
 
     [Theory]
     [MemberData(nameof(Scenes))]
@@ -20,9 +20,9 @@ public sealed class BootstrapRuleTests
         Assert.Null(CreationExploration.Run(CreationScene.All[scene], faults: LongAttribute.Size(sample: 0, whole: 1)).Violation);
 
     [Theory]
-    [MemberData(nameof(Planted))]
+    [MemberData(nameof(WithBugs))]
     public void Row_without_one_of_its_cells_gives_two_registers(string scene) =>
-        Assert.Contains("two registers", CreationExploration.Run(CreationScene.Planted[scene], faults: 1).Violation, StringComparison.Ordinal);
+        Assert.Contains("two registers", CreationExploration.Run(CreationScene.WithBugs[scene], faults: 1).Violation, StringComparison.Ordinal);
 
     [Fact]
     public void Manual_lists_the_reasons_in_their_order() =>

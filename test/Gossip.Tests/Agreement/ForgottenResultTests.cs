@@ -122,7 +122,7 @@ public sealed class ForgottenResultTests
         Assert.Equal(after, read.After);
     }
 
-    private static LateChangeRun Run(int seed, CoordinationPlant? plant = null) => new(CoordinationRun.Draw((ulong)seed), plant);
+    private static LateChangeRun Run(int seed, CoordinationBug? bug = null) => new(CoordinationRun.Draw((ulong)seed), bug);
 
     /// <summary>Pauses and cuts last up to 3 s in these worlds, and callers wait for 6 s.</summary>
     private static RegisterSetup Forgetful(int seed) => RegisterRun.Draw((ulong)seed) with { SessionRetention = TimeSpan.FromSeconds(0.5) };

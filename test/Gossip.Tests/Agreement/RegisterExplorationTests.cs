@@ -71,11 +71,11 @@ public sealed class RegisterExplorationTests
     [InlineData(nameof(WrongBase), 2, 0, 0, 0)]
     [InlineData(nameof(RepeatedInstall), 1, 1, 0, 0)]
     [InlineData(nameof(ServedTooEarly), 1, 1, 1, 0)]
-    public void A_planted_bug_is_found(string name, int operations, int reconfigurations, int newcomers, int restarts)
+    public void Injected_bug_is_found(string name, int operations, int reconfigurations, int newcomers, int restarts)
     {
         var exploration = ReducedExploration.Run(
             new ExplorationBounds { Operations = operations, Reconfigurations = reconfigurations, Newcomers = newcomers, Restarts = restarts },
-            Plant.All[name]());
+            RegisterBug.All[name]());
 
         Assert.NotNull(exploration.Violation);
     }

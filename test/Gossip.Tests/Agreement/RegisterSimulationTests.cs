@@ -140,7 +140,7 @@ public sealed class RegisterSimulationTests
         Assert.NotEqual(first.Hash, other.Hash);
     }
 
-    /// <summary>Each planted bug fails within some seeds. Rare ones start at a seed that finds them.</summary>
+    /// <summary>Each injected bug fails within some seeds. Rare ones start at a seed that finds them.</summary>
     [Theory]
     [Long(IsPatient = true)]
     [InlineData(nameof(SkippedFlush), 1)]
@@ -156,12 +156,12 @@ public sealed class RegisterSimulationTests
     [InlineData(nameof(HeldStateForAny), 1)]
     [InlineData(nameof(PromiseWithoutState), 1)]
     [InlineData(nameof(ForgottenBasis), 1)]
-    public void A_planted_bug_is_seen(string name, int firstSeed)
+    public void Injected_bug_is_seen(string name, int firstSeed)
     {
         for (var seed = firstSeed; seed < firstSeed + SeedsForABug; seed++)
         {
-            var plant = Plant.All[name]();
-            if (RegisterRun.Play(plant.Draw((ulong)seed), plant).Violation is { Rule: not (RegisterRun.NonVacuity or ScenarioRun.NoException) })
+            var bug = RegisterBug.All[name]();
+            if (RegisterRun.Play(bug.Draw((ulong)seed), bug).Violation is { Rule: not (RegisterRun.NonVacuity or ScenarioRun.NoException) })
             {
                 return;
             }
@@ -198,7 +198,7 @@ public sealed class RegisterSimulationTests
             steps = [.. steps, "call p1->a1 Accept 3:"]; // it has another value than it reported, so it gets the whole value
         }
 
-        var walk = Exploration.Walk(Rivals with { Operations = 2 }, name.Length == 0 ? new Plant() : Plant.All[name](), steps);
+        var walk = Exploration.Walk(Rivals with { Operations = 2 }, name.Length == 0 ? new RegisterBug() : RegisterBug.All[name](), steps);
 
         Assert.Equal(isSeen, walk.Violation is not null);
     }
@@ -216,7 +216,7 @@ public sealed class RegisterSimulationTests
 
     [Fact]
     [Long(IsPatient = true)]
-    public void Plain_exploration_finds_a_planted_bug() => Assert.NotNull(Exploration.Run(Rivals with { Restarts = 0, MaxStates = 100_000 }, new LowerBallot()).Violation);
+    public void Plain_exploration_finds_an_injected_bug() => Assert.NotNull(Exploration.Run(Rivals with { Restarts = 0, MaxStates = 100_000 }, new LowerBallot()).Violation);
 
     /// <summary>A change of the protocol may make a seed too quiet to count, which breaks no promise.</summary>
     private static void AssertKept(RegisterResult run) => Assert.True(run.Violation is null or { Rule: RegisterRun.NonVacuity }, run.Violation?.Message);

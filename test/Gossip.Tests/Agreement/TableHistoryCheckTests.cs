@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Gossip.Tests.Agreement;
 
-/// <summary>The quick check of histories agrees with the exact search, and both find each planted bug.</summary>
+/// <summary>The quick check of histories agrees with the exact search, and both find each injected bug.</summary>
 public sealed class TableHistoryCheckTests
 {
     private const int Histories = 300;

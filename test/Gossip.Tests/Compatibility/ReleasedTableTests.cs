@@ -21,9 +21,9 @@ public sealed class ReleasedTableTests : IAsyncDisposable
     [InlineData("checkpoint")]
     [InlineData("reconfigured")]
     [InlineData("succeeded")]
-    public async Task Released_directory_opens_with_every_row_and_voter(string story)
+    public async Task Released_directory_opens_with_every_row_and_voter(string scenario)
     {
-        var stored = new Stored(story);
+        var stored = new Stored(scenario);
         foreach (var id in stored.Unpack(_cluster))
         {
             await StartAsync(id);
@@ -50,9 +50,9 @@ public sealed class ReleasedTableTests : IAsyncDisposable
     [Theory]
     [InlineData("log", "changed")]
     [InlineData("checkpoint", "late")]
-    public async Task Released_directory_with_a_torn_tail_opens_without_the_last_write(string story, string last)
+    public async Task Released_directory_with_a_torn_tail_opens_without_the_last_write(string scenario, string last)
     {
-        var stored = new Stored(story);
+        var stored = new Stored(scenario);
         var id = Assert.Single(stored.Unpack(_cluster));
         var log = Directory.GetFiles(_cluster.DirectoryOf(id), "log-*").Single();
         await using (var file = File.OpenWrite(log))
@@ -86,9 +86,9 @@ public sealed class ReleasedTableTests : IAsyncDisposable
 
         private readonly string[][] _lines;
 
-        public Stored(string story)
+        public Stored(string scenario)
         {
-            _lines = [.. RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", story + ".txt").Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => line.Split(' ', 2))];
+            _lines = [.. RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", scenario + ".txt").Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => line.Split(' ', 2))];
             var table = Of("table").Single().Split(' ');
             (Table, Version) = ($"{table[0]} {table[1]}", $"{table[2]} {table[3]}");
         }

@@ -28,7 +28,7 @@ public sealed class LockWorldTests
         Assert.Null(CoordinationRun.Play(setup).Violation);
     }
 
-    /// <summary>Each planted bug fails at one of the seeds that <see cref="Locks_exclude_each_other_and_every_user_gets_one"/> plays without it.</summary>
+    /// <summary>Each injected bug fails at one of the seeds that <see cref="Locks_exclude_each_other_and_every_user_gets_one"/> plays without it.</summary>
     [Theory]
     [Long(IsPatient = true)]
     [InlineData(nameof(RenewalWithoutRound), LockHistory.Exclusion)]
@@ -39,6 +39,6 @@ public sealed class LockWorldTests
     [InlineData(nameof(NoPause), LockHistory.Exclusion)]
     [InlineData(nameof(EqualToken), LockHistory.Tokens)]
     [InlineData(nameof(SingleRelease), CoordinationRun.Progress)]
-    public void Planted_bug_is_seen(string plant, string rule) => Assert.Contains(
-        Enumerable.Range(1, AllSeeds), seed => CoordinationRun.Play(CoordinationRun.Draw((ulong)seed), CoordinationPlant.All[plant]()).Violation?.Rule == rule);
+    public void Injected_bug_is_seen(string bug, string rule) => Assert.Contains(
+        Enumerable.Range(1, AllSeeds), seed => CoordinationRun.Play(CoordinationRun.Draw((ulong)seed), CoordinationBug.All[bug]()).Violation?.Rule == rule);
 }

@@ -20,7 +20,7 @@ public sealed class ShareTests : CoordinationStateBench
         ["orleans/state/"] = 4 * MiB,
     };
 
-    public enum Plant
+    public enum Bug
     {
         None,
         StaysSmall,
@@ -107,17 +107,17 @@ public sealed class ShareTests : CoordinationStateBench
     [Fact]
     [Slow]
     public void Random_writes_keep_the_rules_of_the_shares() =>
-        Assert.All(Enumerable.Range(1, 4), static seed => Assert.Null(FindViolation((ulong)seed, Plant.None)));
+        Assert.All(Enumerable.Range(1, 4), static seed => Assert.Null(FindViolation((ulong)seed, Bug.None)));
 
     [Theory]
-    [InlineData(Plant.StaysSmall)]
-    [InlineData(Plant.OneLimitForAll)]
-    [InlineData(Plant.RestoreForgetsShares)]
+    [InlineData(Bug.StaysSmall)]
+    [InlineData(Bug.OneLimitForAll)]
+    [InlineData(Bug.RestoreForgetsShares)]
     [Slow]
-    public void Random_writes_detect_a_planted_bug(Plant plant) => Assert.Contains(Enumerable.Range(1, 20), seed => FindViolation((ulong)seed, plant) is not null);
+    public void Random_writes_detect_an_injected_bug(Bug bug) => Assert.Contains(Enumerable.Range(1, 20), seed => FindViolation((ulong)seed, bug) is not null);
 
     /// <summary>Plays random writes against a model. A second voter, which now and then receives the state instead of the changes, must give the same results.</summary>
-    private static string? FindViolation(ulong seed, Plant plant)
+    private static string? FindViolation(ulong seed, Bug bug)
     {
         var random = new SeededRandom(seed);
         string[] prefixes = [.. Reserves.Keys, "cache/"];
@@ -127,7 +127,7 @@ public sealed class ShareTests : CoordinationStateBench
         for (var step = 0; step < 600; step++)
         {
             var isLarge = step >= enlargeAt;
-            if (step == enlargeAt && plant != Plant.StaysSmall)
+            if (step == enlargeAt && bug != Bug.StaysSmall)
             {
                 (state, copy) = (state.Apply(new EnlargeStore(), out _), copy.Apply(new EnlargeStore(), out _));
             }
@@ -135,7 +135,7 @@ public sealed class ShareTests : CoordinationStateBench
             var prefix = random.Next(2) == 0 ? greedy : prefixes[random.Next(prefixes.Length)];
             var (key, size) = ($"{prefix}{random.Next(200)}", random.Next(10) == 0 ? 0 : 100 + random.Next(isLarge ? MiB - 100 : 65_000));
             var write = new WriteStore([], [size == 0 ? new DeleteEntry(key) : Entry(key, size, TimeSpan.FromHours(1 + random.Next(9)))]);
-            state = plant == Plant.OneLimitForAll ? ForgetShares(state) : state;
+            state = bug == Bug.OneLimitForAll ? ForgetShares(state) : state;
             (state, copy) = (state.Apply(write, out var result), copy.Apply(write, out var copied));
 
             List<(string Key, int Size)> after = [.. model.Where(entry => entry.Key != key), .. size == 0 ? [] : new[] { (key, size) }];
@@ -156,7 +156,7 @@ public sealed class ShareTests : CoordinationStateBench
             {
                 received = state.IsLarge ? state.PiecesSince(received).Aggregate(received, static (part, piece) => (CoordinationState)part.WithPiece(piece)!)
                     : CoordinationFormat.TryReadState(state.Save().Span, out var read) ? read! : CoordinationState.Empty;
-                copy = plant == Plant.RestoreForgetsShares ? ForgetShares(received) : received;
+                copy = bug == Bug.RestoreForgetsShares ? ForgetShares(received) : received;
             }
         }
 

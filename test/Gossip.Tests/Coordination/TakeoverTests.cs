@@ -261,9 +261,9 @@ public sealed class TakeoverTests
     [Theory]
     [InlineData(null, true)]
     [InlineData(nameof(IgnoredGap), false)]
-    public void Pause_of_the_coordinator_ends_no_lease_of_another_node(string? plant, bool keeps)
+    public void Pause_of_the_coordinator_ends_no_lease_of_another_node(string? bug, bool keeps)
     {
-        var world = Create(8, nodes: 2, plant is null ? null : CoordinationPlant.All[plant]());
+        var world = Create(8, nodes: 2, bug is null ? null : CoordinationBug.All[bug]());
         var voter = world.Nodes.Single(node => node.Engine.IsLeading);
         var other = world.Nodes.Single(node => node != voter);
         Take(world, other);
@@ -294,10 +294,10 @@ public sealed class TakeoverTests
         Assert.Empty(state!.Locks.Leases);
     }
 
-    private static CoordinationWorld Create(ulong seed, int nodes = 5, CoordinationPlant? plant = null, bool isDurable = true, int leaseSeconds = 10)
+    private static CoordinationWorld Create(ulong seed, int nodes = 5, CoordinationBug? bug = null, bool isDurable = true, int leaseSeconds = 10)
     {
         var world = new CoordinationWorld(
-            new CoordinationSetup { Seed = seed, Nodes = nodes, Users = 0, LeaseTime = TimeSpan.FromSeconds(leaseSeconds), IsDurable = isDurable }, plant);
+            new CoordinationSetup { Seed = seed, Nodes = nodes, Users = 0, LeaseTime = TimeSpan.FromSeconds(leaseSeconds), IsDurable = isDurable }, bug);
         world.Start();
         Assert.True(world.Run(TimeSpan.FromMinutes(1), () => world.Nodes.TrueForAll(node => !node.Engine.HistoryId.IsNone)));
         var isWritten = false;
@@ -307,9 +307,9 @@ public sealed class TakeoverTests
     }
 
     private static (CoordinationWorld World, CoordinationNode Holder, CoordinationNode Next) CreateWithStalls(
-        ulong seed, double offsetSeconds, CoordinationPlant? plant = null)
+        ulong seed, double offsetSeconds, CoordinationBug? bug = null)
     {
-        var world = Create(seed, plant: plant);
+        var world = Create(seed, bug: bug);
         var (holder, next) = (Outsider(world, 0), Outsider(world, 1));
         Take(world, holder);
         Request(next);

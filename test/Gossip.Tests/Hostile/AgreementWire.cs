@@ -8,7 +8,7 @@ using Gossip.Wire;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>
-/// A story of four nodes of <see cref="AgreementEngines"/> that exchange encoded packets: they bootstrap a table, change it, read it and change its voters.
+/// A scenario of four nodes of <see cref="AgreementEngines"/> that exchange encoded packets: they bootstrap a table, change it, read it and change its voters.
 /// A test can intercept each packet and each notice. A packet takes one step.
 /// </summary>
 internal sealed class AgreementWire

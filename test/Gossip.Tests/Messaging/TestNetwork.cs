@@ -34,8 +34,8 @@ internal sealed class TestNetwork(int seed)
     /// <summary>Packets for which this is true are lost.</summary>
     public Func<TestNode, NodeEndpoint, byte[], bool> Cut { get; set; } = (_, _, _) => false;
 
-    /// <summary>A planted bug of the nodes.</summary>
-    public Plant? Plant { get; set; }
+    /// <summary>An injected bug of the nodes.</summary>
+    public PacketBug? Bug { get; set; }
 
     public int Datagrams { get; private set; }
 
@@ -80,7 +80,7 @@ internal sealed class TestNetwork(int seed)
                 Datagrams++;
             }
 
-            var copy = Plant?.Rewrite(packet.ToArray()) ?? packet.ToArray();
+            var copy = Bug?.Rewrite(packet.ToArray()) ?? packet.ToArray();
             if (Cut(from, to, copy) || Happens(Faults.Drop))
             {
                 Dropped++;
@@ -93,7 +93,7 @@ internal sealed class TestNetwork(int seed)
             if (!fails && Happens(Faults.Duplicate))
             {
                 Duplicated++;
-                Enqueue(new Packet(from, to, Plant?.Rewrite(copy) ?? copy, isFrame, false));
+                Enqueue(new Packet(from, to, Bug?.Rewrite(copy) ?? copy, isFrame, false));
             }
 
             return true;

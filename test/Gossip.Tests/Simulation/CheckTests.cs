@@ -12,7 +12,7 @@ public sealed class CheckTests
     [Fact]
     public void Falling_incarnation_is_reported()
     {
-        var world = PlantedWorld.WarmUp();
+        var world = QuietWorld.WarmUp();
         world.Nodes[1].Self.Incarnation = 5;
         world.Change(0, _ => world.View(0, 1).Incarnation = 5);
 
@@ -22,7 +22,7 @@ public sealed class CheckTests
     [Fact]
     public void Invented_incarnation_is_reported()
     {
-        var world = PlantedWorld.WarmUp();
+        var world = QuietWorld.WarmUp();
 
         AssertViolates("view-history", "never spoke above", () => world.Change(0, _ => world.View(0, 1).Incarnation++));
     }
@@ -30,11 +30,11 @@ public sealed class CheckTests
     [Fact]
     public void Falling_or_invented_generation_is_reported()
     {
-        var world = PlantedWorld.WarmUp();
+        var world = QuietWorld.WarmUp();
         var lower = new NodeInstance(world.Nodes[1].Id, 1);
         AssertViolates("view-history", "lets the generation", () => world.Change(0, _ => world.View(0, 1).BeginGeneration(lower)));
 
-        world = PlantedWorld.WarmUp();
+        world = QuietWorld.WarmUp();
         var higher = new NodeInstance(world.Nodes[1].Id, ulong.MaxValue - 1);
         AssertViolates("view-history", "never was", () => world.Change(0, _ => world.View(0, 1).BeginGeneration(higher)));
     }
@@ -44,7 +44,7 @@ public sealed class CheckTests
     [InlineData(MemberState.Left)]
     public void Resurrection_without_a_higher_incarnation_is_reported(MemberState gone)
     {
-        var world = PlantedWorld.WarmUp();
+        var world = QuietWorld.WarmUp();
         world.SetState(0, 1, gone);
 
         AssertViolates("view-history", "without a word of its own", () => world.SetState(0, 1, MemberState.Alive));
@@ -53,7 +53,7 @@ public sealed class CheckTests
     [Fact]
     public void State_change_without_an_event_is_reported()
     {
-        var world = PlantedWorld.WarmUp();
+        var world = QuietWorld.WarmUp();
 
         AssertViolates("view-history", "but told", () => world.Change(0, _ => world.Nodes[0].Engine!.Table.SetState(world.View(0, 1), MemberState.Leaving, world.Now)));
     }
@@ -61,7 +61,7 @@ public sealed class CheckTests
     [Fact]
     public void Node_that_considers_itself_dead_is_reported()
     {
-        var world = PlantedWorld.WarmUp();
+        var world = QuietWorld.WarmUp();
 
         AssertViolates("self-liveness", "holds itself Dead", () => world.Change(0, _ => world.Nodes[0].Engine!.Table.SetState(world.Nodes[0].Self, MemberState.Dead, world.Now)));
     }
@@ -69,11 +69,11 @@ public sealed class CheckTests
     [Fact]
     public void Unbounded_rumour_queue_is_reported()
     {
-        var world = PlantedWorld.WarmUp();
+        var world = QuietWorld.WarmUp();
 
         AssertViolates("boundedness", "rumours", () => world.Change(0, _ =>
         {
-            for (var i = 0; i < PlantedWorld.Nodes * PlantedWorld.Nodes * PlantedWorld.Nodes; i++)
+            for (var i = 0; i < QuietWorld.Nodes * QuietWorld.Nodes * QuietWorld.Nodes; i++)
             {
                 world.Nodes[0].Engine!.SystemRumours.Add(new RumourKey(RumourKind.Accusation, 1, new NodeId((ulong)i + 1), 0));
             }
@@ -83,7 +83,7 @@ public sealed class CheckTests
     [Fact]
     public void Broadcast_delivered_twice_is_reported()
     {
-        var world = PlantedWorld.WarmUp();
+        var world = QuietWorld.WarmUp();
         var received = new EngineEvent(EngineEventKind.BroadcastReceived) { Payload = new byte[sizeof(ulong)] };
         world.Change(0, outbox => outbox.Events.Add(received));
 
@@ -93,8 +93,8 @@ public sealed class CheckTests
     [Fact]
     public void Too_large_datagram_is_reported()
     {
-        var world = PlantedWorld.WarmUp();
-        var tooLarge = new byte[PlantedWorld.Setup.MaxDatagramSize + 1];
+        var world = QuietWorld.WarmUp();
+        var tooLarge = new byte[QuietWorld.Setup.MaxDatagramSize + 1];
 
         AssertViolates("datagram-size", "bytes in one datagram", () => world.Network.SendDatagram(world.Nodes[0], world.Nodes[1].Endpoint, tooLarge));
     }
@@ -102,7 +102,7 @@ public sealed class CheckTests
     [Fact]
     public void False_death_of_a_healthy_node_is_reported()
     {
-        var world = PlantedWorld.WarmUp();
+        var world = QuietWorld.WarmUp();
         world.FalseDeathsForbidden = true;
         world.Network.Tamper = (from, _, packet) => from == 1 ? default : packet;
 
@@ -112,7 +112,7 @@ public sealed class CheckTests
     [Fact]
     public void False_death_declared_by_a_healthy_node_is_reported()
     {
-        var world = PlantedWorld.WarmUp();
+        var world = QuietWorld.WarmUp();
         world.FalseVerdictsForbidden = true;
         world.Network.Tamper = (from, _, packet) => from == 1 ? default : packet;
 
@@ -122,7 +122,7 @@ public sealed class CheckTests
     [Fact]
     public void A_member_of_another_cluster_in_a_view_is_reported()
     {
-        var world = new SimWorld(PlantedWorld.Setup);
+        var world = new SimWorld(QuietWorld.Setup);
 
         AssertViolates("view-history", "of another cluster", () =>
         {
@@ -134,7 +134,7 @@ public sealed class CheckTests
     [Fact]
     public void Death_of_a_node_that_left_in_order_is_reported()
     {
-        var world = PlantedWorld.WarmUp();
+        var world = QuietWorld.WarmUp();
         world.FalseDeathsForbidden = true;
         world.Network.Tamper = (from, _, packet) => from == 1 ? default : packet;
         world.Leave(world.Nodes[1]);
@@ -151,7 +151,7 @@ public sealed class CheckTests
             && MemberStatement.TryRead(body, out var statement)
             && statement is { State: MemberState.Alive, Incarnation: > 0 });
 
-        var result = ScenarioRun.Play(new PartitionHeal(), seed: 1, plant: world => world.Network.Tamper = discarding);
+        var result = ScenarioRun.Play(new PartitionHeal(), seed: 1, bug: world => world.Network.Tamper = discarding);
 
         Assert.Equal(ViewAgreement.Rule, result.Violation?.Rule);
     }
@@ -159,7 +159,7 @@ public sealed class CheckTests
     [Fact]
     public void Node_missing_from_the_views_is_reported()
     {
-        var result = ScenarioRun.Play(new ColdStart(10), seed: 1, plant: world =>
+        var result = ScenarioRun.Play(new ColdStart(10), seed: 1, bug: world =>
         {
             var hidden = world.Nodes[3].Id;
             world.Network.Tamper = PacketFilter.Discarding((kind, body, _) =>
@@ -173,7 +173,7 @@ public sealed class CheckTests
     [Fact]
     public void Facts_that_never_arrive_are_reported()
     {
-        var result = ScenarioRun.Play(new ColdStart(3), seed: 1, plant: world => world.Network.Tamper = PacketFilter.Discarding((kind, _, _) => kind == MessageKind.Facts));
+        var result = ScenarioRun.Play(new ColdStart(3), seed: 1, bug: world => world.Network.Tamper = PacketFilter.Discarding((kind, _, _) => kind == MessageKind.Facts));
 
         Assert.Equal(ViewAgreement.Rule, result.Violation?.Rule);
         Assert.Contains("has the facts", result.Violation?.Message, StringComparison.Ordinal);
@@ -182,7 +182,7 @@ public sealed class CheckTests
     [Fact]
     public void Exception_during_a_run_is_reported()
     {
-        var result = ScenarioRun.Play(new ColdStart(3), seed: 1, plant: world => world.After(TimeSpan.FromSeconds(1), () => throw new InvalidCastException()));
+        var result = ScenarioRun.Play(new ColdStart(3), seed: 1, bug: world => world.After(TimeSpan.FromSeconds(1), () => throw new InvalidCastException()));
 
         Assert.Equal(ScenarioRun.NoException, result.Violation?.Rule);
     }
@@ -208,11 +208,11 @@ public sealed class CheckTests
     {
         public override string Name => "idle";
 
-        public override string Story => "nothing happens";
+        public override string Description => "nothing happens";
 
         public override IReadOnlyList<Fault> EachRun => [Fault.Dropped];
 
-        public override SimSetup Draw(ulong seed, SeededRandom random) => PlantedWorld.Setup;
+        public override SimSetup Draw(ulong seed, SeededRandom random) => QuietWorld.Setup;
 
         public override TimeSpan Play(SimWorld world)
         {

@@ -44,13 +44,13 @@ public sealed class MessagingSimulationTests(WorldProcess world) : IClassFixture
         Assert.True(exitCode == 0, output);
     }
 
-    /// <summary>Each planted bug is found by its check.</summary>
+    /// <summary>Each injected bug is found by its check.</summary>
     [Theory]
     [Long(IsPatient = true)]
     [InlineData(nameof(ForgottenFrames), Deliveries.Once)]
     [InlineData(nameof(HastyReceipts), Deliveries.Truth)]
     [InlineData(nameof(SpoiledStreams), "stream-exact")]
-    public async Task Planted_bug_is_reported_by_its_own_check(string bug, string rule)
+    public async Task Injected_bug_is_reported_by_its_own_check(string bug, string rule)
     {
         var (exitCode, output) = await PlayAsync(1, SeedsForABug, bug);
 

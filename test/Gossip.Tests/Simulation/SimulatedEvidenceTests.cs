@@ -9,7 +9,7 @@ public sealed class SimulatedEvidenceTests
     [Fact]
     public void Case_file_of_a_dead_member_names_its_accusers_and_evidence()
     {
-        var world = PlantedWorld.WarmUp();
+        var world = QuietWorld.WarmUp();
         var victim = world.Nodes[^1];
         world.Crash(victim, silently: true);
         ViewAgreement.Await(world, new ConvergenceBounds(world).Detection(1));

@@ -73,7 +73,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [InlineData("skipped-invalidation", "old copy")]
     [InlineData("long-lease", "old (value|copy)")]
     [Long(IsPatient = true)]
-    public async Task Planted_fault_of_the_cache_is_found(string bug, string rule) =>
+    public async Task Injected_bug_of_the_cache_is_found(string bug, string rule) =>
         Assert.Matches($"VIOLATION .*{rule}", (await world.RunAsync($"caches 1 3 {bug}")).Output);
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [InlineData("no-membership", "outlasts")]
     [InlineData("no-notice", "succeeded")]
     [Long(IsPatient = true)]
-    public async Task Planted_fault_of_messages_to_silos_is_found(string bug, string rule) =>
+    public async Task Injected_bug_of_messages_to_silos_is_found(string bug, string rule) =>
         Assert.Matches($"VIOLATION .*{rule}: ", (await world.RunAsync($"silos 1 2 {bug}")).Output);
 
     [Fact]
@@ -144,7 +144,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
 
     [Fact]
     [Long(IsPatient = true)]
-    public Task Scripts_of_listed_pods_violate_no_rule_and_planted_faults_are_found() => PlayAsync("pods");
+    public Task Scripts_of_listed_pods_violate_no_rule_and_injected_bugs_are_found() => PlayAsync("pods");
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.World;
 
-/// <summary>Faults to plant, which show that the checks can fail.</summary>
+/// <summary>Bugs to inject, which show that the checks can fail.</summary>
 internal static class CacheBugs
 {
     public static SortedDictionary<string, Action<IServiceCollection>> All { get; } = new(StringComparer.Ordinal)

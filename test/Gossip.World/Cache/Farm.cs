@@ -25,7 +25,7 @@ internal sealed class Farm
     public int Copies { get; init; } = 2;
 
     /// <summary>Changes the services of each new instance.</summary>
-    public Action<IServiceCollection>? Plant { get; init; }
+    public Action<IServiceCollection>? Bug { get; init; }
 
     public List<NodeProcess> Running => World.Processes.FindAll(static process => process.IsRunning);
 
@@ -171,7 +171,7 @@ internal sealed class Farm
         void Add(IServiceCollection services)
         {
             services.AddGossipCache(options => options.Copies = Copies);
-            Plant?.Invoke(services);
+            Bug?.Invoke(services);
         }
     }
 

@@ -166,7 +166,7 @@ internal static class Copies
         await DemandVoteAsync(cluster, pod);
     }
 
-    /// <summary>The event of a random story. Another fault can make the copy the successor of its original, so it runs only while all is calm.</summary>
+    /// <summary>The event of a random scenario. Another fault can make the copy the successor of its original, so it runs only while all is calm.</summary>
     public static async Task CopyAmidEventsAsync(Deployment cluster, Instance original)
     {
         if (original is not { Disk: not null, Process: { IsRunning: true, Time.IsPaused: false } process } || !IsAliveForAll(cluster, original))

@@ -1,6 +1,6 @@
 namespace Gossip.World;
 
-/// <summary>All that can happen to a deployment in a random story: what operators and platforms do, and faults.</summary>
+/// <summary>All that can happen to a deployment in a random scenario: what operators and platforms do, and faults.</summary>
 internal sealed class Events(NodeWorld world, Deployment cluster)
 {
     /// <summary>Often the first instance, because it is a seed.</summary>

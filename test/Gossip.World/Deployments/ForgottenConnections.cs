@@ -28,21 +28,21 @@ internal sealed class ForgottenConnections
 
     public static async Task CallFromClientAsync(Deployment cluster)
     {
-        var story = new ForgottenConnections(cluster);
+        var scenario = new ForgottenConnections(cluster);
         var client = cluster.StartClient().Node;
-        story.AddHandlers(client);
+        scenario.AddHandlers(client);
         await cluster.World.PassAsync(3);
-        await story.CallAsync(client, cluster[0].Node);
+        await scenario.CallAsync(client, cluster[0].Node);
         foreach (var member in cluster.Instances)
         {
-            await story.DemandAsync("a message to a client", () => story.SendAsync(member.Node, client));
+            await scenario.DemandAsync("a message to a client", () => scenario.SendAsync(member.Node, client));
         }
     }
 
     public static Task UseCacheAsync(Deployment cluster)
     {
-        var story = new ForgottenConnections(cluster);
-        return story.DemandAsync("the cache", () => Task.WhenAll(Enumerable.Range(0, 10).Select(key => SetAndGetAsync($"{key}"))));
+        var scenario = new ForgottenConnections(cluster);
+        return scenario.DemandAsync("the cache", () => Task.WhenAll(Enumerable.Range(0, 10).Select(key => SetAndGetAsync($"{key}"))));
 
         async Task SetAndGetAsync(string key)
         {

@@ -13,7 +13,7 @@ internal sealed class PlatformList(Deployment cluster)
     /// <summary>Changes the answer for a machine, or throws.</summary>
     public Func<int, int[], int[]> Distort { get; set; } = static (_, machines) => machines;
 
-    /// <summary>Whether a random story has made the answers late, or lets them fail.</summary>
+    /// <summary>Whether a random scenario has made the answers late, or lets them fail.</summary>
     public bool IsBad { get; set; }
 
     /// <summary>The listed machines on which no node runs.</summary>

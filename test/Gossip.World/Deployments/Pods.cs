@@ -1,6 +1,6 @@
 namespace Gossip.World;
 
-/// <summary>Stories of clusters whose seeds list all instances. They must heal without a person, and never have two tables.</summary>
+/// <summary>Scenarios of clusters whose seeds list all instances. They must heal without a person, and never have two tables.</summary>
 internal static class Pods
 {
     public static Layout Of(int nodes) => new(nodes, Seeds: 0) { ListsAll = true, HasSiloPorts = true };
@@ -143,7 +143,7 @@ internal static class Pods
         cluster.List.Distort = static (_, listed) => listed;
     }
 
-    /// <summary>A planted fault: each side's list drops the nodes that it cannot reach.</summary>
+    /// <summary>An injected bug: each side's list drops the nodes that it cannot reach.</summary>
     public static Task ListOnlyReachableAsync(Deployment cluster)
     {
         cluster.List.Distort = static (machine, listed) => machine == 1 ? [1] : listed[1..];
@@ -222,14 +222,14 @@ internal static class Pods
         await cluster.ScaleAsync(3);
     }
 
-    /// <summary>Passes only if the check finds the second table of a story with a planted fault.</summary>
-    public static Func<NodeWorld, Task> FindsPlanted(Layout layout, Func<Deployment, Task> story) => async world =>
+    /// <summary>Passes only if the check finds the second table of a scenario with an injected bug.</summary>
+    public static Func<NodeWorld, Task> FindsInjectedBug(Layout layout, Func<Deployment, Task> scenario) => async world =>
     {
         var cluster = await Deployment.StartAsync(world, layout);
         await world.PassAsync(6);
-        var playing = story(cluster);
+        var playing = scenario(cluster);
         await playing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Demand(playing.Exception?.InnerException is ViolationException && CountTables(world.Processes) > 1, "the planted fault was not found");
+        Demand(playing.Exception?.InnerException is ViolationException && CountTables(world.Processes) > 1, "the injected bug was not found");
     };
 
     private static List<Instance> Voters(Deployment cluster) => cluster.Wanted.FindAll(static one => one.Node.TableOrNull?.Agreement.Engine.IsVoter == true);

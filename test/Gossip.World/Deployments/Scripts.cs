@@ -4,7 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.World;
 
-/// <summary>Stories that once went wrong. Unlike a seed, a script stays the same story when the code changes.</summary>
+/// <summary>Scenarios that once went wrong. Unlike a seed, a script stays the same scenario when the code changes.</summary>
 internal static class Scripts
 {
     public static SortedDictionary<string, Func<NodeWorld, Task>> All { get; } = new(StringComparer.Ordinal)
@@ -42,12 +42,12 @@ internal static class Scripts
             ForgottenConnections.KeepStreamAsync,
             static services => services.Configure<GossipOptions>(static options => options.SilenceTimeout = TimeSpan.FromSeconds(30))),
         ["silo-without-connections"] = On(new(2, Seeds: 1) { HasSiloPorts = true }, static cluster => new DeliveryAlarms(cluster).PlayAsync()),
-        ["unlisted-silo-in-partition"] = static world => new SiloStory(world, bug: null).IsolateUnlistedSiloAsync(),
-        ["silo-starts-beside-clients"] = static world => new SiloStory(world, bug: null).StartBesideClientsAsync(),
-        ["client-copy-lists-dead-silo"] = static world => new SiloStory(world, bug: null).SendWithLateCopyAsync(),
+        ["unlisted-silo-in-partition"] = static world => new SiloScenario(world, bug: null).IsolateUnlistedSiloAsync(),
+        ["silo-starts-beside-clients"] = static world => new SiloScenario(world, bug: null).StartBesideClientsAsync(),
+        ["client-copy-lists-dead-silo"] = static world => new SiloScenario(world, bug: null).SendWithLateCopyAsync(),
         ["client-vanished"] = On(new(3, Seeds: 3), VanishedClient.PlayAsync),
-        ["client-backlog"] = OverloadStory.PlayClientBacklogAsync,
-        ["burst-beside-long-calls"] = OverloadStory.PlayCrowdedSlotsAsync,
+        ["client-backlog"] = OverloadScenario.PlayClientBacklogAsync,
+        ["burst-beside-long-calls"] = OverloadScenario.PlayCrowdedSlotsAsync,
         ["past-clients"] = On(new(1, Seeds: 1), Visits.PlayAsync),
         ["never-ordinary-life"] = EmptyDirectories.LiveWithNeverAsync,
         ["never-all-disks-lost"] = EmptyDirectories.LoseAllWithNeverAsync,
@@ -183,8 +183,8 @@ internal static class Scripts
         ["pods-all-deleted-by-force"] = On(Pods.Of(1), Pods.DeleteAllByForceAsync),
         ["pods-with-volumes"] = On(Pods.Of(3) with { Directories = Directories.All }, Pods.AwaitVotersAsync),
         ["pods-without-option"] = On(new(3, Seeds: 0), Pods.AwaitVotersAsync),
-        ["pods-planted-lag"] = Pods.FindsPlanted(Pods.Of(1), static cluster => Pods.CutBeforeListedAsync(cluster, lag: 60)),
-        ["pods-planted-health-list"] = Pods.FindsPlanted(Pods.Of(3), Pods.ListOnlyReachableAsync),
+        ["pods-injected-lag"] = Pods.FindsInjectedBug(Pods.Of(1), static cluster => Pods.CutBeforeListedAsync(cluster, lag: 60)),
+        ["pods-injected-health-list"] = Pods.FindsInjectedBug(Pods.Of(3), Pods.ListOnlyReachableAsync),
         ["succession-after-earlier-death"] = On(new(3, Seeds: 0), Pods.KillAfterEarlierDeathAsync),
         ["last-copy-stops-beside-seeds"] = On(new(3, Seeds: 3), Pods.StopLastCopyAsync),
         ["loss-after-clean-stop"] = On(new(4, Seeds: 0, Directories.All), Pods.LoseOneAfterCleanStopAsync),
@@ -198,7 +198,7 @@ internal static class Scripts
         ["laptop-paused-survivor"] = On(Laptop.Two, Laptop.PauseSurvivorAsync),
     };
 
-    /// <summary>Stories that still fail. Each shows a <see cref="KnownLimit"/>, and moves to <see cref="All"/> with its fix.</summary>
+    /// <summary>Scenarios that still fail. Each shows a <see cref="KnownLimit"/>, and moves to <see cref="All"/> with its fix.</summary>
     public static SortedDictionary<string, Func<NodeWorld, Task>> Open { get; } = new(StringComparer.Ordinal)
     {
         ["outages-in-succession"] = ReturningLinks.RepeatOutageAsync,
@@ -208,12 +208,12 @@ internal static class Scripts
         ["old-machine-of-only-voter-boots"] = On(Pods.Of(1) with { Directories = Directories.All }, MovedDirectories.PlayWithLateListAsync),
     };
 
-    /// <summary>Plays a story on a settled cluster, which must work afterwards without a person.</summary>
-    private static Func<NodeWorld, Task> On(Layout layout, Func<Deployment, Task> story, Action<IServiceCollection>? addServices = null) => async world =>
+    /// <summary>Plays a scenario on a settled cluster, which must work afterwards without a person.</summary>
+    private static Func<NodeWorld, Task> On(Layout layout, Func<Deployment, Task> scenario, Action<IServiceCollection>? addServices = null) => async world =>
     {
         var cluster = await Deployment.StartAsync(world, layout, addServices);
         await world.PassAsync(6);
-        await story(cluster);
+        await scenario(cluster);
         await Recovery.DemandWorkingAsync(cluster);
     };
 

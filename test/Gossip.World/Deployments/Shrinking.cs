@@ -1,6 +1,6 @@
 namespace Gossip.World;
 
-/// <summary>Stories in which most instances stop at once, and slowly. Each stop is clean, so the seats must reach the instances that stay.</summary>
+/// <summary>Scenarios in which most instances stop at once, and slowly. Each stop is clean, so the seats must reach the instances that stay.</summary>
 internal static class Shrinking
 {
     private const int Staying = 3;

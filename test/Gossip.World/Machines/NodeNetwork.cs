@@ -30,7 +30,7 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
 
     public HappeningCounts Counts => counts;
 
-    /// <summary>Changes the frames that processes write, as a planted bug does.</summary>
+    /// <summary>Changes the frames that processes write, as an injected bug does.</summary>
     public Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? Rewrite { get; set; }
 
     /// <summary>The quality of all links, or null for fast ones that take fewer events. It can change, but must be set before the first connection.</summary>

@@ -45,9 +45,9 @@ internal sealed class MessagingRun
         _world.Happened += Check;
     }
 
-    public static Task PlayAsync(NodeWorld world, Plant? plant)
+    public static Task PlayAsync(NodeWorld world, PacketBug? bug)
     {
-        world.Network.Rewrite = plant is null ? null : plant.Rewrite;
+        world.Network.Rewrite = bug is null ? null : bug.Rewrite;
         return new MessagingRun(world).PlayAsync();
     }
 
@@ -91,7 +91,7 @@ internal sealed class MessagingRun
         }
     }
 
-    /// <summary>The nodes have no key and no datagrams, so that a planted bug can change all their packets.</summary>
+    /// <summary>The nodes have no key and no datagrams, so that an injected bug can change all their packets.</summary>
     private void Start(int machine)
     {
         var process = _processes[machine] = new NodeProcess(_world, machine, null, options =>

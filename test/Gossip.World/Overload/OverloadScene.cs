@@ -2,7 +2,7 @@ using static Gossip.World.OverloadUsers;
 
 namespace Gossip.World;
 
-/// <summary>The nodes of the <see cref="OverloadStory"/>, which have little memory.</summary>
+/// <summary>The nodes of the <see cref="OverloadScenario"/>, which have little memory.</summary>
 internal sealed class OverloadScene(NodeWorld world)
 {
     public const int Bound = 8 << 20;
@@ -41,12 +41,12 @@ internal sealed class OverloadScene(NodeWorld world)
         }
     }
 
-    public async Task StartAsync(Action<MessagingOptions>? plant)
+    public async Task StartAsync(Action<MessagingOptions>? bug)
     {
         for (var machine = 1; machine <= 4; machine++)
         {
             var limits = new MessagingOptions { HandlerBytes = Bound, MaxPendingBytes = Bound, ProcessMemory = ProcessMemory };
-            plant?.Invoke(limits);
+            bug?.Invoke(limits);
             var node = new PlayedSilo(world, machine, isClient: machine == 4, Enumerable.Range(1, machine - 1), limits);
             All.Add(node);
             if (!await world.UntilAsync(60, () => node.Process.IsRunning))

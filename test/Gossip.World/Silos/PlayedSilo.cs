@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.World;
 
-/// <summary>A node whose host does what the Orleans provider does in a silo or a client. Orleans itself needs real clocks, so the story plays its part.</summary>
+/// <summary>A node whose host does what the Orleans provider does in a silo or a client. Orleans itself needs real clocks, so the scenario plays its part.</summary>
 internal sealed class PlayedSilo : IMessageHost
 {
     public const string Tag = "web";

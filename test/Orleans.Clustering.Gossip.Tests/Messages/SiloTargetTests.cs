@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Tests that real silos and clients do what the world's story of silos plays for them.</summary>
+/// <summary>Tests that real silos and clients do what the world's scenario of silos plays for them.</summary>
 [Real]
 public sealed class SiloTargetTests
 {

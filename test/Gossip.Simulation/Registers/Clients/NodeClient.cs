@@ -95,7 +95,7 @@ internal sealed class NodeClient
         }
 
         _world.Trace.Add(bytes);
-        node.Call((engine, now) => engine.OnProposal(now, _world.Plant.Receive(proposal)));
+        node.Call((engine, now) => engine.OnProposal(now, _world.Bug.Receive(proposal)));
     }
 
     private void OnUnreachable(NodeId to)

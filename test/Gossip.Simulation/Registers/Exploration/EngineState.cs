@@ -87,7 +87,7 @@ internal static class EngineState
             case string text:
                 hash.Add(System.Runtime.InteropServices.MemoryMarshal.AsBytes(text.AsSpan()));
                 return;
-            case SeededRandom or ProposerTiming or Type or Delegate or Plant:
+            case SeededRandom or ProposerTiming or Type or Delegate or RegisterBug:
                 return; // equal in all states
             case RegisterValue value:
                 Add(hash, value.Position);

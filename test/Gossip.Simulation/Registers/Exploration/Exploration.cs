@@ -24,12 +24,12 @@ internal sealed class Exploration
 
     public ViolationException? Violation { get; private set; }
 
-    public static Exploration Run(ExplorationBounds bounds, Plant? plant = null)
+    public static Exploration Run(ExplorationBounds bounds, RegisterBug? bug = null)
     {
         var exploration = new Exploration();
         try
         {
-            exploration.Visit(ExploredWorld.Begin(bounds, plant ?? new Plant()), bounds);
+            exploration.Visit(ExploredWorld.Begin(bounds, bug ?? new RegisterBug()), bounds);
         }
         catch (ViolationException e)
         {
@@ -40,10 +40,10 @@ internal sealed class Exploration
     }
 
     /// <summary>Follows a single path of steps, named by their first letters. Void steps are skipped.</summary>
-    public static Exploration Walk(ExplorationBounds bounds, Plant plant, params ReadOnlySpan<string> steps)
+    public static Exploration Walk(ExplorationBounds bounds, RegisterBug bug, params ReadOnlySpan<string> steps)
     {
         var exploration = new Exploration();
-        var world = ExploredWorld.Begin(bounds, plant);
+        var world = ExploredWorld.Begin(bounds, bug);
         foreach (var name in steps)
         {
             try

@@ -13,7 +13,7 @@ internal static class ExplorationCommand
 
     public static int Run(ReadOnlySpan<string> arguments)
     {
-        Plant? plant = null;
+        RegisterBug? bug = null;
         var numbers = new List<int>();
         var words = new HashSet<string>();
         var reductions = Reductions.All;
@@ -27,9 +27,9 @@ internal static class ExplorationCommand
             {
                 reductions &= ~without;
             }
-            else if (Plant.All.TryGetValue(argument, out var create))
+            else if (RegisterBug.All.TryGetValue(argument, out var create))
             {
-                plant = create();
+                bug = create();
             }
             else
             {
@@ -58,13 +58,13 @@ internal static class ExplorationCommand
         ViolationException? violation;
         if (words.Contains(Plain))
         {
-            var exploration = Exploration.Run(bounds, plant);
+            var exploration = Exploration.Run(bounds, bug);
             violation = exploration.Violation;
             Tell(exploration, begun);
         }
         else
         {
-            var exploration = ReducedExploration.Run(bounds, plant, reductions, progress: soFar => Tell(soFar, begun));
+            var exploration = ReducedExploration.Run(bounds, bug, reductions, progress: soFar => Tell(soFar, begun));
             violation = exploration.Violation;
             Tell(exploration, begun);
         }

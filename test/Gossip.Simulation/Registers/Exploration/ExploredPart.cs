@@ -10,12 +10,12 @@ internal abstract class ExploredPart
 }
 
 /// <summary>An acceptor with its log. A restart loses the records that were not flushed.</summary>
-internal sealed class ExploredAcceptor(Plant plant, AcceptorId self) : ExploredPart
+internal sealed class ExploredAcceptor(RegisterBug bug, AcceptorId self) : ExploredPart
 {
     private readonly List<AcceptorRecord> _log = [];
     private int _durable;
 
-    public AcceptorPort Port { get; private set; } = plant.Port(null!, self);
+    public AcceptorPort Port { get; private set; } = bug.Port(null!, self);
 
     public override ulong Hash() => EngineState.Hash(Port) + ((ulong)(_log.Count - _durable) << 1);
 
@@ -27,14 +27,14 @@ internal sealed class ExploredAcceptor(Plant plant, AcceptorId self) : ExploredP
             _log.Add(record is AcceptRecord accept ? accept with { Value = null } : record);
         }
 
-        _durable = plant.Waits(reply) && plant.Flushes ? _log.Count : _durable;
+        _durable = bug.Waits(reply) && bug.Flushes ? _log.Count : _durable;
         return reply;
     }
 
     public void Restart()
     {
         var self = Port.Acceptor.Self;
-        Port = plant.Port(null!, self);
+        Port = bug.Port(null!, self);
         _log.RemoveRange(_durable, _log.Count - _durable);
         foreach (var record in _log)
         {
@@ -50,7 +50,7 @@ internal sealed class ExploredAcceptor(Plant plant, AcceptorId self) : ExploredP
         _log.Clear();
         _log.Add(checkpoint);
         _durable = 1;
-        Port = plant.Port(null!, Port.Acceptor.Self);
+        Port = bug.Port(null!, Port.Acceptor.Self);
         Port.Replay(checkpoint);
     }
 }

@@ -106,7 +106,7 @@ internal sealed class ExploredWorld
     }
 
     /// <summary>Creates the initial state: acceptors in their first epoch, and proposers with their first change.</summary>
-    public static ExploredWorld Begin(ExplorationBounds bounds, Plant plant)
+    public static ExploredWorld Begin(ExplorationBounds bounds, RegisterBug bug)
     {
         var seats = Seats(bounds.Acceptors);
         var opening = new RegisterValue
@@ -120,7 +120,7 @@ internal sealed class ExploredWorld
         var acceptors = ImmutableArray.CreateBuilder<(ExploredAcceptor, ulong)>();
         foreach (var seat in seats)
         {
-            var acceptor = new ExploredAcceptor(plant, seat);
+            var acceptor = new ExploredAcceptor(bug, seat);
             acceptor.Handle(new Install(Ballot.None, opening) { Register = opening.GetRegisterId(default), To = seat });
             acceptors.Add((acceptor, acceptor.Hash()));
         }

@@ -96,7 +96,7 @@ internal sealed class RegisterDisk(RegisterWorld world, bool isDurable)
 
     private void Flush()
     {
-        if (_isFlushing || !isDurable || _durable == _records.Count || !world.Plant.Flushes)
+        if (_isFlushing || !isDurable || _durable == _records.Count || !world.Bug.Flushes)
         {
             return;
         }

@@ -39,7 +39,7 @@ internal sealed class RegisterGossip(RegisterWorld world, RegisterNode node)
             {
                 var presence = world.Now - heard.At < Patience.Ticks ? PeerPresence.Present : PeerPresence.Dead;
                 var peer = new AgreementPeer(world.Nodes[index].Id, world.Nodes[index].Address, presence, heard.Notice);
-                yield return world.Plant.See(peer with { IsRefusing = !peer.IsPresent && _refusing.Contains(index) });
+                yield return world.Bug.See(peer with { IsRefusing = !peer.IsPresent && _refusing.Contains(index) });
             }
         }
     }

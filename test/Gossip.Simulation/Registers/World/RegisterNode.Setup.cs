@@ -26,7 +26,7 @@ internal sealed partial class RegisterNode
     private AgreementSetup Setup(bool isFirst)
     {
         // A bootstrap node without its earlier storage may have voted. It does not vote again.
-        var mayFound = Founders.Contains(Address) && (isFirst || IsDurable || !_hasVoted || world.Plant.RebindsFounders);
+        var mayFound = Founders.Contains(Address) && (isFirst || IsDurable || !_hasVoted || world.Bug.RebindsFounders);
         return new AgreementSetup
         {
             Self = Instance,

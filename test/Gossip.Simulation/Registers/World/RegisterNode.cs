@@ -71,13 +71,13 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
         Clock.Begin();
         Instance = new NodeInstance(Id, Generation());
         _hasVoted = !isFirst && (_hasVoted || Acceptor.Value is not null);
-        var replicaId = _hasStorage && (IsDurable || world.Plant.ReusesReplicaIds) ? Acceptor.Self.ReplicaId : world.DrawGuid();
+        var replicaId = _hasStorage && (IsDurable || world.Bug.ReusesReplicaIds) ? Acceptor.Self.ReplicaId : world.DrawGuid();
         if (!IsDurable)
         {
             RemoveStorage();
         }
 
-        Port = world.Plant.Port(this, new AcceptorId(Id, replicaId));
+        Port = world.Bug.Port(this, new AcceptorId(Id, replicaId));
         foreach (var record in Disk.Records)
         {
             Port.Replay(record);
@@ -214,7 +214,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
         foreach (var (to, request) in _outbox.Requests)
         {
             var isFirst = true;
-            foreach (var sent in request.Tag >= ClientReads.FirstTag ? [request] : world.Plant.Send(request))
+            foreach (var sent in request.Tag >= ClientReads.FirstTag ? [request] : world.Bug.Send(request))
             {
                 SendRequest(isFirst ? to : sent.To.Node, sent);
                 isFirst = false;
@@ -275,7 +275,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
         CheckSent(request);
         world.Trace.Add((ulong)world.Now);
         world.Trace.Add(bytes);
-        Call((engine, now) => engine.OnRequest(now, from, world.Plant.Receive(this, request)));
+        Call((engine, now) => engine.OnRequest(now, from, world.Bug.Receive(this, request)));
     }
 
     /// <summary>Sends a reply when its record is durable. A vote counts from then on.</summary>
@@ -303,7 +303,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
                 var answer = AgreementFormat.Encode(reply);
                 world.Network.Send(Index, world.Find(gated.To.Id)!.Index, node => node.Receive(gated.To, _ => node.OnReply(Id, answer)));
             }),
-            gated.Reply is null || world.Plant.Waits(gated.Reply));
+            gated.Reply is null || world.Bug.Waits(gated.Reply));
     }
 
     private void OnReply(NodeId from, byte[] bytes)
@@ -313,7 +313,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
             throw new ViolationException("codec", $"a reply of {bytes.Length} bytes cannot be read");
         }
 
-        if (world.Plant.BelievesOneReplica && ClientReads.IsForRead(reply) && reply is Report { Delta: not null } && Engine.Configuration is { } configuration)
+        if (world.Bug.BelievesOneReplica && ClientReads.IsForRead(reply) && reply is Report { Delta: not null } && Engine.Configuration is { } configuration)
         {
             foreach (var acceptor in configuration.Acceptors)
             {
@@ -324,7 +324,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
         CheckSent(reply);
         world.Count(reply is StateChunk { Target.Revision: 0 }, Happening.RefusedTransfer);
         world.Count(reply is StateChunk { Base.Revision: > 0, Bytes.IsEmpty: true }, Happening.DifferenceTransfer);
-        Call((engine, now) => engine.OnReply(now, from, world.Plant.Receive(this, reply)));
+        Call((engine, now) => engine.OnReply(now, from, world.Bug.Receive(this, reply)));
     }
 
     private void OnAnswer(NodeId from, byte[] bytes)

@@ -12,10 +12,10 @@ internal sealed class RegisterWorld
     private long _sequence;
     private long _targetsEpoch;
 
-    public RegisterWorld(RegisterSetup setup, Plant? plant = null)
+    public RegisterWorld(RegisterSetup setup, RegisterBug? bug = null)
     {
         Setup = setup;
-        Plant = plant ?? new Plant();
+        Bug = bug ?? new RegisterBug();
         Random = new SeededRandom(setup.Seed);
         Network = new RegisterNetwork(this);
         var values = new ValueFormat(setup.Format);
@@ -36,7 +36,7 @@ internal sealed class RegisterWorld
 
     public RegisterSetup Setup { get; }
 
-    public Plant Plant { get; }
+    public RegisterBug Bug { get; }
 
     public SeededRandom Random { get; }
 

@@ -48,7 +48,7 @@ public sealed class DiskCrashTests
         foreach (var failing in chosen)
         {
             var count = 0;
-            await using var voter = new StoredVoter { BeforeStep = _ => _ = count++ == failing ? throw new IOException("planted") : default(DiskStep) };
+            await using var voter = new StoredVoter { BeforeStep = _ => _ = count++ == failing ? throw new IOException("injected") : default(DiskStep) };
             await LiveAsync(voter);
             Assert.Equal(StoredVoter.Describe(voter.Acknowledged), await voter.OpenAsync());
             Assert.True(voter.Errors.Count == (steps[failing] == DiskStep.Delete ? 0 : 1), $"step {failing}, {steps[failing]}: {voter.Errors.Count} errors");
@@ -66,7 +66,7 @@ public sealed class DiskCrashTests
         await voter.WriteUntilCheckpointAsync();
         await voter.WriteAsync();
         var count = 0;
-        voter.BeforeStep = step => _ = step == DiskStep.FlushDirectory && ++count == failingDirectoryFlush ? throw new IOException("planted") : 0;
+        voter.BeforeStep = step => _ = step == DiskStep.FlushDirectory && ++count == failingDirectoryFlush ? throw new IOException("injected") : 0;
         voter.RunCheckpoint();
 
         Assert.Equal((1, failingDirectoryFlush == 2), (voter.BackgroundFailures, voter.Files().Contains("checkpoint-2")));

@@ -265,7 +265,7 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
         }
 
         var caller = Environment.CurrentManagedThreadId;
-        _voter.BeforeStep = step => _ = step == DiskStep.FlushDirectory && Environment.CurrentManagedThreadId == caller ? throw new IOException("planted") : 0;
+        _voter.BeforeStep = step => _ = step == DiskStep.FlushDirectory && Environment.CurrentManagedThreadId == caller ? throw new IOException("injected") : 0;
         Assert.Equal(TableStoreFailure.Unwritable, Assert.Throws<TableStoreException>(_voter.Storage.MarkOutdated).Failure);
         _voter.BeforeStep = null;
         _voter.Storage.MarkOutdated();

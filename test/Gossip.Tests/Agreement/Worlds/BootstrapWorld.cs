@@ -53,9 +53,9 @@ internal sealed class BootstrapWorld
     private readonly int _nodes;
 
     /// <param name="seed">Determines the run.</param>
-    /// <param name="plant">Changes the options of nodes, as a bug would. Default: none.</param>
+    /// <param name="bug">Changes the options of nodes, as a bug would. Default: none.</param>
     /// <param name="advice">How the nodes are configured. Default: at random.</param>
-    private BootstrapWorld(ulong seed, Func<BootstrapPlan, BootstrapPlan>? plant, FoundingAdvice? advice)
+    private BootstrapWorld(ulong seed, Func<BootstrapPlan, BootstrapPlan>? bug, FoundingAdvice? advice)
     {
         _random = new SeededRandom(seed);
         Advice = advice ?? (FoundingAdvice)_random.Next((int)FoundingAdvice.NoOptions);
@@ -68,7 +68,7 @@ internal sealed class BootstrapWorld
         IsFounded = Advice is FoundingAdvice.OneList or FoundingAdvice.Number or FoundingAdvice.NoOptions || Agreed(_plans).Any();
         var agreed = Agreed(_plans).ToHashSet(StringComparer.Ordinal);
         _counts = [.. _plans.Select(plan => _isDurable || agreed.Count == 0 || agreed.Contains(string.Join(' ', plan.Nodes)))];
-        _plans = [.. _plans.Select(plan => plant?.Invoke(plan) ?? plan)];
+        _plans = [.. _plans.Select(plan => bug?.Invoke(plan) ?? plan)];
     }
 
     public FoundingAdvice Advice { get; }
@@ -88,9 +88,9 @@ internal sealed class BootstrapWorld
     /// <summary>All nodes know one table.</summary>
     private bool IsKnown => Enumerable.Range(0, _nodes).Where(node => _counts[node]).Select(node => _cluster[node].Engine.HistoryId).Distinct().ToList() is [{ IsNone: false }];
 
-    public static BootstrapWorld Play(ulong seed, Func<BootstrapPlan, BootstrapPlan>? plant = null, FoundingAdvice? advice = null)
+    public static BootstrapWorld Play(ulong seed, Func<BootstrapPlan, BootstrapPlan>? bug = null, FoundingAdvice? advice = null)
     {
-        var world = new BootstrapWorld(seed, plant, advice);
+        var world = new BootstrapWorld(seed, bug, advice);
         world.Play();
         return world;
     }

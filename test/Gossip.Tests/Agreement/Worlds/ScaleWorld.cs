@@ -61,7 +61,7 @@ internal sealed class ScaleWorld
     /// <param name="seed">Determines the run.</param>
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="isDurable">Whether the nodes have data directories.</param>
-    /// <param name="asksFirst">Whether nodes ask their engine before they stop. False plants a bug.</param>
+    /// <param name="asksFirst">Whether nodes ask their engine before they stop. False injects a bug.</param>
     public static ScaleWorld Play(ulong seed, int nodes, bool isDurable, bool asksFirst = true)
     {
         var world = new ScaleWorld(seed, nodes, isDurable, asksFirst);

@@ -5,14 +5,14 @@ namespace Gossip.Tests.Coordination.Hardship;
 
 /// <summary>The thread pool of every node runs nothing at all.</summary>
 [Real]
-public sealed class StarvedProcessTests : HardshipStory
+public sealed class StarvedProcessTests : HardshipScenario
 {
     private protected override Task BeginAsync() => Task.WhenAll(Nodes.Select(static node => node.DoAsync("starve")));
 }
 
 /// <summary>All nodes stand still again and again, as under a processor quota. A stall comes sooner than a lease can end.</summary>
 [Real]
-public sealed class StalledProcessTests : HardshipStory
+public sealed class StalledProcessTests : HardshipScenario
 {
     private static readonly TimeSpan Stall = TimeSpan.FromSeconds(0.7);
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(3.5);
@@ -47,7 +47,7 @@ public sealed class StalledProcessTests : HardshipStory
 
 /// <summary>The link between the holder of the lock and one voter is silent.</summary>
 [Real]
-public sealed class CutLinkProcessTests : HardshipStory
+public sealed class CutLinkProcessTests : HardshipScenario
 {
     private protected override CuttableLinks Links { get; } = new();
 
@@ -70,7 +70,7 @@ public sealed class CutLinkProcessTests : HardshipStory
 [Collection(nameof(FloodedProcessTests))]
 [CollectionDefinition(nameof(FloodedProcessTests), DisableParallelization = true)]
 [Real]
-public sealed class FloodedProcessTests : HardshipStory
+public sealed class FloodedProcessTests : HardshipScenario
 {
     private protected override Task FocusAsync(NodeProcess holder, NodeProcess voter) => holder.DoAsync("flood");
 }

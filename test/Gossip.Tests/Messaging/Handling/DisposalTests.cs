@@ -12,7 +12,7 @@ public class DisposalTests
 
     private readonly MessagingCluster _cluster = new() { HoldsTime = true, StopTimeout = TimeSpan.FromMinutes(10) };
     private readonly TaskCompletionSource _release = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly ConcurrentQueue<string> _story = [];
+    private readonly ConcurrentQueue<string> _events = [];
     private readonly TestNode _a;
     private readonly TestNode _b;
 
@@ -28,15 +28,15 @@ public class DisposalTests
     {
         var handler = _b.Messages.Handle(Type, HangAsync, new HandlerOptions { MaxConcurrency = 1 });
         var (first, second) = (SendAsync(), SendAsync());
-        await _cluster.RunUntil(() => _story.Count == 1 && _b.Messages.Service.WaitingMessages == 1);
+        await _cluster.RunUntil(() => _events.Count == 1 && _b.Messages.Service.WaitingMessages == 1);
 
         var disposing = isAsync ? ((IAsyncDisposable)handler).DisposeAsync().AsTask() : OnOwnThread(handler.Dispose);
-        var noted = disposing.ContinueWith(_ => _story.Enqueue("disposed"), Token, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        var noted = disposing.ContinueWith(_ => _events.Enqueue("disposed"), Token, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         Assert.Equal(SendOutcome.NoHandler, (await _cluster.Run(second)).Targets[0].Outcome);
         _release.SetResult();
 
         await _cluster.Run(noted);
-        Assert.Equal(["began", "ended", "disposed"], _story);
+        Assert.Equal(["began", "ended", "disposed"], _events);
         Assert.True((await _cluster.Run(first)).Succeeded);
     }
 
@@ -51,16 +51,16 @@ public class DisposalTests
             disposing = OnOwnThread(() =>
             {
                 handler.Dispose();
-                _story.Enqueue("disposed");
+                _events.Enqueue("disposed");
             });
             SpinWait.SpinUntil(() => _b.Messages.Service.Handlers.Find(Type, MessageVerb.Message) is []);
             Thread.Sleep(50); // lets a faulty disposal return first; a correct one passes however long this takes
-            _story.Enqueue("ended");
+            _events.Enqueue("ended");
         });
 
         Assert.True((await _cluster.Run(SendAsync())).Succeeded);
         await disposing!;
-        Assert.Equal(["ended", "disposed"], _story);
+        Assert.Equal(["ended", "disposed"], _events);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public class DisposalTests
         var slow = await _cluster.Run(_b.Topics.SubscribeAsync("t", HangAsync, group, Token));
         await _cluster.Run(successor.Topics.SubscribeAsync("t", (_, _) => Interlocked.Increment(ref taken) > 0 ? default : throw new OverflowException(), group, Token));
         var publishing = Task.WhenAll(Enumerable.Range(0, Count).Select(_ => PublishAsync()));
-        await _cluster.RunUntil(() => _story.Count == 1 && Volatile.Read(ref taken) == Count / 2 && _b.Messages.Service.WaitingMessages == (Count / 2) - 1);
+        await _cluster.RunUntil(() => _events.Count == 1 && Volatile.Read(ref taken) == Count / 2 && _b.Messages.Service.WaitingMessages == (Count / 2) - 1);
 
         var disposing = slow.DisposeAsync().AsTask();
         await _cluster.RunUntil(() => Volatile.Read(ref taken) == Count - 1 && _cluster.Network.IsEmpty);
@@ -101,7 +101,7 @@ public class DisposalTests
         _release.SetResult();
         await _cluster.Run(disposing);
 
-        Assert.Equal(["began", "ended"], _story);
+        Assert.Equal(["began", "ended"], _events);
         Assert.All(await _cluster.Run(publishing), static result => Assert.True(result.Succeeded, result.ToString()));
         Assert.Equal(Count - 1, taken);
     }
@@ -113,7 +113,7 @@ public class DisposalTests
         _b.Logger = new LogLines(lines.Enqueue);
         var subscription = await _cluster.Run(_b.Topics.SubscribeAsync("t", HangAsync, cancellationToken: Token));
         _ = PublishAsync();
-        await _cluster.RunUntil(() => _story.Count == 1);
+        await _cluster.RunUntil(() => _events.Count == 1);
 
         var disposing = subscription.DisposeAsync().AsTask();
         _cluster.Clock.Advance(_cluster.StopTimeout);
@@ -126,9 +126,9 @@ public class DisposalTests
 
     private async ValueTask HangAsync(MessageContext context, CancellationToken token)
     {
-        _story.Enqueue("began");
+        _events.Enqueue("began");
         await _release.Task;
-        _story.Enqueue("ended");
+        _events.Enqueue("ended");
     }
 
     private Task<SendResult> SendAsync(int type = Type) => _a.Messages.SendAsync(Target.Node(_b.Id), type, MessagePayload.Empty, cancellationToken: Token).AsTask();

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Handling;
 
-/// <summary>A handler has its slots for each number of handlers that led to a message, and other limits hold all the same. The world's story of overload plays whole cascades.</summary>
+/// <summary>A handler has its slots for each number of handlers that led to a message, and other limits hold all the same. The world's scenario of overload plays whole cascades.</summary>
 [Virtual]
 public sealed class HopTests
 {

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Handling;
 
-/// <summary>Tests what the world's story of overload does not play: the refusals that stay, and the places where a message waits outside a handler's queue.</summary>
+/// <summary>Tests what the world's scenario of overload does not play: the refusals that stay, and the places where a message waits outside a handler's queue.</summary>
 [Virtual]
 public sealed class SiloOverloadTests
 {

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Handling;
 
-/// <summary>The edges of the rule, for messages that arrive at 0 with a timeout of 100 s. The world's story of overload shows what it achieves.</summary>
+/// <summary>The edges of the rule, for messages that arrive at 0 with a timeout of 100 s. The world's scenario of overload shows what it achieves.</summary>
 public sealed class TimeMarginTests
 {
     private static readonly Arrival Message = new(MessageMode.Reliable, TimeSpan.FromSeconds(100), Arrived: 0, new OwnAnswer());

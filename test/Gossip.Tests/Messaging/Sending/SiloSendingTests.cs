@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging;
 
-/// <summary>Tests what the world's story of silos does not play: older silos, libraries, and limits.</summary>
+/// <summary>Tests what the world's scenario of silos does not play: older silos, libraries, and limits.</summary>
 [Virtual]
 public sealed class SiloSendingTests
 {

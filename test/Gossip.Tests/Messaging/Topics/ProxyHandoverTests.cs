@@ -20,35 +20,35 @@ public sealed class ProxyHandoverTests
     [InlineData("the successor stops, too")]
     [InlineData("members subscribe, too")]
     [InlineData("queue group")]
-    public async Task Client_gets_each_publication_once_and_in_order(string story)
+    public async Task Client_gets_each_publication_once_and_in_order(string scenario)
     {
         await using var cluster = await StartAsync("a", "b", "c");
         var members = cluster.Nodes.Values.ToArray();
         var (client, otherClient) = (await AddClientAsync(cluster, "subscriber"), await AddClientAsync(cluster, "publisher"));
-        var heard = await SubscribeAsync(cluster, client, story == "queue group" ? "workers" : null);
+        var heard = await SubscribeAsync(cluster, client, scenario == "queue group" ? "workers" : null);
         var proxy = members.Single(IsProxy);
         var others = members.Where(member => member != proxy).ToArray();
-        foreach (var member in story == "members subscribe, too" ? others : [])
+        foreach (var member in scenario == "members subscribe, too" ? others : [])
         {
             await SubscribeAsync(cluster, member);
         }
 
-        GossipNode[] publishers = story == "the successor stops, too" ? [otherClient] : [otherClient, others[0]];
+        GossipNode[] publishers = scenario == "the successor stops, too" ? [otherClient] : [otherClient, others[0]];
         await cluster.RunAsync(Task.WhenAll(publishers.Select(static node => node.Topics.PublishAsync("t", 0, null, Token).AsTask())), Token);
 
         await cluster.RunAsync(Task.WhenAll([.. publishers.Select(PublishAsync), StopAsync()]), Token);
 
         foreach (var numbers in publishers.Select(publisher => heard.Where(one => one.Sender == publisher.Id).Select(static one => one.Number)))
         {
-            Assert.Equal(Enumerable.Range(0, 1 + (Rounds * Burst)), story == "queue group" ? numbers.Order() : numbers);
+            Assert.Equal(Enumerable.Range(0, 1 + (Rounds * Burst)), scenario == "queue group" ? numbers.Order() : numbers);
         }
 
         async Task StopAsync()
         {
             await Task.WhenAll(
-                story == "leave" ? proxy.LeaveAsync(Token) : proxy.StopAsync(Token),
-                story == "two stop at once" ? others[1].StopAsync(Token) : Task.CompletedTask);
-            await (story == "the successor stops, too" ? others.Single(IsProxy).StopAsync(Token) : Task.CompletedTask);
+                scenario == "leave" ? proxy.LeaveAsync(Token) : proxy.StopAsync(Token),
+                scenario == "two stop at once" ? others[1].StopAsync(Token) : Task.CompletedTask);
+            await (scenario == "the successor stops, too" ? others.Single(IsProxy).StopAsync(Token) : Task.CompletedTask);
         }
 
         async Task PublishAsync(GossipNode node)

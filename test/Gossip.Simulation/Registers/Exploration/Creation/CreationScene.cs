@@ -27,7 +27,7 @@ internal sealed record CreationScene(BootstrapMode Mode, Mishap? Loss, params Mi
     };
 
     /// <summary>Scenes whose row lacks a cell. The search must find what that cell prevents.</summary>
-    public static SortedDictionary<string, CreationScene> Planted { get; } = new(StringComparer.Ordinal)
+    public static SortedDictionary<string, CreationScene> WithBugs { get; } = new(StringComparer.Ordinal)
     {
         ["no-consent"] = All["platform-first"].Without(BootstrapConditions.ListedNodesConsent),
         ["no-lowest-port"] = All["developer-successor"].Without(BootstrapConditions.LowestPort),

@@ -14,7 +14,7 @@ internal sealed class EngineSteps
     private static readonly Guid Incarnation = new(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11);
 
     private readonly ExplorationBounds _bounds;
-    private readonly Plant _plant;
+    private readonly RegisterBug _bug;
     private readonly StateKey _keys;
     private readonly StateKey _unpromisedKeys;
     private readonly List<Handled?[]> _handled = [];
@@ -27,9 +27,9 @@ internal sealed class EngineSteps
     private readonly Dictionary<int, Acted?> _ticked = [];
     private readonly Dictionary<int, ImmutableArray<int>> _restarted = [];
 
-    public EngineSteps(ExplorationBounds bounds, Plant plant, Reductions reductions)
+    public EngineSteps(ExplorationBounds bounds, RegisterBug bug, Reductions reductions)
     {
-        (_bounds, _plant, Reductions) = (bounds, plant, reductions);
+        (_bounds, _bug, Reductions) = (bounds, bug, reductions);
         Names = [.. Enumerable.Range(0, bounds.Acceptors + bounds.Newcomers).Select(i => new AcceptorId(new NodeId((ulong)(i + FirstAcceptor)), Incarnation))];
         Renamings = RenamingsOf(bounds, reductions);
         _keys = new StateKey(reductions, Names) { HasTimeouts = bounds.Ticks > 0, HasEpochs = bounds.Reconfigurations > 0 };
@@ -88,7 +88,7 @@ internal sealed class EngineSteps
         Values.Add(opening, null);
         var acceptors = Names.Select(name =>
         {
-            var acceptor = new ExploredAcceptor(_plant, name);
+            var acceptor = new ExploredAcceptor(_bug, name);
             if (seats.Contains(name))
             {
                 acceptor.Handle(new Install(Ballot.None, opening) { Register = opening.GetRegisterId(default), To = name });
@@ -360,7 +360,7 @@ internal sealed class EngineSteps
             Values.Add(ProposerFields.Proposed(engine)!, ProposerFields.Value(engine)!.Position);
         }
 
-        var requests = part.Outbox.Requests.SelectMany(_plant.Send).Select(request => Requests.Add(new SentRequest(
+        var requests = part.Outbox.Requests.SelectMany(_bug.Send).Select(request => Requests.Add(new SentRequest(
             index,
             Names.IndexOf(request.To),
             Plain(request),

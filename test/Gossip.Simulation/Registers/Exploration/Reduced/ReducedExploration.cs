@@ -18,10 +18,10 @@ internal sealed class ReducedExploration
     private readonly Stack<int[]> _ahead = [];
     private readonly HashSet<int> _noted = [];
 
-    private ReducedExploration(ExplorationBounds bounds, Plant plant, Reductions reductions)
+    private ReducedExploration(ExplorationBounds bounds, RegisterBug bug, Reductions reductions)
     {
         _bounds = bounds;
-        _steps = new EngineSteps(bounds, plant, reductions);
+        _steps = new EngineSteps(bounds, bug, reductions);
         _worlds = new ReducedWorlds(bounds, _steps)
         {
             Reached = (world, fingerprint) =>
@@ -52,9 +52,9 @@ internal sealed class ReducedExploration
 
     public string Parts => string.Create(CultureInfo.InvariantCulture, $"{_steps.Acceptors.Count} acceptors, {_steps.Proposers.Count} proposers, {_steps.Requests.Count} requests, {_steps.Replies.Count} replies, {_steps.Chosen.Count} chosen");
 
-    public static ReducedExploration Run(ExplorationBounds bounds, Plant? plant = null, Reductions reductions = Reductions.All, Action<ReducedExploration>? progress = null)
+    public static ReducedExploration Run(ExplorationBounds bounds, RegisterBug? bug = null, Reductions reductions = Reductions.All, Action<ReducedExploration>? progress = null)
     {
-        var exploration = new ReducedExploration(bounds, plant ?? new Plant(), reductions);
+        var exploration = new ReducedExploration(bounds, bug ?? new RegisterBug(), reductions);
         try
         {
             exploration.Visit(progress);

@@ -149,7 +149,7 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
             case string text:
                 Bytes(to, Encoding.UTF8.GetBytes(text));
                 return;
-            case SeededRandom or ProposerTiming or Type or Delegate or Plant or ProposerOutbox:
+            case SeededRandom or ProposerTiming or Type or Delegate or RegisterBug or ProposerOutbox:
                 return; // equal in all states, or empty
             case AcceptorId acceptor:
                 var index = acceptors.IndexOf(acceptor);

@@ -1,9 +1,9 @@
 namespace Gossip.World;
 
 /// <summary>Silos and a client that send by tag through rollouts, hiccups that Orleans outlasts, and crashes. Each node's copy of Orleans' table is late.</summary>
-internal sealed class SiloStory(NodeWorld world, string? bug)
+internal sealed class SiloScenario(NodeWorld world, string? bug)
 {
-    /// <summary>Faults to plant: nodes that get no membership from Orleans, and silos that begin to serve without a notice.</summary>
+    /// <summary>Bugs to inject: nodes that get no membership from Orleans, and silos that begin to serve without a notice.</summary>
     public static readonly string[] Bugs = ["no-membership", "no-notice"];
 
     private const int Events = 6;

@@ -3,7 +3,7 @@ using Gossip.Agreement;
 namespace Gossip.Simulation.Registers;
 
 /// <summary>A failure counts as a clean stop, so it lowers the number of voters.</summary>
-internal sealed class FailureAsDeparture : Plant
+internal sealed class FailureAsDeparture : RegisterBug
 {
     public override RegisterSetup Draw(ulong seed) => RegisterRun.DrawPassingFaults(seed);
 

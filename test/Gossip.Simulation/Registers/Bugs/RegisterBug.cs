@@ -2,11 +2,11 @@ using Gossip.Agreement;
 
 namespace Gossip.Simulation.Registers;
 
-/// <summary>A bug that is planted into a world. The base class has none.</summary>
-internal class Plant
+/// <summary>A bug that is injected into a world. The base class has none.</summary>
+internal class RegisterBug
 {
-    /// <summary>All bugs that can be planted.</summary>
-    public static IReadOnlyDictionary<string, Func<Plant>> All { get; } = new Func<Plant>[]
+    /// <summary>All bugs that can be injected.</summary>
+    public static IReadOnlyDictionary<string, Func<RegisterBug>> All { get; } = new Func<RegisterBug>[]
     {
         () => new SkippedFlush(),
         () => new EarlyPromise(),

@@ -3,9 +3,9 @@ using Orleans.Clustering.Gossip;
 namespace Gossip.World;
 
 /// <summary>Silos that report each other through crashes, lost hosts, and hiccups that must kill none.</summary>
-internal sealed class DeathStory(Deployment cluster, DeathLedger ledger)
+internal sealed class DeathScenario(Deployment cluster, DeathLedger ledger)
 {
-    /// <summary>The rules to play: the default, and votes after 15 s of silence. The others are planted faults, which break the promise that they make.</summary>
+    /// <summary>The rules to play: the default, and votes after 15 s of silence. The others are injected bugs, which break the promise that they make.</summary>
     public static readonly Dictionary<string, (DeathTimeouts Timeouts, bool VotesOnSilence)> Rules = new(StringComparer.Ordinal)
     {
         [""] = (new(OfSilence: null, TimeSpan.FromSeconds(6)), false),
@@ -36,7 +36,7 @@ internal sealed class DeathStory(Deployment cluster, DeathLedger ledger)
         var cluster = await Deployment.StartAsync(world, world.Pick(new Layout(size, Seeds: size, Directories.All), Pods.Of(size)));
         cluster.IsIdle = true;
         var (timeouts, votesOnSilence) = Rules[rule];
-        await new DeathStory(cluster, new DeathLedger(cluster, timeouts with { HasList = cluster.Layout.ListsAll }, votesOnSilence)).PlayAsync();
+        await new DeathScenario(cluster, new DeathLedger(cluster, timeouts with { HasList = cluster.Layout.ListsAll }, votesOnSilence)).PlayAsync();
     }
 
     private async Task PlayAsync()

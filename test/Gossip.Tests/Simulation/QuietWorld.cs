@@ -3,8 +3,8 @@ using Gossip.Simulation;
 
 namespace Gossip.Tests.Simulation;
 
-/// <summary>A small, quiet cluster to plant bugs in.</summary>
-internal static class PlantedWorld
+/// <summary>A small, quiet cluster to inject bugs into.</summary>
+internal static class QuietWorld
 {
     public const int Nodes = 5;
 

@@ -3,7 +3,7 @@ using Gossip.Agreement;
 namespace Gossip.Simulation.Registers;
 
 /// <summary>A proposer installs the next epoch when it has proposed the seal, not when the seal is chosen.</summary>
-internal sealed class UnchosenSeal : Plant
+internal sealed class UnchosenSeal : RegisterBug
 {
     private readonly Dictionary<Position, RegisterValue> _values = [];
 
@@ -24,15 +24,15 @@ internal sealed class UnchosenSeal : Plant
         }
     }
 
-    /// <summary>Passes the state of the proposer to the planted bug.</summary>
-    private sealed class Watched(UnchosenSeal plant, AcceptorId self) : AcceptorPort(self)
+    /// <summary>Passes the state of the proposer to the injected bug.</summary>
+    private sealed class Watched(UnchosenSeal bug, AcceptorId self) : AcceptorPort(self)
     {
         public override AcceptorRecord? Handle(AcceptorRequest request, out AcceptorReply reply)
         {
             var record = base.Handle(request, out reply);
             if (Acceptor.Value is { } value)
             {
-                plant._values[value.Position] = value;
+                bug._values[value.Position] = value;
             }
 
             return record;
@@ -41,13 +41,13 @@ internal sealed class UnchosenSeal : Plant
 }
 
 /// <summary>A reader uses the first answer instead of a majority.</summary>
-internal sealed class OneReplicaRead : Plant
+internal sealed class OneReplicaRead : RegisterBug
 {
     public override bool BelievesOneReplica => true;
 }
 
 /// <summary>Proposers do not check whether a change's result may have been forgotten.</summary>
-internal sealed class UncheckedRetry : Plant
+internal sealed class UncheckedRetry : RegisterBug
 {
     public override Proposal Receive(Proposal proposal) => proposal with { After = null };
 }

@@ -5,11 +5,11 @@ using Gossip.Wire;
 namespace Gossip.Simulation.Messages;
 
 /// <summary>
-/// A planted bug. It changes the packets that nodes write, as if the nodes had the bug. A check that does not find it proves nothing.
+/// An injected bug. It changes the packets that nodes write, as if the nodes had the bug. A check that does not find it proves nothing.
 /// </summary>
-internal abstract class Plant
+internal abstract class PacketBug
 {
-    public static IReadOnlyDictionary<string, Func<Plant>> All { get; } = new Func<Plant>[]
+    public static IReadOnlyDictionary<string, Func<PacketBug>> All { get; } = new Func<PacketBug>[]
     {
         () => new ForgottenFrames(),
         () => new HastyReceipts(),
@@ -40,8 +40,8 @@ internal abstract class Plant
     protected abstract byte[]? Rewrite(in PacketHeader header, ReadOnlySpan<byte> packet);
 }
 
-/// <summary>A planted bug in the lanes of messages. It changes the lane header of a packet, or appends messages.</summary>
-internal abstract class LanePlant : Plant
+/// <summary>An injected bug in the lanes of messages. It changes the lane header of a packet, or appends messages.</summary>
+internal abstract class LaneBug : PacketBug
 {
     protected override byte[]? Rewrite(in PacketHeader header, ReadOnlySpan<byte> packet)
     {
@@ -75,7 +75,7 @@ internal abstract class LanePlant : Plant
 /// <summary>
 /// The last frame is never acknowledged. When it is sent again, it looks like the first one of another lane, as if its target had forgotten it.
 /// </summary>
-internal sealed class ForgottenFrames : LanePlant
+internal sealed class ForgottenFrames : LaneBug
 {
     private readonly HashSet<(NodeInstance, NodeInstance, ulong, ulong)> _seen = [];
 
@@ -92,7 +92,7 @@ internal sealed class ForgottenFrames : LanePlant
 }
 
 /// <summary>A message is acknowledged when it has arrived, and not when its handler has ended.</summary>
-internal sealed class HastyReceipts : LanePlant
+internal sealed class HastyReceipts : LaneBug
 {
     private readonly Dictionary<(NodeInstance From, NodeInstance To), List<ulong>> _arrived = [];
 
@@ -135,7 +135,7 @@ internal sealed class HastyReceipts : LanePlant
 }
 
 /// <summary>A node never reports finished messages, so that their sender waits for space in the lane.</summary>
-internal sealed class LostGrants : LanePlant
+internal sealed class LostGrants : LaneBug
 {
     protected override byte[] Change(NodeInstance sender, ref LaneHeader lane, ReadOnlySpan<byte> messages)
     {
@@ -145,7 +145,7 @@ internal sealed class LostGrants : LanePlant
 }
 
 /// <summary>A byte of a stream changes on its way.</summary>
-internal sealed class SpoiledStreams : Plant
+internal sealed class SpoiledStreams : PacketBug
 {
     private const int Large = 1000; // so that the middle belongs to the users' data
 

@@ -4,7 +4,7 @@ using Gossip.Coordination;
 namespace Gossip.Simulation.Coordination;
 
 /// <summary>A bug in the state itself, which changes the result of operations or successions.</summary>
-internal abstract class StatePlant : CoordinationPlant
+internal abstract class StateBug : CoordinationBug
 {
     public override IRegisterFormat Format(IRegisterFormat format) => new FormatDecorator(this, format);
 
@@ -18,19 +18,19 @@ internal abstract class StatePlant : CoordinationPlant
     /// <summary>The state that a successor begins with.</summary>
     protected virtual CoordinationState Succeed(CoordinationState lost, CoordinationState successor) => successor;
 
-    private sealed class FormatDecorator(StatePlant plant, IRegisterFormat inner) : IRegisterFormat
+    private sealed class FormatDecorator(StateBug bug, IRegisterFormat inner) : IRegisterFormat
     {
-        public IRegisterState Empty { get; } = new StateDecorator(plant, (CoordinationState)inner.Empty);
+        public IRegisterState Empty { get; } = new StateDecorator(bug, (CoordinationState)inner.Empty);
 
         public bool TryRead(ReadOnlySpan<byte> bytes, out IRegisterState state)
         {
             var good = inner.TryRead(bytes, out state);
-            state = new StateDecorator(plant, (CoordinationState)state);
+            state = new StateDecorator(bug, (CoordinationState)state);
             return good;
         }
     }
 
-    private sealed class StateDecorator(StatePlant plant, CoordinationState inner) : IRegisterState
+    private sealed class StateDecorator(StateBug bug, CoordinationState inner) : IRegisterState
     {
         public CoordinationState Inner => inner;
 
@@ -38,14 +38,14 @@ internal abstract class StatePlant : CoordinationPlant
 
         public IRegisterState Apply(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result)
         {
-            var after = plant.Apply(inner, (CoordinationState)inner.Apply(change, out result));
-            return ReferenceEquals(after, inner) ? this : new StateDecorator(plant, after);
+            var after = bug.Apply(inner, (CoordinationState)inner.Apply(change, out result));
+            return ReferenceEquals(after, inner) ? this : new StateDecorator(bug, after);
         }
 
         public ReadOnlyMemory<byte> Save() => inner.Save();
 
         public ReadOnlyMemory<byte> CreateSuccessorChange(long above) => OperationFormat.TryRead(inner.CreateSuccessorChange(above).Span, out var restore)
-            ? OperationFormat.Encode(new RestoreState(plant.Succeed(inner, ((RestoreState)restore).State)))
+            ? OperationFormat.Encode(new RestoreState(bug.Succeed(inner, ((RestoreState)restore).State)))
             : default;
     }
 
@@ -60,7 +60,7 @@ internal abstract class StatePlant : CoordinationPlant
 }
 
 /// <summary>A successor starts at the known version of the lost register, so it can repeat tokens.</summary>
-internal sealed class EqualToken : StatePlant
+internal sealed class EqualToken : StateBug
 {
     public override long Floor(long clock) => 0;
 
@@ -68,14 +68,14 @@ internal sealed class EqualToken : StatePlant
 }
 
 /// <summary>A successor grants locks at once.</summary>
-internal sealed class NoPause : StatePlant
+internal sealed class NoPause : StateBug
 {
     protected override CoordinationState Succeed(CoordinationState lost, CoordinationState successor) =>
         successor with { Pause = TimeSpan.Zero, Locks = successor.Locks with { IsPaused = false } };
 }
 
 /// <summary>A refused operation does not count as a change, so a late copy of it can succeed.</summary>
-internal sealed class ForgottenRefusal : StatePlant
+internal sealed class ForgottenRefusal : StateBug
 {
     protected override CoordinationState Apply(CoordinationState before, CoordinationState after) => after.Equals(before) ? before : after;
 }

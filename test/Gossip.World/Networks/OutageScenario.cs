@@ -4,7 +4,7 @@ namespace Gossip.World;
 /// An accident strikes some machines, while each member holds a lock and begins four calls of each kind a second, without waiting for their answers. The healthy members
 /// keep their locks, and a follower's trouble does not replace a working coordinator.
 /// </summary>
-internal sealed class OutageStory(NodeWorld world)
+internal sealed class OutageScenario(NodeWorld world)
 {
     /// <summary>The time after an accident in which connections back off and members return.</summary>
     private const double AftermathSeconds = 12;
@@ -34,17 +34,17 @@ internal sealed class OutageStory(NodeWorld world)
 
     public static IReadOnlyDictionary<string, Accident> Accidents { get; } = new Dictionary<string, Accident>
     {
-        ["flap"] = new(static story => story.FlapAsync(reportsNoRoute: false), MaxChanges: 0),
-        ["unplug"] = new(static story => story.FlapAsync(reportsNoRoute: true), MaxChanges: 0),
-        ["deaf"] = new(static story => story.DeafenAsync(), MaxChanges: 0),
+        ["flap"] = new(static scenario => scenario.FlapAsync(reportsNoRoute: false), MaxChanges: 0),
+        ["unplug"] = new(static scenario => scenario.FlapAsync(reportsNoRoute: true), MaxChanges: 0),
+        ["deaf"] = new(static scenario => scenario.DeafenAsync(), MaxChanges: 0),
 
         // A follower that hears another voter, but for seconds not the coordinator, cannot tell that from a cut link.
-        ["grey"] = new(static story => story.LosePacketsAsync(), MaxChanges: 4),
-        ["partial"] = new(static story => story.CutOneLinkAsync(), MaxChanges: 3),
-        ["zone"] = new(static story => story.CutZoneAsync(), MaxChanges: 3, Members: 9),
+        ["grey"] = new(static scenario => scenario.LosePacketsAsync(), MaxChanges: 4),
+        ["partial"] = new(static scenario => scenario.CutOneLinkAsync(), MaxChanges: 3),
+        ["zone"] = new(static scenario => scenario.CutZoneAsync(), MaxChanges: 3, Members: 9),
 
         // The connections of the coordinator may be the last to resume.
-        ["bursts"] = new(static story => story.LoseAllPacketsAsync(), MaxChanges: 6),
+        ["bursts"] = new(static scenario => scenario.LoseAllPacketsAsync(), MaxChanges: 6),
     };
 
     public Task PlayAsync() => PlayAsync(Accidents.Keys.ElementAt((int)(world.Seed % (ulong)Accidents.Count)));
@@ -208,5 +208,5 @@ internal sealed class OutageStory(NodeWorld world)
     }
 
     /// <summary>What happens, how often the coordinator may change because of it, and the size of the cluster.</summary>
-    internal sealed record Accident(Func<OutageStory, Task> Strike, int MaxChanges, int Members = 3);
+    internal sealed record Accident(Func<OutageScenario, Task> Strike, int MaxChanges, int Members = 3);
 }

@@ -2,7 +2,7 @@ using Gossip.Agreement;
 
 namespace Gossip.Simulation.Registers;
 
-/// <summary>The calls of a node to its acceptor. Planted bugs override them.</summary>
+/// <summary>The calls of a node to its acceptor. Injected bugs override them.</summary>
 internal class AcceptorPort(AcceptorId self)
 {
     public Acceptor Acceptor { get; protected set; } = new(self);

@@ -3,13 +3,13 @@ using Gossip.Agreement;
 namespace Gossip.Simulation.Registers;
 
 /// <summary>A bug in the transfer of large states.</summary>
-internal abstract class TransferPlant : Plant
+internal abstract class TransferBug : RegisterBug
 {
     public override RegisterSetup Draw(ulong seed) => RegisterRun.DrawPlain(seed) with { IsLarge = true };
 }
 
 /// <summary>A voter takes the state that it holds for the one that a request names.</summary>
-internal sealed class HeldStateForAny : TransferPlant
+internal sealed class HeldStateForAny : TransferBug
 {
     public override T Receive<T>(RegisterNode node, T message) =>
         message is Accept && WholeValue.In(message) is { State: StatePlaceholder } && node.Acceptor.Value is { State.IsLarge: true } held
@@ -18,7 +18,7 @@ internal sealed class HeldStateForAny : TransferPlant
 }
 
 /// <summary>A proposer builds on its own voter's value, even if a promise reports a later one.</summary>
-internal sealed class PromiseWithoutState : TransferPlant
+internal sealed class PromiseWithoutState : TransferBug
 {
     public override T Receive<T>(RegisterNode node, T message) =>
         message is Promise { Delta.Full.State: StatePlaceholder } promise && node.Acceptor.Value is { State.IsLarge: true } held
@@ -28,7 +28,7 @@ internal sealed class PromiseWithoutState : TransferPlant
 }
 
 /// <summary>A receiver applies the pieces to the empty state, whatever their basis is.</summary>
-internal sealed class ForgottenBasis : TransferPlant
+internal sealed class ForgottenBasis : TransferBug
 {
     public override T Receive<T>(RegisterNode node, T message) => message is StateChunk chunk ? (T)(object)(chunk with { Base = Position.None }) : message;
 }

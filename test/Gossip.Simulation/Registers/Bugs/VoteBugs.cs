@@ -4,7 +4,7 @@ using Gossip.Tables;
 namespace Gossip.Simulation.Registers;
 
 /// <summary>An acceptor accepts a ballot below the one that it promised.</summary>
-internal sealed class LowerBallot : Plant
+internal sealed class LowerBallot : RegisterBug
 {
     public override AcceptorPort Port(RegisterNode node, AcceptorId self) => new Lax(self);
 
@@ -21,7 +21,7 @@ internal sealed class LowerBallot : Plant
 }
 
 /// <summary>An acceptor applies batches to any value, not only to the matching one.</summary>
-internal sealed class WrongBase : Plant
+internal sealed class WrongBase : RegisterBug
 {
     public override AcceptorPort Port(RegisterNode node, AcceptorId self) => new Careless(self);
 
@@ -49,7 +49,7 @@ internal sealed class WrongBase : Plant
 }
 
 /// <summary>An acceptor reports a sealed value as not sealed.</summary>
-internal sealed class ForgottenSeal : Plant
+internal sealed class ForgottenSeal : RegisterBug
 {
     public override AcceptorPort Port(RegisterNode node, AcceptorId self) => new Forgetful(self);
 
@@ -69,7 +69,7 @@ internal sealed class ForgottenSeal : Plant
 }
 
 /// <summary>Readers ask the acceptors of an ended epoch, which answer as before.</summary>
-internal sealed class SealedRead : Plant
+internal sealed class SealedRead : RegisterBug
 {
     public override AcceptorPort Port(RegisterNode node, AcceptorId self) => new Stubborn(self);
 
@@ -110,7 +110,7 @@ internal static class Unsealed
 }
 
 /// <summary>An acceptor that was not installed answers as if it held an empty value.</summary>
-internal sealed class ServedTooEarly : Plant
+internal sealed class ServedTooEarly : RegisterBug
 {
     private readonly Dictionary<RegisterId, RegisterValue> _openings = [];
 
@@ -130,11 +130,11 @@ internal sealed class ServedTooEarly : Plant
     private (Configuration Configuration, IRegisterState Empty)? Known(RegisterId register) =>
         _openings.TryGetValue(register, out var opening) ? (opening.Configuration, opening.State is Notes ? Notes.None : TableState.Empty) : null;
 
-    private sealed class Eager(ServedTooEarly plant, RegisterNode? node, AcceptorId self) : AcceptorPort(self)
+    private sealed class Eager(ServedTooEarly bug, RegisterNode? node, AcceptorId self) : AcceptorPort(self)
     {
         public override AcceptorRecord? Handle(AcceptorRequest request, out AcceptorReply reply)
         {
-            var known = node is null ? plant.Known(request.Register) : node.Proposer.Register == request.Register ? (node.Proposer.Configuration!, TableState.Empty) : null;
+            var known = node is null ? bug.Known(request.Register) : node.Proposer.Register == request.Register ? (node.Proposer.Configuration!, TableState.Empty) : null;
             var isEarly = Acceptor.Value is null && request is Prepare or Query && request.To == Acceptor.Self;
             if (!isEarly || known is not { } epoch)
             {
@@ -158,7 +158,7 @@ internal sealed class ServedTooEarly : Plant
 }
 
 /// <summary>A second copy of an installation overwrites what the acceptor accepted after the first.</summary>
-internal sealed class RepeatedInstall : Plant
+internal sealed class RepeatedInstall : RegisterBug
 {
     public override AcceptorPort Port(RegisterNode node, AcceptorId self) => new Gullible(self);
 

@@ -6,14 +6,14 @@ using Gossip.Primitives;
 namespace Gossip.Simulation.Coordination;
 
 /// <summary>A coordinator confirms renewals without a round.</summary>
-internal sealed class RenewalWithoutRound : CoordinationPlant
+internal sealed class RenewalWithoutRound : CoordinationBug
 {
     public override bool AnswersAlone(CoordinationNode node, Change change) =>
         node.Engine.IsLeading && OperationFormat.ReadHeader(change.Body.Span, out _) > 0;
 }
 
 /// <summary>A holder counts its lease from the moment at which the renewal was answered.</summary>
-internal sealed class CountFromAnswer : CoordinationPlant
+internal sealed class CountFromAnswer : CoordinationBug
 {
     private static readonly FieldInfo Lease = typeof(LockAgent).GetField("_lease", BindingFlags.Instance | BindingFlags.NonPublic) ?? throw new MissingFieldException(nameof(LockAgent), "_lease");
     private static readonly FieldInfo Term = typeof(LeaseKeeper).GetField("_validity", BindingFlags.Instance | BindingFlags.NonPublic) ?? throw new MissingFieldException(nameof(LeaseKeeper), "_validity");
@@ -29,13 +29,13 @@ internal sealed class CountFromAnswer : CoordinationPlant
 }
 
 /// <summary>A holder has no clock that counts sleep and cannot be set.</summary>
-internal sealed class NoBootClock : CoordinationPlant
+internal sealed class NoBootClock : CoordinationBug
 {
     public override long BootTicks(long ticks) => 0;
 }
 
 /// <summary>A coordinator continues its measurements from an earlier term.</summary>
-internal sealed class OldCounts : CoordinationPlant
+internal sealed class OldCounts : CoordinationBug
 {
     public override IRegisterMaintenance Keeper(IRegisterMaintenance counts) => new Continued(counts);
 
@@ -56,7 +56,7 @@ internal sealed class OldCounts : CoordinationPlant
 }
 
 /// <summary>A coordinator reuses a note for later rounds, so the note misses their renewals.</summary>
-internal sealed class StaleNote : CoordinationPlant
+internal sealed class StaleNote : CoordinationBug
 {
     public override IRegisterMaintenance Keeper(IRegisterMaintenance counts) => new Reusing(counts);
 
@@ -78,7 +78,7 @@ internal sealed class StaleNote : CoordinationPlant
 }
 
 /// <summary>A coordinator ignores the note of its predecessor, and gives all leases their full time again.</summary>
-internal sealed class IgnoredNote : CoordinationPlant
+internal sealed class IgnoredNote : CoordinationBug
 {
     public override IRegisterMaintenance Keeper(IRegisterMaintenance counts) => new Forgetful(counts);
 
@@ -89,7 +89,7 @@ internal sealed class IgnoredNote : CoordinationPlant
 }
 
 /// <summary>A coordinator does not notice that it was paused.</summary>
-internal sealed class IgnoredGap : CoordinationPlant
+internal sealed class IgnoredGap : CoordinationBug
 {
     public override IRegisterMaintenance Keeper(IRegisterMaintenance counts) => new Unaware(counts);
 
@@ -124,7 +124,7 @@ internal sealed class IgnoredGap : CoordinationPlant
 }
 
 /// <summary>A release is sent only once, and its loss is not noticed.</summary>
-internal sealed class SingleRelease : CoordinationPlant
+internal sealed class SingleRelease : CoordinationBug
 {
     private static readonly long Patience = TimeSpan.FromMilliseconds(100).Ticks;
 

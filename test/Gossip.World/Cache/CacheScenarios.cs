@@ -6,7 +6,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Gossip.World;
 
 /// <summary>What a web farm's cache must live through.</summary>
-internal static class CacheStories
+internal static class CacheScenarios
 {
     /// <summary>The seconds of a call at a healthy node: within 5 s of an event, and later. A computed value alone takes up to twice 0.1 s.</summary>
     private const double Slow = 3, Quick = 0.3;
@@ -74,21 +74,21 @@ internal static class CacheStories
         await farm.SettleAsync();
     }
 
-    public static async Task PlayPlantedAsync(NodeWorld world, Action<IServiceCollection> plant)
+    public static async Task PlayWithBugAsync(NodeWorld world, Action<IServiceCollection> bug)
     {
-        var farm = new Farm(world) { Plant = plant };
+        var farm = new Farm(world) { Bug = bug };
         await farm.StartAsync(3);
         await farm.CutOffAsync(farm.Running[0], 10);
         await farm.RollAsync();
         await farm.SettleAsync();
     }
 
-    private static Func<NodeWorld, Task> On(int count, double? patience, Func<Farm, Task> story, int copies = 2) => async world =>
+    private static Func<NodeWorld, Task> On(int count, double? patience, Func<Farm, Task> scenario, int copies = 2) => async world =>
     {
         var farm = new Farm(world) { Copies = copies };
         await farm.StartAsync(count);
         farm.Users.Patience = patience is { } seconds ? _ => seconds : null;
-        await story(farm);
+        await scenario(farm);
         await farm.SettleAsync();
     };
 

@@ -3,21 +3,21 @@ using Gossip.Coordination;
 
 namespace Gossip.Simulation.Coordination;
 
-/// <summary>Answers the reads of other nodes from the state that a plant chooses.</summary>
-internal sealed class PlantedAnswerer(CoordinationPlant plant) : IAnswerer
+/// <summary>Answers the reads of other nodes from the state that an injected bug chooses.</summary>
+internal sealed class BugAnswerer(CoordinationBug bug) : IAnswerer
 {
     private readonly ReadHandler _inner = new();
     private RegisterValue? _previous;
 
     public byte[] Answer(long now, RegisterValue value, ReadOnlySpan<byte> question)
     {
-        (var source, _previous) = (plant.AnswersFrom(value, _previous ?? value), value);
-        return _inner.Answer(now, source.WithState(plant.StateOf(source.State)!), question);
+        (var source, _previous) = (bug.AnswersFrom(value, _previous ?? value), value);
+        return _inner.Answer(now, source.WithState(bug.StateOf(source.State)!), question);
     }
 }
 
 /// <summary>A voter reports the position of its value, but answers from the value before it.</summary>
-internal sealed class StaleAnswer : CoordinationPlant
+internal sealed class StaleAnswer : CoordinationBug
 {
     public override RegisterValue AnswersFrom(RegisterValue reported, RegisterValue previous) =>
         previous.Position.Revision + 1 == reported.Position.Revision ? previous : reported;

@@ -4,7 +4,7 @@ namespace Gossip.World;
 /// Locks, writes and messages on a network that is lossy or slow for a while, but can carry their load. No call may fail, no lock may be lost, and the traffic
 /// must stay in proportion.
 /// </summary>
-internal sealed class NetworkStory(NodeWorld world)
+internal sealed class NetworkScenario(NodeWorld world)
 {
     /// <summary>Longer than a lease.</summary>
     private const double FloodSeconds = 12;
@@ -14,13 +14,13 @@ internal sealed class NetworkStory(NodeWorld world)
     private readonly NetworkCluster _cluster = new(world);
 
     /// <summary>Each incident returns the bytes that it may send, beside those of the small calls.</summary>
-    public static IReadOnlyDictionary<string, Func<NetworkStory, Task<long>>> Incidents { get; } = new Dictionary<string, Func<NetworkStory, Task<long>>>
+    public static IReadOnlyDictionary<string, Func<NetworkScenario, Task<long>>> Incidents { get; } = new Dictionary<string, Func<NetworkScenario, Task<long>>>
     {
-        ["loss"] = static story => story.LosePacketsAsync(forcesTakeovers: false),
-        ["takeovers"] = static story => story.LosePacketsAsync(forcesTakeovers: true),
-        ["large-writes"] = static story => story.WriteLargeValuesAsync(),
-        ["large-reads"] = static story => story.ListLargeValuesAsync(),
-        ["large-messages"] = static story => story.SendLargeMessagesAsync(),
+        ["loss"] = static scenario => scenario.LosePacketsAsync(forcesTakeovers: false),
+        ["takeovers"] = static scenario => scenario.LosePacketsAsync(forcesTakeovers: true),
+        ["large-writes"] = static scenario => scenario.WriteLargeValuesAsync(),
+        ["large-reads"] = static scenario => scenario.ListLargeValuesAsync(),
+        ["large-messages"] = static scenario => scenario.SendLargeMessagesAsync(),
     };
 
     public Task PlayAsync() => PlayAsync(Incidents.Keys.ElementAt((int)(world.Seed % (ulong)Incidents.Count)));

@@ -14,7 +14,7 @@ namespace Gossip.Tests.Coordination.Hardship;
 /// Real time is the subject here. "Not before" is checked exactly. "Within" gets <see cref="Slack"/>, because the machine may be busy: the exact limits are
 /// checked in virtual time (test/Guarantees.md).
 /// </remarks>
-public abstract class HardshipStory : IAsyncLifetime
+public abstract class HardshipScenario : IAsyncLifetime
 {
     private static readonly TimeSpan Slack = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Lease = NodeSetup.LeaseTime;

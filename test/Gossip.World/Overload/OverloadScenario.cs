@@ -3,7 +3,7 @@ using static Gossip.World.OverloadUsers;
 namespace Gossip.World;
 
 /// <summary>Three silos and a client under more calls than they can handle. Checks each sentence of the manual's rule for overload.</summary>
-internal static class OverloadStory
+internal static class OverloadScenario
 {
     public static readonly Dictionary<string, Func<OverloadScene, Task>> Chapters = new(StringComparer.Ordinal)
     {
@@ -38,7 +38,7 @@ internal static class OverloadStory
     public static async Task PlayClientBacklogAsync(NodeWorld world)
     {
         var scene = new OverloadScene(world);
-        await scene.StartAsync(plant: null);
+        await scene.StartAsync(bug: null);
         var client = scene.All.Single(static node => node.IsClient);
         var pattern = new Call(scene.All.First(static node => !node.IsClient), client, Way.Publish, Work.Plain) { Runs = 5 };
         await new SteadyLoads(scene, pattern).PlayCrowdedBatchAsync();
@@ -48,15 +48,15 @@ internal static class OverloadStory
     public static async Task PlayCrowdedSlotsAsync(NodeWorld world)
     {
         var scene = new OverloadScene(world);
-        await scene.StartAsync(plant: null);
+        await scene.StartAsync(bug: null);
         var pattern = new Call(scene.Silos[0], scene.Silos[1], Way.Request, Work.Plain) { Runs = 3.5 };
         await new SteadyLoads(scene, pattern).PlayCrowdedBatchAsync();
     }
 
-    public static async Task PlayAsync(NodeWorld world, IEnumerable<string> chapters, Action<MessagingOptions>? plant = null)
+    public static async Task PlayAsync(NodeWorld world, IEnumerable<string> chapters, Action<MessagingOptions>? bug = null)
     {
         var scene = new OverloadScene(world);
-        await scene.StartAsync(plant);
+        await scene.StartAsync(bug);
         foreach (var name in chapters)
         {
             world.Note($"chapter {name}");

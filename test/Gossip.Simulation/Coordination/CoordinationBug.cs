@@ -4,11 +4,11 @@ using Gossip.Primitives;
 
 namespace Gossip.Simulation.Coordination;
 
-/// <summary>A bug that is planted into a world of locks. The base class has none.</summary>
-internal class CoordinationPlant
+/// <summary>A bug that is injected into a world of locks. The base class has none.</summary>
+internal class CoordinationBug
 {
-    /// <summary>All bugs that can be planted.</summary>
-    public static IReadOnlyDictionary<string, Func<CoordinationPlant>> All { get; } = new Func<CoordinationPlant>[]
+    /// <summary>All bugs that can be injected.</summary>
+    public static IReadOnlyDictionary<string, Func<CoordinationBug>> All { get; } = new Func<CoordinationBug>[]
     {
         () => new RenewalWithoutRound(),
         () => new CountFromAnswer(),
