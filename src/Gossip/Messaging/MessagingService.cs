@@ -63,6 +63,7 @@ internal sealed class MessagingService : INodeService
         var encoder = new MessageEncoder(host, _lanes, compression, options);
         var requests = new RequestSender(host, silos, _lanes, _legacySender, encoder, Own, maxMessageSize);
         Sender = new MessageSender(host, silos, _lanes, _legacySender, compression, encoder, requests, bestEffort, Own, maxMessageSize);
+        TargetSender = new TargetSender(host, silos, Sender, bestEffort, Own);
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
         var describeNode = () => silos.Routing.Describe(host.Self);
         _invocation = new HandlerInvocation(
@@ -89,6 +90,8 @@ internal sealed class MessagingService : INodeService
 
     /// <summary>Sends without middleware, for features that are built on messages.</summary>
     public MessageSender Sender { get; }
+
+    public TargetSender TargetSender { get; }
 
     public FlowLimits Limits { get; }
 

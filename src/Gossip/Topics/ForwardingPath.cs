@@ -34,7 +34,7 @@ internal sealed class ForwardingPath(MessageSender sender, NodeInstance client)
         try
         {
             return _isOpen
-                ? sender.SendAsync(Target.Node(client.Id), TopicMessage.Publication, publication, options, cancellationToken)
+                ? sender.SendAsync(client.Id, TopicMessage.Publication, publication, options, cancellationToken)
                 : new(ClientsAnswer.ToResult(client));
         }
         finally

@@ -24,7 +24,14 @@ internal sealed class ClientForwarder(INodeContext host, MessageSender sender)
         IEnumerable<NodeInstance> clients, int type, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         var connected = Target.Nodes(clients.Select(static client => client.Id).Where(host.ClientDirectory.Current.ContainsKey));
-        var result = await sender.SendAsync(connected, type, payload, options, cancellationToken).ConfigureAwait(false);
+        sender.Check(payload, options, cancellationToken);
+        var recipients = sender.Resolve(connected, type);
+        if (recipients.IsEmpty)
+        {
+            return [];
+        }
+
+        var result = await sender.SendToRecipientsAsync(recipients.AsSpan(), type, payload, options, cancellationToken).ConfigureAwait(false);
         foreach (var silent in result.Targets.Where(static target => target.Outcome is SendOutcome.TimedOut or SendOutcome.Unreachable))
         {
             host.ClientDirectory.Check(silent.Target.Id);

@@ -4,7 +4,7 @@ using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
-/// <summary>Sends messages: resolves the targets, and delivers to each with the requested guarantee.</summary>
+/// <summary>Sends a message to given nodes with the requested guarantee. <see cref="TargetSender"/> chooses the nodes of a target.</summary>
 internal sealed class MessageSender(
     INodeContext host,
     SiloRoster silos,
@@ -25,8 +25,6 @@ internal sealed class MessageSender(
     public MessageEncoder Encoder => encoder;
 
     public RequestSender Requests => requests;
-
-    private GroupSender Groups => field ??= new(host, silos, this, bestEffort, own);
 
     /// <inheritdoc cref="ClusterViewExtensions.RoutingFor"/>
     public RoutingSnapshot RoutingFor(int type) => silos.RoutingFor(type);
@@ -59,28 +57,23 @@ internal sealed class MessageSender(
         return peer is { Lane.Engine.LetsMessagesWait: true } ? TimeSpan.FromTicks(deadline - lanes.Now) : TimeSpan.Zero;
     }
 
-    /// <summary>Sends a message. Bad input throws at once, not through the returned task.</summary>
-    public ValueTask<SendResult> SendAsync(Target target, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
-    {
-        CallMeasurement none = default;
-        return SendAsync(target, type, payload, options, ref none, cancellationToken);
-    }
-
-    /// <summary>Sends a message, and may take over its measurement.</summary>
-    public ValueTask<SendResult> SendAsync(
-        Target target, int type, in MessagePayload payload, SendOptions options, ref CallMeasurement measurement, CancellationToken cancellationToken)
+    /// <summary>Throws if a message exceeds a limit, or its call is already cancelled.</summary>
+    public void Check(in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         MessageLimits.Check(payload, options.Headers, options.Timeout, options.Delivery == Delivery.Reliable ? maxMessage : null);
         cancellationToken.ThrowIfCancellationRequested();
-        return target switch
-        {
-            { SingleNodeId: { IsNone: false } id } => SendToNodeAsync(id, type, payload, options, ref measurement, cancellationToken),
-            _ when ReferenceEquals(target, Target.Clients) => SendToClientsAsync(type, payload, options, cancellationToken),
-            _ => Groups.SendAsync(target, type, payload, options, ref measurement, cancellationToken),
-        };
     }
 
-    private ValueTask<SendResult> SendToNodeAsync(
+    /// <summary>Sends a message to one node. Bad input throws at once, not through the returned task.</summary>
+    public ValueTask<SendResult> SendAsync(NodeId id, int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
+    {
+        Check(payload, options, cancellationToken);
+        CallMeasurement none = default;
+        return SendToNodeAsync(id, type, payload, options, ref none, cancellationToken);
+    }
+
+    /// <summary>Sends a checked message to one node, and may take over its measurement.</summary>
+    public ValueTask<SendResult> SendToNodeAsync(
         NodeId id, int type, in MessagePayload payload, SendOptions options, ref CallMeasurement measurement, CancellationToken cancellationToken)
     {
         var routing = RoutingFor(type);
@@ -92,10 +85,6 @@ internal sealed class MessageSender(
         var recipient = Target.Recipient.Of(routing, id).ResolveClient(host.Clients);
         return SendToRecipientsAsync([recipient], type, payload, options, Unchanged, ref measurement, cancellationToken);
     }
-
-    /// <summary>The payload is copied, because it is read after the members have answered, and the caller may reuse its memory before.</summary>
-    private ValueTask<SendResult> SendToClientsAsync(int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken) =>
-        new(new ClientFanOut(host, this, type, payload.Copy(), options, cancellationToken).SendAsync());
 
     /// <summary>
     /// Sends a checked message to at least one recipient, and compresses it once for all. Unless the payload is too large for one frame, the message is

@@ -3,7 +3,7 @@ namespace Gossip.Messaging;
 /// <summary>The outbound path of the application's messages.</summary>
 internal sealed class SendPath(MessagingService messaging) : OneWayPath<SendResult>(messaging, MessageOperation.Send)
 {
-    private readonly MessageSender _sender = messaging.Sender;
+    private readonly TargetSender _sender = messaging.TargetSender;
 
     protected override ValueTask<SendResult> Start(in OutboundCall<SendOptions> call, ref CallMeasurement measurement, CancellationToken cancellationToken) =>
         _sender.SendAsync(call.Target, call.Type, call.Payload, call.Options, ref measurement, cancellationToken);

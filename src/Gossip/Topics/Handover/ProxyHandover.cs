@@ -93,7 +93,7 @@ internal sealed class ProxyHandover(INodeContext host, MessagingService messages
         await readers.WaitAsync(host.TimeProvider, cancellationToken).ConfigureAwait(false);
 
         // The reply would overtake publications that wait for the send window. This empty message queues behind them, so it serves as a barrier.
-        await messages.Sender.SendAsync(Target.Node(context.Sender.Id), TopicMessage.Redirect, MessagePayload.Empty, SendOptions.Default, cancellationToken)
+        await messages.Sender.SendAsync(context.Sender.Id, TopicMessage.Redirect, MessagePayload.Empty, SendOptions.Default, cancellationToken)
             .ConfigureAwait(false);
         return MessagePayload.Empty;
     }

@@ -120,7 +120,7 @@ public class TopicRouteTests
         await cluster.Run(b.Topics.SubscribeAsync("t", TopicActs.Hearing(heard, "g"), new SubscribeOptions { QueueGroup = "g" }, Token));
         var payload = MessagePayload.FromBytes(new Publication("t", MessagingCluster.Type, MessagePayload.Empty, GroupsOnly: false, [new(group, b.Id)]).Encode());
 
-        var result = await cluster.Run(a.Messages.Service.Sender.SendAsync(Target.Node(b.Id), TopicMessage.Publication, payload, SendOptions.Default, Token).AsTask());
+        var result = await cluster.Run(a.Messages.Service.Sender.SendAsync(b.Id, TopicMessage.Publication, payload, SendOptions.Default, Token).AsTask());
 
         Assert.Equal(expected, result.Targets.Single().Outcome);
         Assert.Equal(expectedHeard, string.Join(' ', TopicActs.Taken(heard).Select(static line => line.Split(' ')[0])));

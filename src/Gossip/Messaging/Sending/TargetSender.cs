@@ -4,14 +4,34 @@ using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
-/// <summary>Sends a checked message to a target that selects members, such as a tag. It applies the <see cref="GroupRule"/> before and after.</summary>
-internal sealed class GroupSender(INodeContext host, SiloRoster silos, MessageSender sender, BestEffortSender bestEffort, OwnDelivery own)
+/// <summary>
+/// Checks a message, chooses the nodes of its <see cref="Target"/>, and passes it to the <see cref="MessageSender"/>. For a group, such as a tag, it applies
+/// the <see cref="GroupRule"/> before and after.
+/// </summary>
+internal sealed class TargetSender(INodeContext host, SiloRoster silos, MessageSender sender, BestEffortSender bestEffort, OwnDelivery own)
 {
     private readonly EmptyResults _emptyResults = new();
 
     private Func<SendResult, SendResult> FailureFilter => field ??= WithoutIgnoredFailures;
 
+    /// <summary>Sends a message, and may take over its measurement. Bad input throws at once, not through the returned task.</summary>
     public ValueTask<SendResult> SendAsync(
+        Target target, int type, in MessagePayload payload, SendOptions options, ref CallMeasurement measurement, CancellationToken cancellationToken)
+    {
+        sender.Check(payload, options, cancellationToken);
+        return target switch
+        {
+            { SingleNodeId: { IsNone: false } id } => sender.SendToNodeAsync(id, type, payload, options, ref measurement, cancellationToken),
+            _ when ReferenceEquals(target, Target.Clients) => SendToClientsAsync(type, payload, options, cancellationToken),
+            _ => SendToSelectedAsync(target, type, payload, options, ref measurement, cancellationToken),
+        };
+    }
+
+    /// <summary>The payload is copied, because it is read after the members have answered, and the caller may reuse its memory before.</summary>
+    private ValueTask<SendResult> SendToClientsAsync(int type, in MessagePayload payload, SendOptions options, CancellationToken cancellationToken) =>
+        new(new ClientFanOut(host, sender, type, payload.Copy(), options, cancellationToken).SendAsync());
+
+    private ValueTask<SendResult> SendToSelectedAsync(
         Target target, int type, in MessagePayload payload, SendOptions options, ref CallMeasurement measurement, CancellationToken cancellationToken)
     {
         var recipients = sender.Resolve(target, type);
@@ -39,7 +59,8 @@ internal sealed class GroupSender(INodeContext host, SiloRoster silos, MessageSe
     {
         foreach (var recipient in recipients)
         {
-            _ = sender.SendAsync(recipient.ToTarget(), type, payload.Copy(), GroupRule.ForNotAwaited(options), CancellationToken.None).AsTask();
+            CallMeasurement none = default;
+            _ = SendAsync(recipient.ToTarget(), type, payload.Copy(), GroupRule.ForNotAwaited(options), ref none, CancellationToken.None).AsTask();
         }
     }
 
