@@ -47,7 +47,10 @@ public sealed class AgreementGoldenTests
             OpenCount = 7,
         };
 
-        Assert.Equal("0a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf100118012a01613210b0b1b2b3b4b5b6b7b8b9babbbcbdbebf380242240a10c0c1c2c3c4c5c6c7c8c9cacbcccdcecf1210000000000000000000000000000000004a28080312240a10000102030405060708090a0b0c0d0e0f1210a0a1a2a3a4a5a6a7a8a9aaabacadaeaf5007", Convert.ToHexStringLower(notice.Encode()));
+        Assert.Equal(
+            "0a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf100118012a01613210b0b1b2b3b4b5b6b7b8b9babbbcbdbebf380242240a10c0c1c2c3c4c5c6c7c8c9cacbcccdce"
+            + "cf1210000000000000000000000000000000004a28080312240a10000102030405060708090a0b0c0d0e0f1210a0a1a2a3a4a5a6a7a8a9aaabacadaeaf5007",
+            Convert.ToHexStringLower(notice.Encode()));
         Assert.Equal(notice, AgreementNotice.Read(notice.Encode()));
     }
 

@@ -69,14 +69,19 @@ public sealed partial class TierTests
            select new Source(parts.Key.Project, parts.Key.Name, string.Join('\n', parts)),
     ];
 
-    [GeneratedRegex(@"\b(GossipTestCluster|GossipNode\.StartAsync|TestProcess|Process\.Start|new Socket\(|SocketTransport\.Bind|TcpListener|TcpClient|UdpClient|FreePorts|InitializeMembershipTable"
-        + @"|WebApplication\.Create|TestClusterBuilder|Awaiting\.Until|new Thread\(|Thread\.Sleep|[hH]ost\.StartAsync|Task\.Delay\((?![^;]*(Infinite|[cC]lock|[tT]ime\b)))")]
+    [GeneratedRegex(
+        @"\b(GossipTestCluster|GossipNode\.StartAsync|TestProcess|Process\.Start|new Socket\(|SocketTransport\.Bind"
+        + @"|TcpListener|TcpClient|UdpClient|FreePorts|InitializeMembershipTable"
+        + @"|WebApplication\.Create|TestClusterBuilder|Awaiting\.Until|new Thread\(|Thread\.Sleep|[hH]ost\.StartAsync"
+        + @"|Task\.Delay\((?![^;]*(Infinite|[cC]lock|[tT]ime\b)))")]
     private static partial Regex RealThing();
 
     [GeneratedRegex(@"^(?:(?<mark>\[(?:Real|Virtual|Long)\])\s+|\[.*\]\s+)*public (?:sealed |partial )*class (?<name>\w+(?:Tests|Contract))\b", RegexOptions.Multiline)]
     private static partial Regex TestClass();
 
-    [GeneratedRegex(@"\b(TestProcess|ChildTest|new Socket\(|TcpListener|TcpClient|UdpClient|ClosedPort|LoopbackNode|FakeDns|WebApplication\.Create|new Thread\(|Thread\.Sleep"
+    [GeneratedRegex(
+        @"\b(TestProcess|ChildTest|new Socket\(|TcpListener|TcpClient|UdpClient|ClosedPort|LoopbackNode|FakeDns|WebApplication\.Create"
+        + @"|new Thread\(|Thread\.Sleep"
         + @"|GossipTestCluster\.StartAsync|Task\.Delay\((?![^;]*(Infinite|[cC]lock|[tT]ime\b|TimeOfTest)))")]
     private static partial Regex OutsideWorld();
 

@@ -133,7 +133,8 @@ public sealed class CertificateReloadTests : IDisposable
                 tls.KeyFile = Named("key.pem");
                 break;
             case "an encrypted key":
-                Write("node.pem", $"{certificate.ExportCertificatePem()}\n{Key(certificate).ExportEncryptedPkcs8PrivateKeyPem(password, new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1000))}");
+                var encryption = new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1000);
+                Write("node.pem", $"{certificate.ExportCertificatePem()}\n{Key(certificate).ExportEncryptedPkcs8PrivateKeyPem(password, encryption)}");
                 tls.Password = password;
                 break;
             case "PKCS#12":

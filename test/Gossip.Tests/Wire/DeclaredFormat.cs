@@ -79,8 +79,11 @@ internal sealed record DeclaredFormat(Func<RandomValues, byte[]> Encode, Func<by
 
     private static byte[] Describe(CoordinationState state) => With(
         state.Save(),
-        [state.Locks.Bytes, state.Store.Bytes, state.Store.Log.Bytes, state.Locks.IsPaused, .. state.Locks.Watching, .. state.Locks.Grants, .. state.Store.Expiring,
-            .. state.Store.Bound, .. state.Locks.Leases.Values.SelectMany(static lease => lease.Requests)]);
+        [
+            state.Locks.Bytes, state.Store.Bytes, state.Store.Log.Bytes, state.Locks.IsPaused,
+            .. state.Locks.Watching, .. state.Locks.Grants, .. state.Store.Expiring,
+            .. state.Store.Bound, .. state.Locks.Leases.Values.SelectMany(static lease => lease.Requests),
+        ]);
 
     private IEnumerable<(byte[] Input, byte[]? Output)> Run(int count, int mutations)
     {

@@ -124,7 +124,8 @@ internal sealed class Losses(RegisterWorld world)
     {
         if (!world.Run(time, condition))
         {
-            throw new ViolationException(Rule, $"{otherwise}: {string.Join("; ", world.Nodes.Select(node => $"{node.Index} up {node.IsUp} of {node.Engine.HistoryId}: {node.Engine.Diagnosis.DescribeUnavailability(node.Clock.Now)}"))}");
+            var nodes = world.Nodes.Select(node => $"{node.Index} up {node.IsUp} of {node.Engine.HistoryId}: {node.Engine.Diagnosis.DescribeUnavailability(node.Clock.Now)}");
+            throw new ViolationException(Rule, $"{otherwise}: {string.Join("; ", nodes)}");
         }
     }
 }

@@ -161,7 +161,8 @@ internal sealed class BootstrapWorld
 
         if (Violation is null && IsFounded && !IsKnown)
         {
-            Break($"not all know the table: {string.Join("; ", Enumerable.Range(0, _nodes).Select(node => $"{node} {_cluster[node].Engine.HistoryId} {_cluster[node].Engine.Diagnosis.DescribeUnavailability(_cluster.Now)}"))}");
+            var nodes = Enumerable.Range(0, _nodes).Select(node => $"{node} {_cluster[node].Engine.HistoryId} {_cluster[node].Engine.Diagnosis.DescribeUnavailability(_cluster.Now)}");
+            Break($"not all know the table: {string.Join("; ", nodes)}");
         }
     }
 

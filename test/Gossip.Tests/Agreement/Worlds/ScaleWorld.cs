@@ -184,7 +184,10 @@ internal sealed class ScaleWorld
             Look();
             if (Seconds > end)
             {
-                Break($"no table {when}: {string.Join("; ", _cluster.Members.Values.Select(member => $"{member.Node} {(member.IsRunning ? member.LeavesAt < long.MaxValue ? "leaving" : "up" : "down")} {member.Engine.Configuration}, {member.Engine.Diagnosis.DescribeUnavailability(_cluster.Now)}"))}");
+                var members = _cluster.Members.Values.Select(member =>
+                    $"{member.Node} {(member.IsRunning ? member.LeavesAt < long.MaxValue ? "leaving" : "up" : "down")} "
+                    + $"{member.Engine.Configuration}, {member.Engine.Diagnosis.DescribeUnavailability(_cluster.Now)}");
+                Break($"no table {when}: {string.Join("; ", members)}");
             }
         }
     }

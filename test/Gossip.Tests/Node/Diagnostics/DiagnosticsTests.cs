@@ -147,7 +147,9 @@ public sealed partial class DiagnosticsTests
             var labels = tags.ToArray().ToDictionary(static tag => tag.Key, static tag => (string?)tag.Value);
             if (nodes.Contains(labels["gossip.node"]) && value > 0)
             {
-                measured.Enqueue($"{instrument.Name.Split('.')[1]} {labels["messaging.operation.type"]} {labels["messaging.operation.name"]} {labels["gossip.message.type"]} {labels.GetValueOrDefault("messaging.destination.name")} {labels.GetValueOrDefault("error.type")}".TrimEnd());
+                var text = $"{instrument.Name.Split('.')[1]} {labels["messaging.operation.type"]} {labels["messaging.operation.name"]} "
+                    + $"{labels["gossip.message.type"]} {labels.GetValueOrDefault("messaging.destination.name")} {labels.GetValueOrDefault("error.type")}";
+                measured.Enqueue(text.TrimEnd());
             }
         });
         listener.Start();
