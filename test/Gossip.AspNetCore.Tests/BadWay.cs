@@ -5,10 +5,13 @@ using Gossip.Transport;
 
 namespace Gossip.AspNetCore.Tests;
 
-/// <summary>A simulated path between a client and the HTTP sessions of a server. It loses requests and replies, repeats requests, and returns errors as proxies do.</summary>
+/// <summary>
+/// A simulated path between a client and the HTTP sessions of a server. It loses requests and replies, repeats requests, and returns errors as proxies do.
+/// </summary>
 internal sealed class BadWay(HttpSessions sessions, int seed, double trouble) : HttpMessageHandler
 {
-    private static readonly HttpStatusCode[] Proxies = [HttpStatusCode.BadGateway, HttpStatusCode.ServiceUnavailable, HttpStatusCode.GatewayTimeout, HttpStatusCode.TooManyRequests];
+    private static readonly HttpStatusCode[] Proxies =
+        [HttpStatusCode.BadGateway, HttpStatusCode.ServiceUnavailable, HttpStatusCode.GatewayTimeout, HttpStatusCode.TooManyRequests];
     private readonly Lock _gate = new();
     private readonly Random _random = new(seed);
     private int _troubles;

@@ -26,7 +26,8 @@ public sealed class ClosedPortTests
         });
         foreach (var target in new[] { Target.All, Target.Node(second.Node.Id) })
         {
-            await first.Node.Messages.SendAsync(target, Type, MessagePayload.FromText("hello"), new SendOptions { Delivery = Delivery.BestEffort }, WebNode.Cancel);
+            await first.Node.Messages.SendAsync(
+                target, Type, MessagePayload.FromText("hello"), new SendOptions { Delivery = Delivery.BestEffort }, WebNode.Cancel);
         }
 
         await Awaiting.UntilAsync(() => Volatile.Read(ref heard) == 2);

@@ -19,7 +19,10 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
 {
     private const string Markup = "<img src=x onerror=alert(1)>";
 
-    private static readonly string[] Flags = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"];
+    private static readonly string[] Flags =
+    [
+        "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync",
+    ];
 
     private readonly List<string> _complaints = [];
     private IPlaywright? _playwright;
@@ -29,7 +32,9 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
 
     private async Task LaunchAsync()
     {
-        var chromium = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(static folder => Path.Combine(folder, "chromium")).FirstOrDefault(File.Exists);
+        var chromium = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+            .Select(static folder => Path.Combine(folder, "chromium"))
+            .FirstOrDefault(File.Exists);
         Skipping.Unless(chromium is not null, "There is no chromium on PATH. On Debian: apt-get install chromium.");
         Assertions.SetDefaultExpectTimeout(60_000); // the usual 5 s are too short on a busy machine
         _playwright = await Playwright.CreateAsync();
@@ -50,7 +55,10 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
     public async Task Page_shows_the_cluster_live_and_its_text_as_text()
     {
         await LaunchAsync();
-        await using var cluster = await GossipTestCluster.StartAsync(["a", "b", "c", "d", "e", Markup + "f"], static options => options.Tags.Add(options.NodeId is "a" or "b" ? "web" : "worker"), cancellationToken: Cancel);
+        await using var cluster = await GossipTestCluster.StartAsync(
+            ["a", "b", "c", "d", "e", Markup + "f"],
+            static options => options.Tags.Add(options.NodeId is "a" or "b" ? "web" : "worker"),
+            cancellationToken: Cancel);
         await cluster["a"].UpdateAsync(static update => update.AddTag(Markup), Cancel);
         await cluster["c"].UpdateAsync(static update => update.Set("<b>key", Markup + "value"), Cancel);
         await cluster.RunAsync(cluster["b"].Topics.SubscribeAsync("&lt;orders.*", static (_, _) => default, new() { QueueGroup = "billing" }, Cancel), Cancel);
@@ -187,8 +195,10 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
         await Expect(page, "h1").ToHaveTextAsync("shop");
         await Expect(page, "#others").ToHaveTextAsync("1 dead");
         await Expect(page, "#silos li").ToHaveTextAsync([.. cluster.Hosts<WebApplication>().Select(static (host, index) =>
-            $"web-{index + 1} {host.Services.GetRequiredService<Orleans.Runtime.ILocalSiloDetails>().SiloAddress.Endpoint}{(index == 0 ? " draining" : "")}Active")]);
-        await Expect(page, "#topics li").ToHaveTextAsync(["prices.> web-1, web-2, web-3", "orders.*.created group billingworker-1, worker-2", "images.resize requestsworker-2"]);
+            $"web-{index + 1} {host.Services.GetRequiredService<Orleans.Runtime.ILocalSiloDetails>().SiloAddress.Endpoint}"
+            + $"{(index == 0 ? " draining" : "")}Active")]);
+        await Expect(page, "#topics li").ToHaveTextAsync(
+            ["prices.> web-1, web-2, web-3", "orders.*.created group billingworker-1, worker-2", "images.resize requestsworker-2"]);
         await Expect(page, "#fullest").ToHaveTextAsync("fullest share at 12 %");
         for (var update = 0; update < 6; update++) // the rates need traffic
         {
@@ -261,10 +271,14 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
             state = "Running",
             allowsChanges = false,
             cluster = "orders-" + new string('x', 60),
-            events = Enumerable.Range(0, 100).Select(index => new { time = 1_800_000_000_000 - (index * 1000), kind = "Alive", member = Name(index), text = "joined" }),
-            silos = Enumerable.Range(0, members).Select(index => new { name = Name(index), address = Address(index), status = index == 5 ? "ShuttingDown" : "Active" }),
+            events = Enumerable.Range(0, 100)
+                .Select(index => new { time = 1_800_000_000_000 - (index * 1000), kind = "Alive", member = Name(index), text = "joined" }),
+            silos = Enumerable.Range(0, members)
+                .Select(index => new { name = Name(index), address = Address(index), status = index == 5 ? "ShuttingDown" : "Active" }),
             areSilosCurrent = true,
-            topics = Enumerable.Range(0, 200).Select(index => new { pattern = "orders." + new string('x', 90 - (index % 6 * 15)), count = 50, members = new[] { Name(0), Name(1), Name(2) } }),
+            topics = Enumerable.Range(0, 200)
+                .Select(
+                    index => new { pattern = "orders." + new string('x', 90 - (index % 6 * 15)), count = 50, members = new[] { Name(0), Name(1), Name(2) } }),
             hasMoreTopics = true,
             areLocksKnown = true,
             members = Enumerable.Range(0, members).Select(index => new
@@ -278,13 +292,38 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
                 metadata = Enumerable.Range(0, index % 5).Select(key => new { key = $"key{key}", value = new string('v', index == 1 ? 120 : 8) }),
                 metadataCount = index % 5,
                 tags = index % 3 == 0 ? new[] { "web", "eu-west" } : ["worker", "eu-west", index % 2 == 0 ? "gpu" : "cpu"],
-                why = Condition(index) == "Dead" ? new[] { "14:02:11.204 did not answer a direct probe (web-1)", "14:02:11.206 refused a TCP connection (web-1)", "14:02:12.410 did not refute in time and was declared dead (web-1)" } : [],
-                activity = Condition(index) == "Dead" ? null : new { messagesSent = (tick * 180) + (index * tick * 7), messagesReceived = (tick * 160) + (index * tick * 9) + (int)(600 * Math.Sin(tick / 6.0)) + random.Next(90) },
+                why = Condition(index) == "Dead"
+                    ? new[]
+                    {
+                        "14:02:11.204 did not answer a direct probe (web-1)",
+                        "14:02:11.206 refused a TCP connection (web-1)",
+                        "14:02:12.410 did not refute in time and was declared dead (web-1)",
+                    }
+                    : [],
+                activity = Condition(index) == "Dead"
+                    ? null
+                    : new
+                    {
+                        messagesSent = (tick * 180) + (index * tick * 7),
+                        messagesReceived = (tick * 160) + (index * tick * 9) + (int)(600 * Math.Sin(tick / 6.0)) + random.Next(90),
+                    },
                 probed = Condition(index) == "Dead" ? null : Id((index + 1 + random.Next(members - 1)) % members),
                 roundTrip = index == 3 ? (double?)null : 0.3 + random.NextDouble(),
             }),
-            table = new { isFounded = true, hasQuorum = true, version = 4211, diagnosis = "", voters = Enumerable.Range(0, 3).Select(index => new { id = Id(index), name = Name(index), address = Address(index), state = "Serving", isDurable = true }) },
-            locks = new[] { new { name = "nightly-import", id = Id(1), holder = Name(1), address = Address(1), token = 17, isShared = false }, new { name = "leader/billing", id = Id(4), holder = Name(4), address = Address(4), token = 12, isShared = false } },
+            table = new
+            {
+                isFounded = true,
+                hasQuorum = true,
+                version = 4211,
+                diagnosis = "",
+                voters = Enumerable.Range(0, 3)
+                    .Select(index => new { id = Id(index), name = Name(index), address = Address(index), state = "Serving", isDurable = true }),
+            },
+            locks = new[]
+            {
+                new { name = "nightly-import", id = Id(1), holder = Name(1), address = Address(1), token = 17, isShared = false },
+                new { name = "leader/billing", id = Id(4), holder = Name(4), address = Address(4), token = 12, isShared = false },
+            },
         });
     }
 

@@ -190,11 +190,16 @@ public sealed class DashboardTests
         Assert.Equal(new string('x', DashboardJson.MaxValueLength - 1) + "…", member.GetProperty("metadata")[0].GetProperty("value").GetString());
         Assert.Equal((DashboardTopic.MaxListed, true), (state.GetProperty("topics").GetArrayLength(), state.GetProperty("hasMoreTopics").GetBoolean()));
 
-        static void AssertFields(JsonElement element, string names) => Assert.Empty(names.Split(' ').Except(element.EnumerateObject().Select(static field => field.Name)));
+        static void AssertFields(JsonElement element, string names) =>
+            Assert.Empty(names.Split(' ').Except(element.EnumerateObject().Select(static field => field.Name)));
     }
 
     /// <summary>Starts a web application on loopback whose dashboard shows what a node sees.</summary>
-    internal static async Task<WebApplication> StartAsync(GossipNode node, Action<GossipDashboardOptions>? configure = null, Action<IEndpointConventionBuilder>? endpoint = null, Action<IServiceCollection>? services = null)
+    internal static async Task<WebApplication> StartAsync(
+        GossipNode node,
+        Action<GossipDashboardOptions>? configure = null,
+        Action<IEndpointConventionBuilder>? endpoint = null,
+        Action<IServiceCollection>? services = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();

@@ -70,7 +70,9 @@ public sealed class GossipWebEndpointTests
         await using var node = await WebNode.StartAsync(LocalCluster.NewName(), null);
         var body = new ByteArrayContent(new byte[HttpSegment.HeaderSize + HttpSegment.MaxPayload + 1]);
         var refused = await PostAsync(node, body, WebNode.Token, isChunked);
-        Assert.Equal(isChunked ? HttpStatusCode.BadRequest : HttpStatusCode.RequestEntityTooLarge, refused.Status); // only the headers are read of a request without a length
+
+        // Only the headers are read of a request without a length.
+        Assert.Equal(isChunked ? HttpStatusCode.BadRequest : HttpStatusCode.RequestEntityTooLarge, refused.Status);
         Assert.Equal(0, node.Node.Runtime.Sockets.Counters.ConnectionsAccepted.Value);
     }
 

@@ -78,7 +78,10 @@ public sealed class GossipWebListenerTests
     [InlineData(null, "Web.Address")]
     [InlineData("8080", "Gossip:Listener:Url")]
     public void Listener_without_a_valid_address_names_the_option(string? listen, string option) =>
-        Assert.Contains(option, Assert.Throws<GossipOptionsException>(() => GossipWebListener.GetListenUrlAndPath(listen, null)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            option,
+            Assert.Throws<GossipOptionsException>(() => GossipWebListener.GetListenUrlAndPath(listen, null)).Message,
+            StringComparison.Ordinal);
 
     private static GossipNode NodeOf(IHost host) => host.Services.GetRequiredService<GossipNode>();
 

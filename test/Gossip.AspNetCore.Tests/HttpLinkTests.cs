@@ -46,7 +46,8 @@ public sealed class HttpLinkTests
     public async Task Dropped_link_ends_on_the_other_side()
     {
         var end = new TaskCompletionSource<Exception?>();
-        var sessions = new HttpSessions(static () => true, async link => end.SetResult(await Record.ExceptionAsync(() => ReadToEndAsync(link))), TimeProvider.System);
+        var sessions = new HttpSessions(
+            static () => true, async link => end.SetResult(await Record.ExceptionAsync(() => ReadToEndAsync(link))), TimeProvider.System);
         using var way = new BadWay(sessions, seed: 1, trouble: 0);
         var link = await OpenAsync(way);
         link.Dispose();

@@ -146,9 +146,11 @@ public sealed partial class MessagePack3Tests
     {
         internal sealed class CoinFormatter : IMessagePackFormatter<Coin?>
         {
-            public void Serialize(ref MessagePack.MessagePackWriter writer, Coin? value, MessagePackSerializerOptions options) => writer.Write(value is GoldCoin);
+            public void Serialize(ref MessagePack.MessagePackWriter writer, Coin? value, MessagePackSerializerOptions options) =>
+                writer.Write(value is GoldCoin);
 
-            public Coin Deserialize(ref MessagePack.MessagePackReader reader, MessagePackSerializerOptions options) => reader.ReadBoolean() ? new GoldCoin() : new Coin();
+            public Coin Deserialize(ref MessagePack.MessagePackReader reader, MessagePackSerializerOptions options) =>
+                reader.ReadBoolean() ? new GoldCoin() : new Coin();
         }
     }
 

@@ -22,7 +22,8 @@ public sealed class NginxTests
         var cluster = LocalCluster.NewName();
         var ports = FreePorts.Find(2);
         await using var nginx = await Nginx.StartAsync(ports[0], ports[1], passesUpgrades);
-        await using var hidden = await WebNode.StartAsync(cluster, null, reachedAt: string.Create(CultureInfo.InvariantCulture, $"{scheme}://127.0.0.1:{ports[0]}/gossip"), port: ports[1]);
+        await using var hidden = await WebNode.StartAsync(
+            cluster, null, reachedAt: string.Create(CultureInfo.InvariantCulture, $"{scheme}://127.0.0.1:{ports[0]}/gossip"), port: ports[1]);
         await using var open = await WebNode.StartAsync(cluster, hidden.Url);
         await LocalCluster.FormedAsync(hidden.Node, open.Node);
         await WebNode.TalkAsync(open.Node, hidden.Node);
@@ -38,7 +39,9 @@ public sealed class NginxTests
             await File.WriteAllTextAsync(file, Configuration(port, target, passesUpgrades), WebNode.Cancel);
             try
             {
-                return new Nginx(await TestProcess.StartServerAsync("nginx", "nginx", ["-p", folder.FullName, "-c", file, "-e", "stderr"], AcceptsAsync), folder);
+                return new Nginx(
+                    await TestProcess.StartServerAsync("nginx", "nginx", ["-p", folder.FullName, "-c", file, "-e", "stderr"], AcceptsAsync),
+                    folder);
             }
             catch
             {
@@ -65,7 +68,9 @@ public sealed class NginxTests
             var document = RepositoryFile.Read("docs", "operations", "discovery.md").Split("```nginx\n")[1].Split("```")[0]
                 .Replace("listen 80;", string.Create(CultureInfo.InvariantCulture, $"listen 127.0.0.1:{port};"), StringComparison.Ordinal)
                 .Replace(":8080", string.Create(CultureInfo.InvariantCulture, $":{target}"), StringComparison.Ordinal);
-            var server = passesUpgrades ? document : string.Join('\n', document.Split('\n').Where(static line => !line.Contains("http_", StringComparison.Ordinal)));
+            var server = passesUpgrades
+                ? document
+                : string.Join('\n', document.Split('\n').Where(static line => !line.Contains("http_", StringComparison.Ordinal)));
             var folders = string.Concat(((string[])["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]).Select(static name => $"{name}_temp_path {name};\n"));
             return $"daemon off;\nmaster_process off;\npid pid;\nevents {{}}\nhttp {{\naccess_log off;\n{folders}{server}}}\n";
         }

@@ -47,7 +47,15 @@ public sealed class OverlayTests
 
             async Task<GossipNode> StartAsync(string name, Socket listener, params string[] seeds)
             {
-                var options = new GossipOptions { ClusterName = cluster, Profile = GossipProfile.Local, SilenceTimeout = Awaiting.Silence, WebOnly = true, Dialer = dialer, EncryptionKeys = { key } };
+                var options = new GossipOptions
+                {
+                    ClusterName = cluster,
+                    Profile = GossipProfile.Local,
+                    SilenceTimeout = Awaiting.Silence,
+                    WebOnly = true,
+                    Dialer = dialer,
+                    EncryptionKeys = { key },
+                };
                 options.Web.Address = $"ws://{name}/";
                 Array.ForEach(seeds, options.Seeds.Add);
                 var node = GossipNode.Create(options);
@@ -89,7 +97,8 @@ public sealed class OverlayTests
     public async Task Hung_dialer_delays_neither_start_nor_stop()
     {
         var dialer = new Deaf();
-        var options = new GossipOptions { ClusterName = LocalCluster.NewName(), Profile = GossipProfile.Local, WebOnly = true, AllowPlaintext = true, Dialer = dialer };
+        var options =
+            new GossipOptions { ClusterName = LocalCluster.NewName(), Profile = GossipProfile.Local, WebOnly = true, AllowPlaintext = true, Dialer = dialer };
         options.Web.Address = "ws://ana/";
         options.Seeds.Add("ws://ben/");
         var clock = new TestClock();
@@ -174,7 +183,15 @@ public sealed class OverlayTests
 
         public async Task<GossipNode> StartAsync(string cluster, string name, string? seed, TimeProvider? time = null)
         {
-            var options = new GossipOptions { ClusterName = cluster, Profile = GossipProfile.Local, SilenceTimeout = Awaiting.Silence, WebOnly = true, AllowPlaintext = true, Dialer = this };
+            var options = new GossipOptions
+            {
+                ClusterName = cluster,
+                Profile = GossipProfile.Local,
+                SilenceTimeout = Awaiting.Silence,
+                WebOnly = true,
+                AllowPlaintext = true,
+                Dialer = this,
+            };
             options.Web.Address = $"ws://{name}/";
             if (seed is not null)
             {
@@ -230,9 +247,11 @@ public sealed class OverlayTests
 
         public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => input.ReadAsync(buffer, cancellationToken);
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            input.ReadAsync(buffer, cancellationToken);
 
-        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) => output.WriteAsync(buffer, cancellationToken);
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+            output.WriteAsync(buffer, cancellationToken);
 
         public override Task FlushAsync(CancellationToken cancellationToken) => output.FlushAsync(cancellationToken);
 

@@ -8,7 +8,9 @@ using Samples;
 
 namespace Gossip.AspNetCore.Tests;
 
-/// <summary>A reverse proxy that passes on what comes below a prefix, without the prefix: whole requests and answers, and WebSockets if it knows them.</summary>
+/// <summary>
+/// A reverse proxy that passes on what comes below a prefix, without the prefix: whole requests and answers, and WebSockets if it knows them.
+/// </summary>
 internal sealed class PrefixProxy : IAsyncDisposable
 {
     private const int BufferSize = 16 * 1024;
@@ -66,7 +68,9 @@ internal sealed class PrefixProxy : IAsyncDisposable
     {
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body, context.RequestAborted);
-        using var request = new HttpRequestMessage(new HttpMethod(context.Request.Method), string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{target}{context.Request.Path}"));
+        using var request = new HttpRequestMessage(
+            new HttpMethod(context.Request.Method),
+            string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{target}{context.Request.Path}"));
         request.Content = new ByteArrayContent(body.ToArray());
         request.Headers.TryAddWithoutValidation("Authorization", context.Request.Headers.Authorization.ToString());
         using var response = await _client.SendAsync(request, context.RequestAborted);
@@ -78,7 +82,9 @@ internal sealed class PrefixProxy : IAsyncDisposable
     {
         using var outer = new ClientWebSocket();
         outer.Options.SetRequestHeader("Authorization", context.Request.Headers.Authorization);
-        await outer.ConnectAsync(new Uri(string.Create(CultureInfo.InvariantCulture, $"ws://127.0.0.1:{target}{context.Request.Path}")), context.RequestAborted);
+        await outer.ConnectAsync(
+            new Uri(string.Create(CultureInfo.InvariantCulture, $"ws://127.0.0.1:{target}{context.Request.Path}")),
+            context.RequestAborted);
         using var inner = await context.WebSockets.AcceptWebSocketAsync();
         await Task.WhenAll(PumpAsync(inner, outer), PumpAsync(outer, inner));
     }

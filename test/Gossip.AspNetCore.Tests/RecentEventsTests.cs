@@ -33,7 +33,9 @@ public sealed class RecentEventsTests
             _events.OnMemberChanged(new(ClusterChangeKind.Added, null, Member($"n{number}"), None), None);
         }
 
-        Assert.Equal(Enumerable.Range(1, RecentEvents.Capacity).Reverse().Select(static number => $"n{number}"), _events.Read(None).Select(static item => item.Member));
+        Assert.Equal(
+            Enumerable.Range(1, RecentEvents.Capacity).Reverse().Select(static number => $"n{number}"),
+            _events.Read(None).Select(static item => item.Member));
     }
 
     [Fact]

@@ -28,7 +28,9 @@ public sealed class ServerStopTests
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{port}"));
-        builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan); // until then a server waits for its connections
+
+        // Until then a server waits for its connections.
+        builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan);
         builder.Services.AddGossipNode(options =>
         {
             options.ClusterName = cluster;
@@ -41,7 +43,9 @@ public sealed class ServerStopTests
         var node = application.Services.GetRequiredService<GossipNode>();
         await node.StartAsync(Cancel);
         await application.StartAsync(Cancel);
-        await using var client = await GossipNode.StartAsync(new GossipOptions { ClusterName = cluster, Profile = GossipProfile.Local, Client = true, Seeds = { url } }, cancellationToken: Cancel);
+        await using var client = await GossipNode.StartAsync(
+            new GossipOptions { ClusterName = cluster, Profile = GossipProfile.Local, Client = true, Seeds = { url } },
+            cancellationToken: Cancel);
         await client.WaitForViewAsync(view => view.Find(node.Id) is not null, Cancel);
 
         await application.StopAsync(Cancel).InTime();

@@ -11,7 +11,9 @@ using Samples;
 
 namespace Gossip.AspNetCore.Tests;
 
-/// <summary>A script for <see cref="LocalCluster"/>: the cluster in the manual's picture. Three silos, whose hosts serve the dashboard, and three workers.</summary>
+/// <summary>
+/// A script for <see cref="LocalCluster"/>: the cluster in the manual's picture. Three silos, whose hosts serve the dashboard, and three workers.
+/// </summary>
 internal sealed class Shop(LocalCluster cluster) : IAsyncDisposable
 {
     private const string Name = "shop";
@@ -37,7 +39,8 @@ internal sealed class Shop(LocalCluster cluster) : IAsyncDisposable
         foreach (var node in cluster.Nodes)
         {
             var isWorker = node.View.Local.HasTag("worker");
-            await node.Topics.SubscribeAsync(isWorker ? "orders.*.created" : "prices.>", static (_, _) => default, new() { QueueGroup = isWorker ? "billing" : null }, Cancel);
+            await node.Topics.SubscribeAsync(
+                isWorker ? "orders.*.created" : "prices.>", static (_, _) => default, new() { QueueGroup = isWorker ? "billing" : null }, Cancel);
         }
 
         await cluster[4].Topics.HandleRequestAsync("images.resize", static (context, _) => new(context.Payload), Cancel);

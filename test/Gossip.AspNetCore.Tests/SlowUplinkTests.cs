@@ -30,7 +30,8 @@ public sealed class SlowUplinkTests
         new Random(1).NextBytes(bytes);
 
         var patient = new SendOptions { Timeout = TimeSpan.FromSeconds(40) };
-        var sending = client.Messages.SendAsync(Target.Node(member.Node.Id), WebNode.Greeting, MessagePayload.FromBytes(bytes), patient, WebNode.Cancel).AsTask();
+        var sending =
+            client.Messages.SendAsync(Target.Node(member.Node.Id), WebNode.Greeting, MessagePayload.FromBytes(bytes), patient, WebNode.Cancel).AsTask();
         await Awaiting.UntilAsync(() => sending.IsCompleted || client.View.Find(member.Node.Id) is null);
         Assert.NotNull(client.View.Find(member.Node.Id)); // a call right after the upload needs the member
         var result = await sending;

@@ -60,7 +60,10 @@ public sealed class WebHostsTests
         Assert.Equal(Own, await hosts.ResolveAsync("own-and-system", Cancel));
         Assert.Equal(OfSystem, await hosts.ResolveAsync("system", Cancel));
         Assert.Equal([IPAddress.IPv6Loopback], await hosts.ResolveAsync("[::1]", Cancel));
-        Assert.Contains("DnsServers", (await Assert.ThrowsAsync<SocketException>(() => hosts.ResolveAsync("neither", Cancel))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "DnsServers",
+            (await Assert.ThrowsAsync<SocketException>(() => hosts.ResolveAsync("neither", Cancel))).Message,
+            StringComparison.Ordinal);
 
         static Task<IPAddress[]> Know(string host, string part, IPAddress[] addresses) =>
             host.Contains(part, StringComparison.Ordinal) ? Task.FromResult(addresses) : throw new LookupException("there is no such name");
@@ -69,7 +72,8 @@ public sealed class WebHostsTests
     [Fact]
     public async Task Silent_DnsServers_do_not_hide_a_name_of_the_system()
     {
-        var hosts = new WebHosts(static (_, _) => new TaskCompletionSource<IPAddress[]>().Task, static (_, _) => Task.FromResult(OfSystem), TimeProvider.System);
+        var hosts =
+            new WebHosts(static (_, _) => new TaskCompletionSource<IPAddress[]>().Task, static (_, _) => Task.FromResult(OfSystem), TimeProvider.System);
         Assert.Equal(OfSystem, await hosts.ResolveAsync("system", Cancel).InTime());
     }
 
@@ -99,7 +103,8 @@ public sealed class WebHostsTests
                 Configure(options);
                 (options.WebOnly, options.Web.Address) = (true, Url);
             });
-            builder.AddGossipWebListener(options => (options.Url, options.Certificate) = ($"{(scheme is "https" or "wss" ? "https" : "http")}://127.0.0.1:{_port}/gossip", _certificate));
+            builder.AddGossipWebListener(options =>
+                (options.Url, options.Certificate) = ($"{(scheme is "https" or "wss" ? "https" : "http")}://127.0.0.1:{_port}/gossip", _certificate));
             _host = builder.Build();
             WebNode.Answer(Node);
         }
@@ -114,7 +119,8 @@ public sealed class WebHostsTests
         public static async Task<Site> StartAsync(string scheme, string certifiedName)
         {
             var url = new Uri($"{(scheme is "https" or "wss" ? "https" : "http")}://{Name}/");
-            Skipping.Unless(HttpClient.DefaultProxy.IsBypassed(url) || HttpClient.DefaultProxy.GetProxy(url) is null, "This machine's proxy would resolve the name.");
+            Skipping.Unless(
+                HttpClient.DefaultProxy.IsBypassed(url) || HttpClient.DefaultProxy.GetProxy(url) is null, "This machine's proxy would resolve the name.");
             var site = new Site(scheme, certifiedName);
             await site._host.StartAsync(Cancel);
             return site;

@@ -35,7 +35,8 @@ internal sealed class WebNode : IAsyncDisposable
     public GossipNode Node => _application.Services.GetRequiredService<GossipNode>();
 
     /// <summary>Starts a node that is reached at the URL of its application, or at another that leads there.</summary>
-    public static async Task<WebNode> StartAsync(string cluster, string? seed, Action<GossipOptions>? configure = null, string? reachedAt = null, int? port = null)
+    public static async Task<WebNode> StartAsync(
+        string cluster, string? seed, Action<GossipOptions>? configure = null, string? reachedAt = null, int? port = null)
     {
         var own = port ?? FreePorts.Find(1)[0];
         var url = reachedAt ?? string.Create(CultureInfo.InvariantCulture, $"ws://127.0.0.1:{own}/gossip");

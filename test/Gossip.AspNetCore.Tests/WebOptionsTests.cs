@@ -39,7 +39,8 @@ public sealed class WebOptionsTests
 
     [Fact]
     public void WebOnly_with_a_bind_address_is_refused() => Assert.Contains(
-        Gossip.Node.GossipOptionsValidator.Check(new GossipOptions { WebOnly = true, BindAddress = "127.0.0.1:0", Web = new WebOptions { Address = "ws://127.0.0.1/g" } }),
+        Gossip.Node.GossipOptionsValidator.Check(
+            new GossipOptions { WebOnly = true, BindAddress = "127.0.0.1:0", Web = new WebOptions { Address = "ws://127.0.0.1/g" } }),
         static failure => failure.Contains("opens no socket", StringComparison.Ordinal));
 
     [Fact]

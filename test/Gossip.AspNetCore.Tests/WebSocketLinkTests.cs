@@ -60,7 +60,8 @@ public sealed class WebSocketLinkTests
         var cluster = LocalCluster.NewName();
         var key = GossipKeys.Generate();
         await using var web = await WebNode.StartAsync(cluster, null, options => Seal(options));
-        var sockets = new GossipOptions { ClusterName = cluster, Profile = GossipProfile.Local, BindAddress = "127.0.0.1:0", TcpOnly = tcpOnly, Seeds = { web.Url } };
+        var sockets =
+            new GossipOptions { ClusterName = cluster, Profile = GossipProfile.Local, BindAddress = "127.0.0.1:0", TcpOnly = tcpOnly, Seeds = { web.Url } };
         sockets.Web.Token = WebNode.Token;
         Seal(sockets);
         await using var node = GossipNode.Create(sockets);
@@ -165,7 +166,8 @@ public sealed class WebSocketLinkTests
         var victim = await WebNode.StartAsync(cluster, first.Url);
         await LocalCluster.FormedAsync(first.Node, second.Node, victim.Node);
         await victim.KillAsync();
-        await Awaiting.UntilAsync(() => first.Node.View.Find(victim.Node.Id)!.State == MemberState.Dead && second.Node.View.Find(victim.Node.Id)!.State == MemberState.Dead);
+        await Awaiting.UntilAsync(
+            () => first.Node.View.Find(victim.Node.Id)!.State == MemberState.Dead && second.Node.View.Find(victim.Node.Id)!.State == MemberState.Dead);
 
         await using var successor = await WebNode.StartAsync(cluster, second.Url, port: new Uri(victim.Url).Port);
         await LocalCluster.FormedAsync(first.Node, second.Node, successor.Node);

@@ -11,7 +11,9 @@ internal sealed class PublicApiRule(Assembly tests)
     /// <summary>What the test projects share, from version 0.7 on.</summary>
     private const string Kit = "Gossip.TestKit.dll";
 
-    /// <summary>They use a few internals to play an operator or a machine, as for a crash. Without this exception, few tests with faults would be left.</summary>
+    /// <summary>
+    /// They use a few internals to play an operator or a machine, as for a crash. Without this exception, few tests with faults would be left.
+    /// </summary>
     private static readonly string[] Harnesses = ["LocalCluster", "MemoryNodes", "VirtualRun"];
 
     private readonly Dictionary<MemberInfo, MemberInfo[]> _uses = [];

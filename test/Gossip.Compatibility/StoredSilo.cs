@@ -11,7 +11,9 @@ using Samples;
 
 namespace Gossip.Compatibility;
 
-/// <summary>A single silo with a data directory. It uses only the API of version 0.2, so that each version can write a directory and read the other's.</summary>
+/// <summary>
+/// A single silo with a data directory. It uses only the API of version 0.2, so that each version can write a directory and read the other's.
+/// </summary>
 internal sealed class StoredSilo(IHost host) : IAsyncDisposable
 {
     /// <summary>The key of an entry that expires two seconds after the directory was saved.</summary>
@@ -73,7 +75,9 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
         static bool IsFile(string line) => line.StartsWith("file ", StringComparison.Ordinal);
     }
 
-    /// <summary>Fills a new store to its old limit with all that it can hold. Returns the lines of <see cref="DescribeAsync"/>, and one for each file.</summary>
+    /// <summary>
+    /// Fills a new store to its old limit with all that it can hold. Returns the lines of <see cref="DescribeAsync"/>, and one for each file.
+    /// </summary>
     public static async Task<string[]> WriteAsync(string directory)
     {
         List<string> lines = [];

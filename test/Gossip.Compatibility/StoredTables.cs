@@ -4,7 +4,9 @@ using System.Text;
 
 namespace Gossip.Compatibility;
 
-/// <summary>Makes tables as users would, ends all nodes as a crash does, and writes what is in their data directories, and what was in the table, as text.</summary>
+/// <summary>
+/// Makes tables as users would, ends all nodes as a crash does, and writes what is in their data directories, and what was in the table, as text.
+/// </summary>
 public static class StoredTables
 {
     /// <summary>The cluster that the directories belong to.</summary>
@@ -168,12 +170,14 @@ public static class StoredTables
 
             foreach (var row in table.Rows)
             {
-                Write($"row {Convert.ToHexStringLower(Encoding.UTF8.GetBytes(row.Key))} {row.Etag} {row.IsTerminal} {Convert.ToHexStringLower(row.Value.Span)}");
+                Write(
+                    $"row {Convert.ToHexStringLower(Encoding.UTF8.GetBytes(row.Key))} {row.Etag} {row.IsTerminal} {Convert.ToHexStringLower(row.Value.Span)}");
             }
 
             var ids = nodes.Select(node => node.Id.ToString()).ToList();
             await Task.WhenAll(nodes.Select(KillAsync));
-            foreach (var file in ids.SelectMany(id => new DirectoryInfo(Path.Combine(_folder, id)).EnumerateFiles()).OrderBy(file => file.FullName, StringComparer.Ordinal))
+            foreach (var file in ids.SelectMany(id => new DirectoryInfo(Path.Combine(_folder, id)).EnumerateFiles())
+                .OrderBy(file => file.FullName, StringComparer.Ordinal))
             {
                 Write($"file {file.Directory!.Name} {file.Name} {Convert.ToHexStringLower(await File.ReadAllBytesAsync(file.FullName))}");
             }

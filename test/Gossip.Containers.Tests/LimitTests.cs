@@ -48,7 +48,8 @@ public sealed class LimitTests(NodeImage image) : ContainerTest(image)
     public async Task Nodes_with_little_memory_keep_running()
     {
         const int Rounds = 5;
-        var cluster = await StartAsync(Founders, static builder => builder.WithCreateParameterModifier(static container => container.HostConfig!.Memory = LittleMemory));
+        var cluster = await StartAsync(
+            Founders, static builder => builder.WithCreateParameterModifier(static container => container.HostConfig!.Memory = LittleMemory));
         var lives = await LivesAsync(cluster);
         await TableUse.BeginAsync(cluster.Nodes);
         for (var i = 0; i < Rounds; i++)

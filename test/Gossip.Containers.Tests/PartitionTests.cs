@@ -20,7 +20,8 @@ public sealed class PartitionTests(NodeImage image) : ContainerTest(image)
         var small = await ChooseAsync(cluster);
         var large = cluster.Nodes.Except(small).ToArray();
         await PacketFilter.CutAsync(small, large);
-        await ContainerCluster.AwaitAsync(small, report => ContainerCluster.Alive(report).SequenceEqual(small.Select(static node => node.Name).Order(StringComparer.Ordinal)));
+        await ContainerCluster.AwaitAsync(
+            small, report => ContainerCluster.Alive(report).SequenceEqual(small.Select(static node => node.Name).Order(StringComparer.Ordinal)));
         await ContainerCluster.AwaitAllSeeAsync(large);
         await TableUse.AwaitCommitsAsync(large);
 
@@ -30,11 +31,17 @@ public sealed class PartitionTests(NodeImage image) : ContainerTest(image)
         Assert.True(await TableUse.EndAsync(cluster) > 0);
     }
 
-    /// <summary>Chooses one voter, the coordinator if there is one, and a node that does not vote. Three of five vote, so the larger side keeps a majority.</summary>
+    /// <summary>
+    /// Chooses one voter, the coordinator if there is one, and a node that does not vote. Three of five vote, so the larger side keeps a majority.
+    /// </summary>
     private static async Task<NodeContainer[]> ChooseAsync(ContainerCluster cluster)
     {
         var reports = await Task.WhenAll(cluster.Nodes.Select(static node => node.TryReportAsync(Token)));
-        var seated = cluster.Nodes.Zip(reports).Where(static pair => pair.Second!.Table.HasSeat).OrderByDescending(static pair => pair.Second!.Table.IsInCharge).Select(static pair => pair.First).ToArray();
+        var seated = cluster.Nodes.Zip(reports)
+            .Where(static pair => pair.Second!.Table.HasSeat)
+            .OrderByDescending(static pair => pair.Second!.Table.IsInCharge)
+            .Select(static pair => pair.First)
+            .ToArray();
         Assert.Equal(Seats, seated.Length);
         return [seated[0], cluster.Nodes.Except(seated).First()];
     }

@@ -140,7 +140,8 @@ public sealed class SiloClusterTests(NodeImage image)
         await cluster.StartAsync(Token);
 
         await cluster["ben"].PauseAsync(Token);
-        var result = await cluster.Messages.SendAsync(Target.Silos("odd"), new global::Node.SiloNote("paused"), new SendOptions { Timeout = TimeSpan.FromSeconds(1) }, Token);
+        var result = await cluster.Messages.SendAsync(
+            Target.Silos("odd"), new global::Node.SiloNote("paused"), new SendOptions { Timeout = TimeSpan.FromSeconds(1) }, Token);
         await cluster["ben"].ResumeAsync(Token);
         await cluster.WaitUntilSettledAsync(Token);
 
@@ -180,7 +181,12 @@ public sealed class SiloClusterTests(NodeImage image)
         var containers = await docker.Containers.ListContainersAsync(new() { All = true }, Token);
         var networks = await docker.Networks.ListNetworksAsync(new(), Token);
         var volumes = await docker.Volumes.ListAsync(Token);
-        List<string> names = [.. containers.SelectMany(static each => each.Names), .. networks.Select(static each => each.Name), .. volumes.Volumes.Select(static each => each.Name)];
+        List<string> names =
+        [
+            .. containers.SelectMany(static each => each.Names),
+            .. networks.Select(static each => each.Name),
+            .. volumes.Volumes.Select(static each => each.Name),
+        ];
         return names.FindAll(name => name.Contains(cluster, StringComparison.Ordinal));
     }
 

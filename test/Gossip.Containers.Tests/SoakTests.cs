@@ -55,7 +55,9 @@ public sealed class SoakTests(NodeImage image) : ContainerTest(image)
         }
 
         var late = await SizeAsync(lasting);
-        TestContext.Current.SendDiagnosticMessage($"{string.Join(", ", counts.Select(static count => $"{count.Key} {count.Value}"))}; memory {early.Value.Memory:N0} then {late.Memory:N0} bytes, handles {early.Value.Handles} then {late.Handles}");
+        TestContext.Current.SendDiagnosticMessage(
+            $"{string.Join(", ", counts.Select(static count => $"{count.Key} {count.Value}"))}; memory {early.Value.Memory:N0} then {late.Memory:N0} bytes, "
+            + $"handles {early.Value.Handles} then {late.Handles}");
         Assert.True(await TableUse.EndAsync(cluster) > 0);
         Assert.InRange(late.Memory, 0, early.Value.Memory * Growth);
         Assert.InRange(late.Handles, 0, early.Value.Handles * Growth);

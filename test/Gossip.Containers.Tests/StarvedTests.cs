@@ -42,7 +42,9 @@ public sealed class StarvedTests(NodeImage image) : ContainerTest(image)
             times.Add(Stopwatch.GetElapsedTime(begun, death.At));
         }
 
-        TestContext.Current.SendDiagnosticMessage($"killed beside a starved node: dead at each other node after {string.Join(", ", times.Select(static time => $"{time.TotalSeconds:0.00}"))} s; computed bound {ProtocolTiming.Lan.DetectionBound(Nodes).TotalSeconds:0.0} s");
+        TestContext.Current.SendDiagnosticMessage(
+            $"killed beside a starved node: dead at each other node after {string.Join(", ", times.Select(static time => $"{time.TotalSeconds:0.00}"))} s; "
+            + $"computed bound {ProtocolTiming.Lan.DetectionBound(Nodes).TotalSeconds:0.0} s");
         Assert.True(await TableUse.EndAsync(cluster) > 0);
     }
 }

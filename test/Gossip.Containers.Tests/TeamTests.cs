@@ -31,7 +31,8 @@ public sealed class TeamTests(NodeImage image) : IDisposable
         await DotnetAsync("build", "Tests", "--disable-build-servers");
 
         var pattern = Environment.GetEnvironmentVariable("GOSSIP_TEAM_TESTS") ?? "*";
-        var output = await DotnetAsync("artifacts/bin/Tests/debug/Tests.dll", "-noColor", "-parallelMode", "none", "-showLiveOutput", "-reporter", "verbose", "-method", pattern);
+        var output = await DotnetAsync(
+            "artifacts/bin/Tests/debug/Tests.dll", "-noColor", "-parallelMode", "none", "-showLiveOutput", "-reporter", "verbose", "-method", pattern);
 
         TestContext.Current.SendDiagnosticMessage(output);
         Assert.Matches(@"Total: [1-9]\d*, Errors: 0, Failed: 0, Skipped: 0", output);

@@ -17,7 +17,10 @@ internal sealed partial record NodeReport
             NameOf(view.Local.Metadata),
             $"{view.Local.Id}",
             $"{view.Local.Address}",
-            [.. view.Members.Select(static member => new MemberReport(NameOf(member.Metadata), $"{member.Id}", $"{member.Address}", $"{member.State}", [.. member.Tags]))],
+            [
+                .. view.Members.Select(
+                    static member => new MemberReport(NameOf(member.Metadata), $"{member.Id}", $"{member.Address}", $"{member.State}", [.. member.Tags])),
+            ],
             new TableReport($"{table.Incarnation}", table.KnownVersion, table.IsCoordinator, table.IsVoter, table.Voters.Length, table.Diagnosis),
             inbox.Received,
             deaths.All,

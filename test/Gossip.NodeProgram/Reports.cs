@@ -1,7 +1,8 @@
 namespace Node;
 
 /// <summary>The state of a node, and what it knows about the cluster.</summary>
-internal sealed partial record NodeReport(string Name, string Id, string Address, MemberReport[] Members, TableReport Table, string[] Received, DeathReport[] Deaths, long MemoryBytes, int Handles);
+internal sealed partial record NodeReport(
+    string Name, string Id, string Address, MemberReport[] Members, TableReport Table, string[] Received, DeathReport[] Deaths, long MemoryBytes, int Handles);
 
 /// <summary>A member, as a node sees it.</summary>
 internal sealed record MemberReport(string Name, string Id, string Address, string State, string[] Tags);

@@ -21,5 +21,6 @@ internal static class Build
     public static string OrleansVersion { get; } = Read(nameof(OrleansVersion));
 
     private static string Read(string name) =>
-        typeof(Build).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(metadata => string.Equals(metadata.Key, name, StringComparison.Ordinal)).Value!;
+        typeof(Build).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+            .Single(metadata => string.Equals(metadata.Key, name, StringComparison.Ordinal)).Value!;
 }

@@ -53,17 +53,24 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         await workshop.WithPackagesAsync();
         var project = await NewProject.CreateAsync(workshop, "worker", "Silo");
         await project.AddPackageAsync("Orleans.Gossip.Clustering", workshop.Version);
-        Assert.Contains($"Orleans {Build.OldestOrleansVersion} says: hello, client; visits: 1, reminders: 1", await project.RunAsync(FreePorts.Find(3)), StringComparison.Ordinal);
+        Assert.Contains(
+            $"Orleans {Build.OldestOrleansVersion} says: hello, client; visits: 1, reminders: 1",
+            await project.RunAsync(FreePorts.Find(3)),
+            StringComparison.Ordinal);
 
         await project.AddPackageAsync("Microsoft.Orleans.Sdk", "10.3.1"); // a mix that works
         Assert.Contains("says: hello, client; visits: 2, reminders: 2", await project.RunAsync(FreePorts.Find(3)), StringComparison.Ordinal);
 
         await project.AddPackageAsync("Microsoft.Orleans.Sdk", Build.OrleansVersion); // as a library of contracts brings it
         var mixed = await Assert.ThrowsAsync<Xunit.Sdk.TrueException>(project.BuildAsync);
-        Assert.Contains($"""<PackageReference Include="Microsoft.Orleans.Runtime" Version="{Build.OrleansVersion}" />""", mixed.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"""<PackageReference Include="Microsoft.Orleans.Runtime" Version="{Build.OrleansVersion}" />""", mixed.Message, StringComparison.Ordinal);
 
         await project.AddPackageAsync("Microsoft.Orleans.Runtime", Build.OrleansVersion);
-        Assert.Contains($"Orleans {Build.OrleansVersion} says: hello, client; visits: 3, reminders: 3", await project.RunAsync(FreePorts.Find(3)), StringComparison.Ordinal);
+        Assert.Contains(
+            $"Orleans {Build.OrleansVersion} says: hello, client; visits: 3, reminders: 3",
+            await project.RunAsync(FreePorts.Find(3)),
+            StringComparison.Ordinal);
     }
 
     [Theory]
@@ -147,7 +154,10 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         await workshop.WithPackagesAsync();
         var folder = workshop.NewFolder();
         await workshop.SdkAsync(folder, "tool", "install", "Orleans.Gossip.Tool", "--source", workshop.Packages, "--tool-path", "tools");
-        Assert.Contains("gossip members --watch", await Workshop.RunAsync(folder, Path.Combine(folder, "tools", "gossip"), "members", "--help"), StringComparison.Ordinal);
+        Assert.Contains(
+            "gossip members --watch",
+            await Workshop.RunAsync(folder, Path.Combine(folder, "tools", "gossip"), "members", "--help"),
+            StringComparison.Ordinal);
         Assert.Equal(workshop.Version, (await Workshop.RunAsync(folder, Path.Combine(folder, "tools", "gossip"), "--version")).Split('+')[0].Trim());
     }
 
@@ -156,14 +166,26 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     [Full]
     public async Task Native_and_portable_tool_talk_to_each_other()
     {
-        Skipping.Unless(OperatingSystem.IsLinux() && (File.Exists("/usr/bin/clang") || File.Exists("/usr/bin/gcc")), "This test expects the native package that Linux makes with the linker of clang or gcc.");
+        Skipping.Unless(
+            OperatingSystem.IsLinux() && (File.Exists("/usr/bin/clang") || File.Exists("/usr/bin/gcc")),
+            "This test expects the native package that Linux makes with the linker of clang or gcc.");
         await workshop.WithPackagesAsync();
         var (folder, address) = (workshop.NewFolder(), $"127.0.0.1:{FreePorts.FindConsecutive(1)}");
         await workshop.SdkAsync(folder, "tool", "install", "Orleans.Gossip.Tool", "--version", workshop.Version, "--tool-path", "tools");
-        await ZipFile.ExtractToDirectoryAsync(Path.Combine(workshop.Packages, $"Orleans.Gossip.Tool.any.{workshop.Version}.nupkg"), folder, TestContext.Current.CancellationToken);
+        await ZipFile.ExtractToDirectoryAsync(
+            Path.Combine(workshop.Packages, $"Orleans.Gossip.Tool.any.{workshop.Version}.nupkg"),
+            folder,
+            TestContext.Current.CancellationToken);
         string[] cluster = ["--cluster", $"{Guid.NewGuid():N}", "--seed", address, "--timeout", "1m"];
         await using var agent = TestProcess.Start(
-            "dotnet", [Path.Combine(folder, "tools", "net10.0", "any", "Gossip.Tool.dll"), "agent", "--option", $"BindAddress={address}", "--on-request", "129=cat", .. cluster]);
+            "dotnet",
+            [
+                Path.Combine(folder, "tools", "net10.0", "any", "Gossip.Tool.dll"),
+                "agent",
+                "--option", $"BindAddress={address}",
+                "--on-request", "129=cat",
+                .. cluster,
+            ]);
         await agent.WhenAsync("Ctrl+C stops it");
 
         var native = Path.Combine(folder, "tools", "gossip");
@@ -202,7 +224,10 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         await workshop.WithPackagesAsync();
         var folder = workshop.NewFolder();
         var script = await File.ReadAllTextAsync(Path.Combine(Build.Checkout, "samples", "Script", "cluster.cs"), TestContext.Current.CancellationToken);
-        await File.WriteAllTextAsync(Path.Combine(folder, "cluster.cs"), script.Replace("#:project ../../src/Gossip", ScriptPackage().Match(script).Value, StringComparison.Ordinal), TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "cluster.cs"),
+            script.Replace("#:project ../../src/Gossip", ScriptPackage().Match(script).Value, StringComparison.Ordinal),
+            TestContext.Current.CancellationToken);
         await workshop.SdkAsync(folder, "build", "cluster.cs", "--output", "out");
         Assert.Contains("The price is 7.", await Workshop.RunAsync(folder, "dotnet", Path.Combine("out", "cluster.dll")), StringComparison.Ordinal);
     }
@@ -213,8 +238,12 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     {
         await workshop.WithPackagesAsync();
         var folder = workshop.NewFolder();
-        var program = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Programs", "Values", "Program.cs"), TestContext.Current.CancellationToken);
-        await File.WriteAllTextAsync(Path.Combine(folder, "app.cs"), $"#:package Orleans.Gossip@{workshop.Version}\n{program}", TestContext.Current.CancellationToken);
+        var program = await File.ReadAllTextAsync(
+            Path.Combine(AppContext.BaseDirectory, "Programs", "Values", "Program.cs"), TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "app.cs"),
+            $"#:package Orleans.Gossip@{workshop.Version}\n{program}",
+            TestContext.Current.CancellationToken);
         await workshop.SdkAsync(folder, "build", "app.cs", "--output", "out");
         Assert.Contains("The price is 7.", await Workshop.RunAsync(folder, "dotnet", Path.Combine("out", "app.dll")), StringComparison.Ordinal);
     }
@@ -226,8 +255,12 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     {
         await workshop.WithPackagesAsync();
         var folder = workshop.NewFolder();
-        var program = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Programs", "Script", "Program.cs"), TestContext.Current.CancellationToken);
-        await File.WriteAllTextAsync(Path.Combine(folder, "app.cs"), $"#:package Orleans.Gossip@{workshop.Version}\n{program}", TestContext.Current.CancellationToken);
+        var program = await File.ReadAllTextAsync(
+            Path.Combine(AppContext.BaseDirectory, "Programs", "Script", "Program.cs"), TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "app.cs"),
+            $"#:package Orleans.Gossip@{workshop.Version}\n{program}",
+            TestContext.Current.CancellationToken);
         await workshop.SdkAsync(folder, "build", "app.cs", "--output", "out");
         var output = await Workshop.RunAsync(folder, "dotnet", Path.Combine("out", "app.dll"));
 
@@ -264,7 +297,9 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     [Fact]
     public async Task Package_has_native_code_for_Linux()
     {
-        Skipping.Unless(OperatingSystem.IsLinux() && RuntimeInformation.OSArchitecture == Architecture.X64, "Packages that are made on other platforms have no native code.");
+        Skipping.Unless(
+            OperatingSystem.IsLinux() && RuntimeInformation.OSArchitecture == Architecture.X64,
+            "Packages that are made on other platforms have no native code.");
         await workshop.WithPackagesAsync();
         using var archive = ZipFile.OpenRead(Path.Combine(workshop.Packages, $"Orleans.Gossip.{workshop.Version}.nupkg"));
         using var assembly = new MemoryStream();
@@ -284,7 +319,9 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         var description = XDocument.Parse(Read(".nuspec"));
         foreach (var name in new[] { "description", "tags", "icon", "license", "readme", "releaseNotes" })
         {
-            Assert.False(string.IsNullOrWhiteSpace(description.Descendants().SingleOrDefault(element => element.Name.LocalName == name)?.Value), $"{package} has no {name}.");
+            Assert.False(
+                string.IsNullOrWhiteSpace(description.Descendants().SingleOrDefault(element => element.Name.LocalName == name)?.Value),
+                $"{package} has no {name}.");
         }
 
         Assert.DoesNotMatch(@"\]\((?!https://)", Read("README.md")); // a package page has no other files
@@ -294,7 +331,9 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         }
 
         Assert.True(File.Exists(Path.ChangeExtension(package, ".snupkg")), $"{package} has no symbols.");
-        Assert.Contains(archive.Entries, static entry => entry.Name.Contains("Gossip", StringComparison.OrdinalIgnoreCase) && entry.Name.EndsWith(".xml", StringComparison.Ordinal));
+        Assert.Contains(
+            archive.Entries,
+            static entry => entry.Name.Contains("Gossip", StringComparison.OrdinalIgnoreCase) && entry.Name.EndsWith(".xml", StringComparison.Ordinal));
 
         string Read(string end)
         {

@@ -41,10 +41,12 @@ internal sealed class NewProject
     /// <summary>Compiles the program ahead of time, and returns its path and the output of the compiler.</summary>
     public async Task<(string Program, string Output)> PublishNativeAsync()
     {
-        var output = await _workshop.SdkAsync(_folder, "publish", "--use-current-runtime", "-p:PublishAot=true", "-p:RunAnalyzers=true", "-p:DebugType=none", "--output", "out");
+        var output = await _workshop.SdkAsync(
+            _folder, "publish", "--use-current-runtime", "-p:PublishAot=true", "-p:RunAnalyzers=true", "-p:DebugType=none", "--output", "out");
         return (Path.Combine(_folder, "out", "App"), output);
     }
 
     /// <summary>Builds and runs the program, and returns its output.</summary>
-    public async Task<string> RunAsync(params int[] ports) => await Workshop.RunAsync(_folder, "dotnet", [await BuildAsync(), .. ports.Select(static port => $"{port}")]);
+    public async Task<string> RunAsync(params int[] ports) =>
+        await Workshop.RunAsync(_folder, "dotnet", [await BuildAsync(), .. ports.Select(static port => $"{port}")]);
 }

@@ -35,7 +35,8 @@ public sealed class PackageVersionTests(Workshop workshop) : IClassFixture<Works
         Write(built, "pack.log", "no source");
 
         // These lie inside another repository, whose commits must not count.
-        string archive = await ArchiveAsync(first, later), archiveOfTwin = await ArchiveAsync(sameSecond, later), builtArchive = await ArchiveAsync(first, later);
+        string archive = await ArchiveAsync(first, later), archiveOfTwin = await ArchiveAsync(sameSecond, later), builtArchive =
+            await ArchiveAsync(first, later);
         Write(builtArchive, "src/obj/Generated.cs", "no source");
 
         string[] different = [first, later, otherBranch, sameSecond, shallow, edited, editedOtherwise, added, archive, archiveOfTwin];

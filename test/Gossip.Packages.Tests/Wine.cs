@@ -34,7 +34,8 @@ public sealed class Wine : IAsyncDisposable
         return _preparing.Value;
     }
 
-    internal TestProcess Start(string program, params string[] arguments) => TestProcess.Start(Command("wine", [Path.Combine(_programs, $"{program}.exe"), .. arguments]));
+    internal TestProcess Start(string program, params string[] arguments) =>
+        TestProcess.Start(Command("wine", [Path.Combine(_programs, $"{program}.exe"), .. arguments]));
 
     /// <summary>
     /// Starts Wine's server anew. Now and then it keeps the UDP socket of a program that Linux has killed, and with it the port. Windows frees both.
@@ -78,7 +79,8 @@ public sealed class Wine : IAsyncDisposable
             <Compile Include="{samples}/Tour/**/*.cs;{samples}/Shared/Tour/*.cs" Exclude="{samples}/Tour/obj/**" />
             <Using Include="Samples" />
             """);
-        var voter = await WriteProjectAsync("Voter", $"""<Compile Include="{here.FullName}/Programs/Voter/Program.cs" /><ProjectReference Include="{tour}" />""");
+        var voter = await WriteProjectAsync(
+            "Voter", $"""<Compile Include="{here.FullName}/Programs/Voter/Program.cs" /><ProjectReference Include="{tour}" />""");
         await _workshop.SdkAsync(_programs, "publish", voter, "--output", _programs, "-maxcpucount:1");
 
         async Task<string> WriteProjectAsync(string name, string items)

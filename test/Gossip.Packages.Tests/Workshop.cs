@@ -4,7 +4,10 @@ using Xunit;
 
 namespace Gossip.Packages.Tests;
 
-/// <summary>A folder outside the checkout for new projects, with an empty package cache of its own. Its package sources are those of the machine, and the packages of this checkout.</summary>
+/// <summary>
+/// A folder outside the checkout for new projects, with an empty package cache of its own.
+/// Its package sources are those of the machine, and the packages of this checkout.
+/// </summary>
 public sealed class Workshop : IDisposable
 {
     /// <summary>Only keeps a test from hanging: a first restore downloads whole runtimes, and builds give way to other tests.</summary>
@@ -37,7 +40,8 @@ public sealed class Workshop : IDisposable
         }
 
         // Git makes its objects read-only, and Windows refuses to delete such files.
-        foreach (var file in new DirectoryInfo(_root).EnumerateFiles("*", SearchOption.AllDirectories).Where(static file => OperatingSystem.IsWindows() && file.IsReadOnly))
+        foreach (var file in new DirectoryInfo(_root).EnumerateFiles("*", SearchOption.AllDirectories)
+            .Where(static file => OperatingSystem.IsWindows() && file.IsReadOnly))
         {
             file.IsReadOnly = false;
         }
@@ -75,7 +79,9 @@ public sealed class Workshop : IDisposable
     private async Task PackAsync()
     {
         var packages = Packages = Packed ?? NewFolder();
-        await File.WriteAllTextAsync(Path.Combine(_root, "nuget.config"), $"""<configuration><packageSources><add key="gossip" value="{packages}" /></packageSources></configuration>""");
+        await File.WriteAllTextAsync(
+            Path.Combine(_root, "nuget.config"),
+            $"""<configuration><packageSources><add key="gossip" value="{packages}" /></packageSources></configuration>""");
 
         if (Packed is null)
         {

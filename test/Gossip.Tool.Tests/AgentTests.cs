@@ -14,7 +14,8 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
     public async Task Agent_answers_with_shell_commands_and_lets_itself_be_changed()
     {
         var echo = SystemShell.Line("cat; echo \" from $GOSSIP_NODE\"", "set /p TEXT=& call echo %TEXT% from %GOSSIP_NODE%");
-        var agent = cluster.Start("agent", "--option", "BindAddress=127.0.0.1:0", "--tag", "agent", "--allow-changes", "--on-request", $"129={echo}", "--on", "128=exit 3");
+        var agent = cluster.Start(
+            "agent", "--option", "BindAddress=127.0.0.1:0", "--tag", "agent", "--allow-changes", "--on-request", $"129={echo}", "--on", "128=exit 3");
         var member = (await cluster.First.WaitForViewAsync(static view => view.WithTag("agent").Any(), Token).InTime()).WithTag("agent").Single();
 
         var text = SystemShell.Line("$(tea)", "tea"); // `call` parses its line again
@@ -25,7 +26,9 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
 
         Assert.Equal(ExitCode.Success, (await cluster.RunAsync("tags", "add", "canary", "--node", member.Id.Prefix)).ExitCode);
         Assert.Equal(ExitCode.Success, (await cluster.RunAsync("meta", "set", "load=0.5", "--node", member.Id.Prefix)).ExitCode);
-        await cluster.First.WaitForViewAsync(view => view.Find(member.Id) is { } changed && changed.HasTag("canary") && changed.Metadata.TryGet("load", out double load) && load == 0.5, Token).InTime();
+        await cluster.First.WaitForViewAsync(
+            view => view.Find(member.Id) is { } changed && changed.HasTag("canary") && changed.Metadata.TryGet("load", out double load) && load == 0.5,
+            Token).InTime();
         var top = await cluster.ReadAsync("top", "--once", "--every", "100ms");
         Assert.Equal((member.Id.ToString(), 0.5), (top[0].GetProperty("node").GetString(), top[0].GetProperty("load").GetDouble()));
         Assert.True(top[2].GetProperty("milliseconds").GetDouble() > 0); // an application answers as well
@@ -37,7 +40,9 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
     [Fact]
     public async Task Application_that_allows_it_is_changed()
     {
-        await using var application = await GossipNode.StartAsync(new GossipOptions { ClusterName = cluster.Name, BindAddress = "127.0.0.1:0", Seeds = { cluster.Seed }, AllowUpdates = true }, cancellationToken: Token).InTime();
+        await using var application = await GossipNode.StartAsync(
+            new GossipOptions { ClusterName = cluster.Name, BindAddress = "127.0.0.1:0", Seeds = { cluster.Seed }, AllowUpdates = true },
+            cancellationToken: Token).InTime();
         await cluster.First.WaitForViewAsync(view => view.Find(application.Id) is not null, Token).InTime();
 
         Assert.Equal(ExitCode.Success, (await cluster.RunAsync("tags", "add", "canary", "blue", "--node", application.Id.Prefix)).ExitCode);
@@ -65,8 +70,14 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
         var file = Path.GetTempFileName();
         try
         {
-            var clustering = new Dictionary<string, string> { ["ProviderType"] = "Gossip", ["ReportDeaths"] = "true", [key] = key == "ServiceKey" ? "silos" : cluster.Seed };
-            var silo = new { Orleans = new { ClusterId = cluster.Name, ServiceId = "", Clustering = clustering }, ConnectionStrings = new { silos = cluster.Seed } };
+            var clustering = new Dictionary<string, string>
+            {
+                ["ProviderType"] = "Gossip",
+                ["ReportDeaths"] = "true",
+                [key] = key == "ServiceKey" ? "silos" : cluster.Seed,
+            };
+            var silo =
+                new { Orleans = new { ClusterId = cluster.Name, ServiceId = "", Clustering = clustering }, ConnectionStrings = new { silos = cluster.Seed } };
             await File.WriteAllTextAsync(file, JsonSerializer.Serialize(silo), Token);
 
             var result = await new ToolRun(["members", "--config", file]).EndAsync();
@@ -86,7 +97,14 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
         var file = Path.GetTempFileName();
         try
         {
-            var application = new { ClusterName = cluster.Name, NodeId = "app", BindAddress = cluster.Seed, Tags = new[] { "web" }, Table = new { DataDirectory = file + ".data" } };
+            var application = new
+            {
+                ClusterName = cluster.Name,
+                NodeId = "app",
+                BindAddress = cluster.Seed,
+                Tags = new[] { "web" },
+                Table = new { DataDirectory = file + ".data" },
+            };
             await File.WriteAllTextAsync(file, JsonSerializer.Serialize(new { Gossip = application }), Token);
             var agent = new ToolRun(["agent", "--config", file, "--tag", "beside"]);
             var named = new ToolRun(["agent", "--config", file, "--option", "NodeId=mine", "--tag", "named"]);
@@ -168,7 +186,9 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
     public async Task Handle_gives_the_member_of_a_shell_its_tags()
     {
         var shell = new ToolRun(["shell", .. cluster.Place, "--member", "--option", "NodeId=handler"], "handle 777 --tag 'handles in a shell'\nmembers --json");
-        var member = (await cluster.First.WaitForViewAsync(static view => view.WithTag("handles in a shell").Any(), Token).InTime()).WithTag("handles in a shell").Single();
+        var member = (await cluster.First.WaitForViewAsync(static view => view.WithTag("handles in a shell").Any(), Token).InTime())
+            .WithTag("handles in a shell")
+            .Single();
         Assert.Equal(NodeId.Derive(cluster.Name, "handler"), member.Id);
         var sent = await cluster.First.Messages.SendAsync(Target.Tag("handles in a shell"), 777, MessagePayload.FromText("tea"), cancellationToken: Token);
         Assert.True(sent.Succeeded, sent.ToString());
@@ -187,7 +207,8 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
         try
         {
             var echo = SystemShell.Line("cat; echo \" to $GOSSIP_TOPIC\"", "set /p TEXT=& call echo %TEXT% to %GOSSIP_TOPIC%");
-            var note = SystemShell.Line($"echo $GOSSIP_CHANGE $GOSSIP_STATE $GOSSIP_NODE >> '{file}'", $"echo %GOSSIP_CHANGE% %GOSSIP_STATE% %GOSSIP_NODE% >> \"{file}\"");
+            var note = SystemShell.Line(
+                $"echo $GOSSIP_CHANGE $GOSSIP_STATE $GOSSIP_NODE >> '{file}'", $"echo %GOSSIP_CHANGE% %GOSSIP_STATE% %GOSSIP_NODE% >> \"{file}\"");
             var agent = cluster.Start("agent", "--on-topic", $"deploy.*={echo}", "--on-change", note);
             await agent.ShowsAsync("Ctrl+C stops it");
             Assert.True((await cluster.First.Topics.PublishAsync("deploy.eu", 200, MessagePayload.FromText("tea"), cancellationToken: Token)).Succeeded);

@@ -80,13 +80,17 @@ public sealed class DataTests(ToolCluster cluster) : IClassFixture<ToolCluster>
     [InlineData("json")]
     [InlineData("base64")]
     public async Task Content_that_does_not_fit_its_format_is_refused(string format) =>
-        Assert.Equal(ExitCode.Usage, (await cluster.Start(new Pipe(Encoding.Latin1.GetBytes(Order)), "store", "set", "unfit", "-", "--format", format).EndAsync()).ExitCode);
+        Assert.Equal(
+            ExitCode.Usage,
+            (await cluster.Start(new Pipe(Encoding.Latin1.GetBytes(Order)), "store", "set", "unfit", "-", "--format", format).EndAsync()).ExitCode);
 
     [Fact]
     public async Task Terminal_gets_cleaned_text_and_a_pipe_gets_objects_as_JSON()
     {
         await cluster.First.Store.CommitAsync(
-            static changes => changes.Set("escape", "a\e[2J\nb").Set("binary", new byte[] { 27, 255 }).Set("object", new Dictionary<string, int> { ["count"] = 2 }), Token);
+            static changes =>
+                changes.Set("escape", "a\e[2J\nb").Set("binary", new byte[] { 27, 255 }).Set("object", new Dictionary<string, int> { ["count"] = 2 }),
+            Token);
 
         Assert.Equal("a?[2J b" + Environment.NewLine, (await cluster.RunAsync("store", "get", "escape")).Output);
         Assert.Equal("G/8=" + Environment.NewLine, (await cluster.RunAsync("store", "get", "binary")).Output);
@@ -113,7 +117,8 @@ public sealed class DataTests(ToolCluster cluster) : IClassFixture<ToolCluster>
         Assert.All(await Task.WhenAll(runs.Select(static run => run.EndAsync())), static result => Assert.Equal(ExitCode.Success, result.ExitCode));
         Assert.Equal(AllBytes, handled.Written);
         Assert.Equal([.. AllBytes, .. "a\tb"u8], raw.Written);
-        Assert.EndsWith($"{cluster.First.View.Local.Name}  bytes  a\tb{Environment.NewLine}", Encoding.UTF8.GetString(labelled.Written), StringComparison.Ordinal);
+        Assert.EndsWith(
+            $"{cluster.First.View.Local.Name}  bytes  a\tb{Environment.NewLine}", Encoding.UTF8.GetString(labelled.Written), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -179,7 +184,8 @@ public sealed class DataTests(ToolCluster cluster) : IClassFixture<ToolCluster>
             Enumerable.Range(0, 20).Where(job => results[job] is { IsEmpty: false, Succeeded: true }).Select(static job => $"{job}").Order());
 
         // After these outcomes, a publisher would not try another subscriber.
-        Assert.DoesNotContain(results.SelectMany(static result => result.Targets), static target => target.Outcome is SendOutcome.Failed or SendOutcome.TimedOut);
+        Assert.DoesNotContain(
+            results.SelectMany(static result => result.Targets), static target => target.Outcome is SendOutcome.Failed or SendOutcome.TimedOut);
     }
 
     [Theory]
@@ -187,7 +193,8 @@ public sealed class DataTests(ToolCluster cluster) : IClassFixture<ToolCluster>
     [InlineData(false, ExitCode.Failed)]
     public async Task Message_that_was_not_written_fails_and_ends_the_verb(bool isReaderGone, int exitCode)
     {
-        var tool = cluster.Start(new Pipe { Failure = isReaderGone ? new ReaderGoneException() : new IOException("full") }, "subscribe", "lost", "--timeout", "1m");
+        var tool = cluster.Start(
+            new Pipe { Failure = isReaderGone ? new ReaderGoneException() : new IOException("full") }, "subscribe", "lost", "--timeout", "1m");
         await tool.HintsAsync("Subscribed");
 
         var result = await cluster.First.Topics.PublishAsync("lost", 128, MessagePayload.FromText("job"), cancellationToken: Token);

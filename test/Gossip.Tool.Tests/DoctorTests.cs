@@ -41,7 +41,10 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
         var option = await new ToolRun(["doctor", "--option", "MaxMembers=1"]).EndAsync();
 
         Assert.Equal((ExitCode.Failed, ExitCode.Usage), (wrong.ExitCode, option.ExitCode));
-        Assert.Contains($"its ClusterName is '{cluster.Name}', and this node's is 'another'. Give both the same ClusterName", wrong.Output, StringComparison.Ordinal);
+        Assert.Contains(
+            $"its ClusterName is '{cluster.Name}', and this node's is 'another'. Give both the same ClusterName",
+            wrong.Output,
+            StringComparison.Ordinal);
         Assert.Contains("PROBLEM  options: MaxMembers is 1", option.Output, StringComparison.Ordinal);
     }
 
@@ -90,7 +93,8 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
     [Fact]
     public async Task Wrong_keys_are_named()
     {
-        Assert.Contains("Compare EncryptionKeys", await FindProblemAsync(static options => options.EncryptionKeys.Add(GossipKeys.Generate())), StringComparison.Ordinal);
+        Assert.Contains(
+            "Compare EncryptionKeys", await FindProblemAsync(static options => options.EncryptionKeys.Add(GossipKeys.Generate())), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -103,7 +107,10 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
         var wrongName = await new ToolRun(["doctor", "-s", seed, "-c", "another", "-o", $"EncryptionKeys={key}"]).EndAsync();
         var wrongKey = await new ToolRun(["doctor", "-s", seed, "-c", nodes.Name, "-o", $"EncryptionKeys={GossipKeys.Generate()}"]).EndAsync();
 
-        Assert.Contains($"the key is right, but the node there belongs to another cluster: its ClusterName is '{nodes.Name}'", wrongName.Output, StringComparison.Ordinal);
+        Assert.Contains(
+            $"the key is right, but the node there belongs to another cluster: its ClusterName is '{nodes.Name}'",
+            wrongName.Output,
+            StringComparison.Ordinal);
         Assert.Contains("the node there does not have this node's key", wrongKey.Output, StringComparison.Ordinal);
     }
 
@@ -144,7 +151,10 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
     [Fact]
     public async Task Incompatible_version_is_named()
     {
-        Assert.Contains("Check the library's version", await FindProblemAsync(static options => options.Versions = new ProtocolVersions(200, 201)), StringComparison.Ordinal);
+        Assert.Contains(
+            "Check the library's version",
+            await FindProblemAsync(static options => options.Versions = new ProtocolVersions(200, 201)),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -182,7 +192,8 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
     [InlineData("a", null)]
     public void Zone_with_most_voters_is_named(string zones, string? expected)
     {
-        var voters = zones.Split(',').Select(static (zone, index) => new TableVoter(new NodeId((ulong)index + 1), null, null, TableVoterState.Serving) { Zone = zone });
+        var voters = zones.Split(',')
+            .Select(static (zone, index) => new TableVoter(new NodeId((ulong)index + 1), null, null, TableVoterState.Serving) { Zone = zone });
         var status = new TableStatus { Incarnation = Guid.NewGuid(), Epoch = 1, KnownVersion = 1, Diagnosis = "", Voters = [.. voters] };
 
         Assert.Equal(expected, MajorityCheck.FindCrowdedZone(status).SingleOrDefault()?.Text.Split(':')[0]);

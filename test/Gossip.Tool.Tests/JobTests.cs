@@ -249,7 +249,8 @@ public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, 
     {
         await using var nodes = new LocalCluster();
         var table = new TableOptions { Founding = TableFounding.Never };
-        var seed = LocalCluster.Address(await nodes.AddAsync(new GossipOptions { ClusterName = nodes.Name, BindAddress = LocalCluster.NewAddress(), Table = table }));
+        var seed = LocalCluster.Address(
+            await nodes.AddAsync(new GossipOptions { ClusterName = nodes.Name, BindAddress = LocalCluster.NewAddress(), Table = table }));
         var tool = new ToolRun([verb, "x", "--cluster", nodes.Name, "--seed", seed, "--timeout", "200ms", "--", .. SystemShell.Command("exit 7", "exit 7")]);
 
         await tool.HintsAsync("Still waiting for 'x'.");
@@ -283,7 +284,8 @@ public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, 
 
     /// <summary>Publishes once an agent has subscribed, without waiting for its command.</summary>
     private Task PublishAsync(string topic) => Awaiting.UntilAsync(async () =>
-        !(await cluster.First.Topics.PublishAsync(topic, 128, MessagePayload.Empty, new() { Timeout = TimeSpan.FromHours(1), Delivery = Delivery.BestEffort }, Token)).IsEmpty);
+        !(await cluster.First.Topics.PublishAsync(
+            topic, 128, MessagePayload.Empty, new() { Timeout = TimeSpan.FromHours(1), Delivery = Delivery.BestEffort }, Token)).IsEmpty);
 
     /// <summary>Writes the script, and starts the reader of a named pipe.</summary>
     private async Task<TestProcess> ListenAsync(string script)

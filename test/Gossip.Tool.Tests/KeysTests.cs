@@ -19,7 +19,9 @@ public sealed class KeysTests
             next = GossipKeys.Generate();
         }
 
-        await using var node = await GossipNode.StartAsync(new GossipOptions { ClusterName = Cluster, BindAddress = "127.0.0.1:0", EncryptionKeys = { old } }, cancellationToken: Token).InTime();
+        await using var node = await GossipNode.StartAsync(
+            new GossipOptions { ClusterName = Cluster, BindAddress = "127.0.0.1:0", EncryptionKeys = { old } },
+            cancellationToken: Token).InTime();
 
         await RunAsync(ExitCode.Success, old, next, "add", "-");
         var byId = await RunAsync(ExitCode.Usage, old, "", "use", GossipKeys.Describe(next).Id);
@@ -36,7 +38,10 @@ public sealed class KeysTests
 
         async Task<ToolResult> RunAsync(int exitCode, string configured, string input, params string[] arguments)
         {
-            var result = await new ToolRun(["keys", .. arguments, "--cluster", Cluster, "--seed", $"{node.View.Local.Address}", "--option", $"EncryptionKeys={configured}"], input).EndAsync();
+            var result = await new ToolRun(
+                ["keys", .. arguments, "--cluster", Cluster, "--seed", $"{node.View.Local.Address}", "--option", $"EncryptionKeys={configured}"],
+                input)
+                .EndAsync();
             Assert.True(result.ExitCode == exitCode, result.ToString());
             return result;
         }

@@ -23,7 +23,11 @@ public sealed class MembersTests(ToolCluster cluster) : IClassFixture<ToolCluste
         var lines = result.Output.Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(3, lines.Length);
         Assert.StartsWith("NODE ", lines[0], StringComparison.Ordinal);
-        Assert.Contains(lines, line => line.StartsWith(cluster.First.View.Local.Name, StringComparison.Ordinal) && line.Contains("Alive  web ", StringComparison.Ordinal) && line.EndsWith("zone=a", StringComparison.Ordinal));
+        Assert.Contains(
+            lines,
+            line => line.StartsWith(cluster.First.View.Local.Name, StringComparison.Ordinal)
+                && line.Contains("Alive  web ", StringComparison.Ordinal)
+                && line.EndsWith("zone=a", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -86,7 +90,8 @@ public sealed class MembersTests(ToolCluster cluster) : IClassFixture<ToolCluste
     [Fact]
     public async Task Absent_cluster_is_explained()
     {
-        await using var other = await GossipNode.StartAsync(new GossipOptions { ClusterName = cluster.Name + "-other", BindAddress = "127.0.0.1:0" }, cancellationToken: Token).InTime();
+        await using var other = await GossipNode.StartAsync(
+            new GossipOptions { ClusterName = cluster.Name + "-other", BindAddress = "127.0.0.1:0" }, cancellationToken: Token).InTime();
         var result = await new ToolRun(["members", "--cluster", cluster.Name, "--seed", other.View.Local.Address.ToString()]).EndAsync();
 
         Assert.Equal(ExitCode.Unavailable, result.ExitCode);

@@ -22,7 +22,10 @@ public sealed class MessageTests(ToolCluster cluster) : IClassFixture<ToolCluste
         var arrived = new ConcurrentQueue<string>();
         using var handler = cluster.Second.Messages.Handle(_number, (context, _) =>
         {
-            arrived.Enqueue($"{context.Payload.Kind}: {(context.Payload.Kind == PayloadKind.Json ? context.ReadJson().GetProperty("count").GetRawText() : context.ReadText())} {context.Headers["a"]}");
+            arrived.Enqueue(
+                $"{context.Payload.Kind}: "
+                + $"{(context.Payload.Kind == PayloadKind.Json ? context.ReadJson().GetProperty("count").GetRawText() : context.ReadText())} "
+                + $"{context.Headers["a"]}");
             return default;
         });
         var sent = await cluster.RunAsync("send", Type, """{"count":2}""", "--tag", "worker", "--header", "a=b");
@@ -56,7 +59,8 @@ public sealed class MessageTests(ToolCluster cluster) : IClassFixture<ToolCluste
     [Fact]
     public async Task Request_prints_each_reply()
     {
-        using var one = cluster.First.Messages.HandleRequest(_number, static (context, _) => ValueTask.FromResult(MessagePayload.FromText(context.ReadText() + "!")));
+        using var one = cluster.First.Messages.HandleRequest(
+            _number, static (context, _) => ValueTask.FromResult(MessagePayload.FromText(context.ReadText() + "!")));
         using var other = cluster.Second.Messages.HandleRequest(_number, static (_, _) => throw new InvalidOperationException("no tea"));
 
         Assert.Equal($"{cluster.First.View.Local.Name}  tea!{Environment.NewLine}", (await cluster.RunAsync("request", Type, "tea", "--tag", "web")).Output);
@@ -97,7 +101,15 @@ public sealed class MessageTests(ToolCluster cluster) : IClassFixture<ToolCluste
     {
         var run = cluster.Start("handle", Type, "--tag", Type);
         await cluster.First.WaitForViewAsync(view => view.WithTag(Type).Any(), Token).InTime();
-        var sent = await cluster.First.Messages.SendAsync(Target.Tag(Type), _number, MessagePayload.From(new Dictionary<string, int> { ["count"] = 2 }, MessagePackCodec.Default, (System.Text.Json.Serialization.Metadata.JsonTypeInfo<Dictionary<string, int>>)JsonSerializerOptions.Web.GetTypeInfo(typeof(Dictionary<string, int>))), cancellationToken: Token);
+        var sent = await cluster.First.Messages.SendAsync(
+            Target.Tag(Type),
+            _number,
+            MessagePayload.From(
+                new Dictionary<string, int> { ["count"] = 2 },
+                MessagePackCodec.Default,
+                (System.Text.Json.Serialization.Metadata.JsonTypeInfo<Dictionary<string, int>>)JsonSerializerOptions.Web.GetTypeInfo(
+                    typeof(Dictionary<string, int>))),
+            cancellationToken: Token);
 
         Assert.True(sent.Succeeded, sent.ToString());
         await run.ShowsAsync("""{"count":2}""");

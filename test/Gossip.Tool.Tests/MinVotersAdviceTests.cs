@@ -64,7 +64,8 @@ public sealed class MinVotersAdviceTests : IAsyncLifetime
         await Task.WhenAll(_hosts[1].StopAsync(Token), _hosts[2].StopAsync(Token));
 
         string[] place = ["--cluster", _place.Name, "--seed", _seeds[0], "--timeout", "1s"];
-        var status = await ToolCluster.RunUntilAsync("The store has no majority: It lacks the same voters", ["table", "status", "--option", "Table.MinVoters=3", .. place]);
+        var status = await ToolCluster.RunUntilAsync(
+            "The store has no majority: It lacks the same voters", ["table", "status", "--option", "Table.MinVoters=3", .. place]);
         var json = await ToolCluster.RunUntilAsync("lock store", ["doctor", "--json", .. place]);
 
         Assert.Single(Regex.Matches(status.Output, "Table.MinVoters.*Down to one silo", RegexOptions.None, TimeSpan.FromSeconds(10)));
@@ -75,7 +76,8 @@ public sealed class MinVotersAdviceTests : IAsyncLifetime
 
     private GossipNode NodeOf(int index) => _hosts[index].Services.GetRequiredService<GossipNode>();
 
-    private Task<ToolResult> RunAsync(params string[] words) => new ToolRun([.. words, "--cluster", _place.Name, "--seed", _seeds[0], "--timeout", "1m"]).EndAsync();
+    private Task<ToolResult> RunAsync(params string[] words) =>
+        new ToolRun([.. words, "--cluster", _place.Name, "--seed", _seeds[0], "--timeout", "1m"]).EndAsync();
 
     private IHost Build(int index)
     {

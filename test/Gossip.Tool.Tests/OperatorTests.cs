@@ -21,7 +21,8 @@ public sealed class OperatorTests(ToolCluster cluster) : IClassFixture<ToolClust
     public async Task Agent_that_allows_it_leaves_and_ends_and_is_then_forgotten()
     {
         await using var consenting = await GossipNode.StartAsync(
-            new GossipOptions { ClusterName = cluster.Name, BindAddress = "127.0.0.1:0", Seeds = { cluster.Seed }, AllowUpdates = true }, cancellationToken: Token).InTime();
+            new GossipOptions { ClusterName = cluster.Name, BindAddress = "127.0.0.1:0", Seeds = { cluster.Seed }, AllowUpdates = true },
+            cancellationToken: Token).InTime();
         await cluster.First.WaitForViewAsync(view => view.Find(consenting.Id) is not null, Token).InTime();
         var agent = cluster.Start("agent", "--option", "BindAddress=127.0.0.1:0", "--tag", "agent", "--allow-leave");
         await agent.ShowsAsync("runs at");
@@ -52,7 +53,8 @@ public sealed class OperatorTests(ToolCluster cluster) : IClassFixture<ToolClust
         Assert.True(alone.ExitCode == ExitCode.Failed && alone.Error.Contains("is the leader again", StringComparison.Ordinal), alone.ToString());
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        var candidate = cluster.Second.Locks.LeadAsync("billing", static (_, token) => Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, token), end.Token);
+        var candidate = cluster.Second.Locks.LeadAsync(
+            "billing", static (_, token) => Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, token), end.Token);
         await Awaiting.UntilAsync(async () => (await cluster.First.ReadCoordinationAsync(Token)).FindLock("billing")?.Waiting.Count == 1);
         var next = await cluster.RunAsync("handover", "billing", "--to", cluster.Second.View.Local.Name);
         Assert.True(next.ExitCode == ExitCode.Success && next.Output.StartsWith(cluster.Second.View.Local.Name, StringComparison.Ordinal), next.ToString());
@@ -69,7 +71,8 @@ public sealed class OperatorTests(ToolCluster cluster) : IClassFixture<ToolClust
     {
         foreach (var (key, value) in new[] { (SiloKey, SiloRow), ("owner", SiloRow), ("0.0.0.0:0@1", [1, 11, .. "0.0.0.0:0@1"u8]) })
         {
-            Assert.True(await cluster.First.Table.InsertRowAsync(key, value, (await cluster.First.Table.ReadAllAsync(Token)).Version, cancellationToken: Token));
+            Assert.True(
+                await cluster.First.Table.InsertRowAsync(key, value, (await cluster.First.Table.ReadAllAsync(Token)).Version, cancellationToken: Token));
         }
 
         await cluster.First.SetMetadataAsync("orleans.silo", SiloKey, Token);
@@ -78,7 +81,9 @@ public sealed class OperatorTests(ToolCluster cluster) : IClassFixture<ToolClust
         await cluster.First.DeleteMetadataAsync("orleans.silo", Token);
 
         Assert.Contains($"\n{silo.GetProperty("node")} ", (await cluster.RunAsync("members")).Output, StringComparison.Ordinal);
-        Assert.Equal($"silo 7 Active {SiloKey} 30000", $"{silo.GetProperty("name")} {silo.GetProperty("status")} {silo.GetProperty("address")} {silo.GetProperty("gatewayPort")}");
+        Assert.Equal(
+            $"silo 7 Active {SiloKey} 30000",
+            $"{silo.GetProperty("name")} {silo.GetProperty("status")} {silo.GetProperty("address")} {silo.GetProperty("gatewayPort")}");
         Assert.Matches($@"^NAME +STATUS +ADDRESS.*\nsilo 7 +Active +{SiloKey} ", text);
     }
 

@@ -20,7 +20,8 @@ public sealed class ProcessTests(ToolCluster cluster) : IClassFixture<ToolCluste
     [Fact]
     public async Task Tool_prints_and_accepts_the_names_of_members()
     {
-        var options = new GossipOptions { ClusterName = cluster.Name, NodeId = "web-1", BindAddress = "127.0.0.1:0", Seeds = { cluster.Seed }, Tags = { "named" } };
+        var options =
+            new GossipOptions { ClusterName = cluster.Name, NodeId = "web-1", BindAddress = "127.0.0.1:0", Seeds = { cluster.Seed }, Tags = { "named" } };
         await using var named = await GossipNode.StartAsync(options, cancellationToken: TestContext.Current.CancellationToken).InTime();
         await Awaiting.UntilAsync(() => cluster.First.View.FindByName("web-1") is not null);
 

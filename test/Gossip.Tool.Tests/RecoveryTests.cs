@@ -163,12 +163,15 @@ public sealed class RecoveryTests
         await cluster.Second.Table.ReadAllAsync(Token);
         await cluster.KillFirstAsync();
 
-        var result = await new ToolRun(["table", "recover", "--yes", "--timeout", "1m", "--cluster", cluster.Name, "--seed", $"{cluster.Second.View.Local.Address}"]).EndAsync();
+        var result = await new ToolRun(
+            ["table", "recover", "--yes", "--timeout", "1m", "--cluster", cluster.Name, "--seed", $"{cluster.Second.View.Local.Address}"])
+            .EndAsync();
 
         Assert.True(result.ExitCode == ExitCode.Failed, result.ToString());
         Assert.Contains("were not: This node cannot read the store", result.Error, StringComparison.Ordinal);
         await cluster.Second.Table.ReadAllAsync(Token);
-        Assert.StartsWith($"The table was recovered as {(await cluster.Second.GetTableStatusAsync(Token)).Incarnation}.", result.Output, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"The table was recovered as {(await cluster.Second.GetTableStatusAsync(Token)).Incarnation}.", result.Output, StringComparison.Ordinal);
     }
 
     /// <summary>The tool prints its result just before it hands over its votes. The pause outlasts the default detection of a silent member.</summary>
@@ -184,7 +187,8 @@ public sealed class RecoveryTests
         string[] patience = ["--timeout", "20s", "--option", "SilenceTimeout=30s", "--option", "StopTimeout=1m"];
         Task? pause = null;
 
-        var run = new ToolRun(["table", "recover", "--yes", .. patience, .. place], beforeOutput: () => pause = BeginPause(cluster.Second, TimeSpan.FromSeconds(6)));
+        var run =
+            new ToolRun(["table", "recover", "--yes", .. patience, .. place], beforeOutput: () => pause = BeginPause(cluster.Second, TimeSpan.FromSeconds(6)));
         var result = await run.EndAsync();
 
         Assert.True(result.ExitCode == ExitCode.Success, result.ToString());

@@ -43,7 +43,9 @@ public sealed class SettingsTests : IDisposable
     {
         await File.WriteAllTextAsync(_file, """
             {
-              "Gossip": { "//": "a comment", "Seedz": [ "a" ], "MaxMembers": 1, "MaxMetadataBytes": "64KiB", "Listener": { "Url": "a" }, "Zone": "a", "DeathVotes": "None" },
+              "Gossip": {
+                "//": "a comment", "Seedz": [ "a" ], "MaxMembers": 1, "MaxMetadataBytes": "64KiB", "Listener": { "Url": "a" }, "Zone": "a", "DeathVotes": "None"
+              },
               "Orleans": { "Clustering": { "ProviderType": "Gossip", "ReportDeaths": true, "ReportDeath": true, "Table": { "Votess": true } } },
               "Gosip": { "Profile": "Wan" },
               "Gossips": { "OfTheApplication": 1 }

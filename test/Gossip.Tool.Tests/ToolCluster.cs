@@ -85,7 +85,14 @@ public sealed class ToolCluster : IAsyncLifetime
 
     private GossipOptions Options(string tag, TableFounding founding, params string[] seeds)
     {
-        var options = new GossipOptions { ClusterName = Name, BindAddress = LocalCluster.NewAddress(), ApplicationVersion = "1.2", Tags = { tag }, Table = new TableOptions { Founding = founding } };
+        var options = new GossipOptions
+        {
+            ClusterName = Name,
+            BindAddress = LocalCluster.NewAddress(),
+            ApplicationVersion = "1.2",
+            Tags = { tag },
+            Table = new TableOptions { Founding = founding },
+        };
         options.Metadata["zone"] = "a";
         foreach (var seed in seeds)
         {

@@ -26,7 +26,9 @@ public sealed class TwinTests
         "Beside,2,Plain,Burst,SlowHandler-2,CrashContainer",
     ];
 
-    /// <summary>The pause ends before a third probe could fail. After that, a race in Orleans 10.2 decides whether a silo is declared dead, in either twin.</summary>
+    /// <summary>
+    /// The pause ends before a third probe could fail. After that, a race in Orleans 10.2 decides whether a silo is declared dead, in either twin.
+    /// </summary>
     private static readonly string[] OldestOrleansScenes =
     [
         "Beside,3,Plain,Pause-10,Crash-0-1,Lose-0-2",

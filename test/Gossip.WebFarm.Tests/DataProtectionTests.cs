@@ -45,7 +45,8 @@ public sealed class DataProtectionTests
         await using var cluster = new LocalCluster { StopsAtOnce = true };
         var voter = await StartAsync(cluster, "voter");
         var cookie = Protector(voter).Protect([7]);
-        var other = await StartAsync(cluster, "other", static options => (options.Table!.Votes, options.Table.OperationTimeout) = (false, TimeSpan.FromSeconds(2)));
+        var other =
+            await StartAsync(cluster, "other", static options => (options.Table!.Votes, options.Table.OperationTimeout) = (false, TimeSpan.FromSeconds(2)));
         await Awaiting.UntilAsync(() => Record.Exception(() => Protector(other).Unprotect(cookie)) is null);
 
         await voter.StopAsync(Token);
@@ -239,14 +240,16 @@ public sealed class DataProtectionTests
 
     private static IDataProtector Protector(WebApplication app) => app.Services.GetDataProtector("cookies");
 
-    private static Task<WebApplication> StartAsync(LocalCluster cluster, string name, Action<GossipOptions>? configure = null, X509Certificate2? certificate = null) =>
+    private static Task<WebApplication> StartAsync(
+        LocalCluster cluster, string name, Action<GossipOptions>? configure = null, X509Certificate2? certificate = null) =>
         cluster.AddWebAsync(builder =>
         {
             var keys = Shop(builder.Services).PersistKeysToGossip();
             _ = certificate is null ? keys : keys.ProtectKeysWithCertificate(certificate);
             builder.Services.Configure<GossipOptions>(options =>
             {
-                (options.NodeId, options.Table) = (name, new TableOptions { DataDirectory = cluster.DirectoryOf(name), OperationTimeout = TimeSpan.FromMinutes(1) });
+                (options.NodeId, options.Table) =
+                    (name, new TableOptions { DataDirectory = cluster.DirectoryOf(name), OperationTimeout = TimeSpan.FromMinutes(1) });
                 configure?.Invoke(options);
             });
         });

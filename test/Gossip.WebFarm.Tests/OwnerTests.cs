@@ -30,7 +30,9 @@ public sealed class OwnerTests
     public void Owners_of_known_keys_never_change()
     {
         var owners = Owners(5);
-        Assert.Equal("14032 40213 04132 02413 12304", string.Join(' ', Keys.Take(4).Append("").Select(key => string.Concat(owners.Find(key, 9).Select(one => owners.Members.IndexOf(one))))));
+        Assert.Equal(
+            "14032 40213 04132 02413 12304",
+            string.Join(' ', Keys.Take(4).Append("").Select(key => string.Concat(owners.Find(key, 9).Select(one => owners.Members.IndexOf(one))))));
         Assert.Null(new KeyOwners().Find("key"));
     }
 
@@ -51,7 +53,9 @@ public sealed class OwnerTests
             var owners = cluster["a"].View.GetOwners("worker").Find(key, 2).Select(static owner => owner.Id).ToList();
             var reply = await cluster.RunAsync(node.Messages.RequestAsync(Target.Owner(key, "worker"), Type, MessagePayload.Empty, Token), Token);
             var sent = await cluster.RunAsync(node.Messages.SendAsync(Target.Owners(key, 2, "worker"), Type, MessagePayload.Empty, Token).AsTask(), Token);
-            var each = await cluster.RunAsync(node.Messages.RequestEachAsync(Target.Owners(key, 2, "worker"), Type, MessagePayload.Empty, null, Token).ToListAsync(Token).AsTask(), Token);
+            var each = await cluster.RunAsync(
+                node.Messages.RequestEachAsync(Target.Owners(key, 2, "worker"), Type, MessagePayload.Empty, null, Token).ToListAsync(Token).AsTask(),
+                Token);
             Assert.Equal($"{node.Id} {owners[0]}", reply.ReadText());
             Assert.Equal(owners, sent.Targets.Where(static one => one.Succeeded).Select(static one => one.Target.Id));
             Assert.Equal(2, each.Count(static one => one.Succeeded));

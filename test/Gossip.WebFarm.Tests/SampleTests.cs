@@ -16,14 +16,19 @@ namespace Gossip.WebFarm.Tests;
 [Long]
 public sealed partial class SampleTests
 {
-    private static readonly string[] Flags = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"];
+    private static readonly string[] Flags =
+    [
+        "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync",
+    ];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Sign_in_session_and_chat_go_on_in_a_browser_after_their_instance_is_killed()
     {
-        var chromium = $"{Environment.GetEnvironmentVariable("PATH")}".Split(Path.PathSeparator).Select(static folder => Path.Combine(folder, "chromium")).FirstOrDefault(File.Exists);
+        var chromium = $"{Environment.GetEnvironmentVariable("PATH")}".Split(Path.PathSeparator)
+            .Select(static folder => Path.Combine(folder, "chromium"))
+            .FirstOrDefault(File.Exists);
         Skipping.Unless(chromium is not null, "There is no chromium on PATH. On Debian: apt-get install chromium.");
         await using var farm = SampleProcess.Start("WebFarm");
         SetDefaultExpectTimeout(120_000);
@@ -140,7 +145,10 @@ public sealed partial class SampleTests
     {
         public static async Task<Chatter> ConnectAsync(Uri farm, string name)
         {
-            var (cookies, instance, said) = (new CookieContainer(), new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously), Channel.CreateUnbounded<(string, string)>());
+            var (cookies, instance, said) = (
+                new CookieContainer(),
+                new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously),
+                Channel.CreateUnbounded<(string, string)>());
             using var http = new HttpClient(new SocketsHttpHandler { CookieContainer = cookies });
             (await http.PostAsync(new Uri(farm, $"/sign-in?name={name}"), null, Token)).EnsureSuccessStatusCode();
             var hub = new HubConnectionBuilder()

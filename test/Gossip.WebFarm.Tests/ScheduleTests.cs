@@ -32,8 +32,10 @@ public sealed class ScheduleTests
     [InlineData("2027-10-31 00:30", "2027-11-01 01:30")] // 02:30 exists twice
     public void Occurrence_is_due_once_when_summer_time_begins_or_ends(string last, string next)
     {
-        TimeZoneInfo.TransitionTime Sunday(int month, int hour) => TimeZoneInfo.TransitionTime.CreateFloatingDateRule(new(1, 1, 1, hour, 0, 0), month, 5, DayOfWeek.Sunday);
-        var summer = TimeZoneInfo.AdjustmentRule.CreateAdjustmentRule(DateTime.MinValue, DateTime.MaxValue.Date, TimeSpan.FromHours(1), Sunday(3, 2), Sunday(10, 3));
+        TimeZoneInfo.TransitionTime Sunday(int month, int hour) =>
+            TimeZoneInfo.TransitionTime.CreateFloatingDateRule(new(1, 1, 1, hour, 0, 0), month, 5, DayOfWeek.Sunday);
+        var summer = TimeZoneInfo.AdjustmentRule.CreateAdjustmentRule(
+            DateTime.MinValue, DateTime.MaxValue.Date, TimeSpan.FromHours(1), Sunday(3, 2), Sunday(10, 3));
         var zone = TimeZoneInfo.CreateCustomTimeZone("central", TimeSpan.FromHours(1), "", "", "", [summer]);
         Assert.Equal(At(next), Parse("30 2 * * *", new() { TimeZone = zone }).Next(At(last), At(last)).Time);
     }
@@ -43,7 +45,8 @@ public sealed class ScheduleTests
     [InlineData("0 0 30 2 *")]
     [InlineData("daily")]
     public void Expression_that_is_invalid_or_never_due_is_named_at_once(string cron) =>
-        Assert.Contains($"'{cron}'", Assert.Throws<ArgumentException>(() => new ServiceCollection().AddGossipSchedule<FailingJob>(cron)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"'{cron}'", Assert.Throws<ArgumentException>(() => new ServiceCollection().AddGossipSchedule<FailingJob>(cron)).Message, StringComparison.Ordinal);
 
     [Fact]
     public async Task Each_occurrence_starts_once_with_a_rising_token_through_a_cut_and_a_crash()
@@ -106,7 +109,8 @@ public sealed class ScheduleTests
             await runs.NextAsync();
         });
         Assert.True(sums["occurrences"] > 0);
-        var health = await app.Get<HealthCheckService>().CheckHealthAsync(static check => check.Name.StartsWith("gossip-schedule", StringComparison.Ordinal), Token);
+        var health = await app.Get<HealthCheckService>()
+            .CheckHealthAsync(static check => check.Name.StartsWith("gossip-schedule", StringComparison.Ordinal), Token);
         Assert.Contains("no paper", health.Entries.Single().Value.Description, StringComparison.Ordinal);
         Assert.Equal(HealthStatus.Degraded, health.Status);
         Assert.Throws<ArgumentException>(static () => new ServiceCollection().AddGossipSchedule<FailingJob>("@daily").AddGossipSchedule<FailingJob>("@hourly"));

@@ -36,7 +36,8 @@ public sealed class ServiceDiscoveryTests
         Volatile.Write(ref isReady, false);
         await Awaiting.UntilAsync(async () => await AskAsync("http://orders") is ["one"]);
 
-        async Task<string[]> AskAsync(string url) => [.. (await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => client.GetStringAsync(new Uri(url), Token)))).Distinct()];
+        async Task<string[]> AskAsync(string url) =>
+            [.. (await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => client.GetStringAsync(new Uri(url), Token)))).Distinct()];
     }
 
     [Fact]
@@ -48,10 +49,17 @@ public sealed class ServiceDiscoveryTests
                 .AddServiceDiscoveryDestinationResolver()
                 .LoadFromMemory(
                     [new() { RouteId = "all", ClusterId = "orders", Match = new() { Path = "{**path}" } }],
-                    [new() { ClusterId = "orders", Destinations = new Dictionary<string, DestinationConfig> { ["all"] = new() { Address = "http://orders" } } }]),
+                    [
+                        new()
+                        {
+                            ClusterId = "orders",
+                            Destinations = new Dictionary<string, DestinationConfig> { ["all"] = new() { Address = "http://orders" } },
+                        },
+                    ]),
             static app => app.MapReverseProxy());
         WebApplication[] old = [await StartAsync(cluster, "old-0"), await StartAsync(cluster, "old-1")];
-        await Awaiting.UntilAsync(() => proxy.Get<Yarp.ReverseProxy.IProxyStateLookup>().GetClusters().Single().DestinationsState.AvailableDestinations.Count == 2);
+        await Awaiting.UntilAsync(
+            () => proxy.Get<Yarp.ReverseProxy.IProxyStateLookup>().GetClusters().Single().DestinationsState.AvailableDestinations.Count == 2);
 
         using var client = new HttpClient();
         var (answered, isDone) = (new ConcurrentDictionary<string, bool>(), false);

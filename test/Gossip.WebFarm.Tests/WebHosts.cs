@@ -61,7 +61,8 @@ internal static class WebHosts
                 listener.EnableMeasurementEvents(instrument);
             }
         };
-        listener.SetMeasurementEventCallback<long>((instrument, value, _, _) => sums.AddOrUpdate(instrument.Name[prefix.Length..], value, (_, sum) => sum + value));
+        listener.SetMeasurementEventCallback<long>(
+            (instrument, value, _, _) => sums.AddOrUpdate(instrument.Name[prefix.Length..], value, (_, sum) => sum + value));
         listener.Start();
         await (during?.Invoke() ?? Task.CompletedTask);
         listener.RecordObservableInstruments();

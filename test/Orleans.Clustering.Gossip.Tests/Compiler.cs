@@ -47,7 +47,8 @@ internal static class Compiler
     public static CompilationUnitSyntax Parse(string code) => CSharpSyntaxTree.ParseText(code, Language).GetCompilationUnitRoot();
 
     /// <summary>Gets the errors of a program in a web application with Orleans.</summary>
-    public static IEnumerable<Diagnostic> Errors(params IReadOnlyCollection<CompilationUnitSyntax> files) => Errors(Compile(Usings("web", hasOrleans: true), files));
+    public static IEnumerable<Diagnostic> Errors(params IReadOnlyCollection<CompilationUnitSyntax> files) =>
+        Errors(Compile(Usings("web", hasOrleans: true), files));
 
     public static IEnumerable<Diagnostic> Errors(CSharpCompilation program) =>
         program.GetDiagnostics(TestContext.Current.CancellationToken).Where(static diagnostic => diagnostic.Severity == DiagnosticSeverity.Error);
@@ -63,6 +64,8 @@ internal static class Compiler
         [.. files.Select(static file => CSharpSyntaxTree.Create(file, Language)), CSharpSyntaxTree.ParseText(usings, Language)],
         References.Value,
         new CSharpCompilationOptions(
-            files.Any(static file => file.Members.Any(static member => member is GlobalStatementSyntax)) ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary,
+            files.Any(static file => file.Members.Any(static member => member is GlobalStatementSyntax))
+                ? OutputKind.ConsoleApplication
+                : OutputKind.DynamicallyLinkedLibrary,
             nullableContextOptions: NullableContextOptions.Enable));
 }

@@ -19,7 +19,8 @@ public partial class DocumentationTests
     public static IEnumerable<string> Files =>
         Directory.EnumerateFiles(RepositoryFile.Folder, "*.md", SearchOption.AllDirectories)
             .Select(static path => Path.GetRelativePath(RepositoryFile.Folder, path).Replace('\\', '/'))
-            .Where(static path => path == "README.md" || path.StartsWith("docs/", StringComparison.Ordinal) || path.StartsWith("src/", StringComparison.Ordinal))
+            .Where(
+                static path => path == "README.md" || path.StartsWith("docs/", StringComparison.Ordinal) || path.StartsWith("src/", StringComparison.Ordinal))
             .Order(StringComparer.Ordinal);
 
     public static TheoryData<string> Pages => [.. Files.Where(static path => Example().IsMatch(RepositoryFile.Read(path)))];
@@ -36,7 +37,11 @@ public partial class DocumentationTests
         foreach (Match example in examples)
         {
             var program = Compiler.Parse(example.Groups["code"].Value);
-            var usings = Compiler.Usings(Template(text[..example.Index]), hasOrleans: page.Contains("rleans", StringComparison.Ordinal) || page.Contains("silo", StringComparison.Ordinal) || example.Value.Contains("UseOrleans", StringComparison.Ordinal));
+            var usings = Compiler.Usings(
+                Template(text[..example.Index]),
+                hasOrleans: page.Contains("rleans", StringComparison.Ordinal)
+                    || page.Contains("silo", StringComparison.Ordinal)
+                    || example.Value.Contains("UseOrleans", StringComparison.Ordinal));
             if (ExampleFiles.Read(example.Value).Keys.SingleOrDefault() is { } name)
             {
                 var files = ExampleFiles.Read(text[..(example.Index + example.Length)]);
@@ -45,7 +50,8 @@ public partial class DocumentationTests
             else if (Errors(usings, program).Any()) // it needs the first one
             {
                 var line = text.AsSpan(0, example.Groups["code"].Index).Count('\n') + 1;
-                errors.AddRange(Errors(usings, example.Index == examples[0].Index ? program : Join(first, program)).Select(error => $"{page}, example at line {line}: {error}"));
+                errors.AddRange(Errors(usings, example.Index == examples[0].Index ? program : Join(first, program)).Select(
+                    error => $"{page}, example at line {line}: {error}"));
             }
         }
 
@@ -57,7 +63,8 @@ public partial class DocumentationTests
     {
         var project = XDocument.Parse(RepositoryFile.Read("src", "Orleans.Clustering.Gossip", "Orleans.Clustering.Gossip.csproj"));
 
-        Assert.Contains($"dotnet add ../MyApp package {project.Descendants("PackageId").Single().Value}", RepositoryFile.Read("README.md"), StringComparison.Ordinal);
+        Assert.Contains(
+            $"dotnet add ../MyApp package {project.Descendants("PackageId").Single().Value}", RepositoryFile.Read("README.md"), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -94,8 +101,9 @@ public partial class DocumentationTests
         var here = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
         var packages = Directory.GetFiles(Path.Combine(RepositoryFile.Folder, "samples", "OrleansAspire", "bin", here.Parent!.Name, here.Name), "Aspire.*.dll");
 
-        var program = Compiler.Compile(Compiler.Usings("worker", hasOrleans: false) + "global using Aspire.Hosting;", Compiler.Parse(code), Compiler.Parse(project))
-            .AddReferences(packages.Select(static path => MetadataReference.CreateFromFile(path)));
+        var program =
+            Compiler.Compile(Compiler.Usings("worker", hasOrleans: false) + "global using Aspire.Hosting;", Compiler.Parse(code), Compiler.Parse(project))
+                .AddReferences(packages.Select(static path => MetadataReference.CreateFromFile(path)));
 
         Assert.NotEmpty(code);
         Assert.Empty(Compiler.Errors(program));
@@ -112,7 +120,10 @@ public partial class DocumentationTests
     private static string Template(string text) => Create().Matches(text).LastOrDefault()?.Groups["template"].Value ?? "console";
 
     private static IEnumerable<string> Errors(string usings, params IReadOnlyCollection<CompilationUnitSyntax> program) =>
-        Compiler.Errors(Compiler.Compile(usings, program)).Select(static error => $"{error.GetMessage(null)} ('{error.Location.SourceTree?.GetText().Lines[error.Location.GetLineSpan().StartLinePosition.Line].ToString().Trim()}')");
+        Compiler.Errors(Compiler.Compile(usings, program))
+            .Select(static error =>
+                $"{error.GetMessage(null)} "
+                + $"('{error.Location.SourceTree?.GetText().Lines[error.Location.GetLineSpan().StartLinePosition.Line].ToString().Trim()}')");
 
     [GeneratedRegex(@"^ *```csharp\r?\n(?<code>.*?)^ *```", RegexOptions.Singleline | RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex Example();

@@ -15,7 +15,9 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Compares the settings in the README and the docs with the options: the JSON examples, and each key and variable in the text and in manifests.</summary>
+/// <summary>
+/// Compares the settings in the README and the docs with the options: the JSON examples, and each key and variable in the text and in manifests.
+/// </summary>
 public sealed partial class DocumentedSettingsTests
 {
     private const string Cluster = "shop";
@@ -79,7 +81,9 @@ public sealed partial class DocumentedSettingsTests
 
         host.Services.GetService<IStartupValidator>()?.Validate();
         Assert.Empty(warnings.Lines);
-        Assert.Equal(isSilo && json.Contains(nameof(ClusterOptions.ClusterId), StringComparison.Ordinal), host.Services.GetService<IOptions<ClusterOptions>>()?.Value is { ClusterId: Cluster, ServiceId: Cluster });
+        Assert.Equal(
+            isSilo && json.Contains(nameof(ClusterOptions.ClusterId), StringComparison.Ordinal),
+            host.Services.GetService<IOptions<ClusterOptions>>()?.Value is { ClusterId: Cluster, ServiceId: Cluster });
     }
 
     /// <summary>Whether a path of names leads to an option.</summary>

@@ -17,6 +17,7 @@ internal static partial class ExampleFiles
         return files;
     }
 
-    [GeneratedRegex(@"^```csharp\r?\n// (?<name>\w+\.cs)\r?\n(?<code>.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"^```csharp\r?\n// (?<name>\w+\.cs)\r?\n(?<code>.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex Example();
 }

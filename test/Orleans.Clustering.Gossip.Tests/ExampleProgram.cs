@@ -28,7 +28,9 @@ internal sealed class ExampleProgram : IDisposable
 
         File.Copy(Path.ChangeExtension(Tests, ".runtimeconfig.json"), Path.ChangeExtension(Dll, ".runtimeconfig.json"));
         var dependencies = File.ReadAllText(Path.ChangeExtension(Tests, ".deps.json"));
-        File.WriteAllText(Path.ChangeExtension(Dll, ".deps.json"), dependencies.Replace(Path.GetFileNameWithoutExtension(Tests), "example", StringComparison.Ordinal));
+        File.WriteAllText(
+            Path.ChangeExtension(Dll, ".deps.json"),
+            dependencies.Replace(Path.GetFileNameWithoutExtension(Tests), "example", StringComparison.Ordinal));
         foreach (var library in Directory.GetFiles(AppContext.BaseDirectory, "*.dll").Except([Tests]))
         {
             File.Copy(library, Path.Combine(Folder, Path.GetFileName(library)));

@@ -39,8 +39,12 @@ public class ReleasedSamplesTests
         var shared = files.Where(static file => file.Folder == Shared).ToList();
         var samples = files.Where(static file => file.Folder != Shared && !LeftOut.Contains(file.Folder)).GroupBy(static file => file.Folder).ToList();
 
-        Assert.True(samples.Count >= (commit is "89310ef3" or "22ef1546" or "8eea0a82" or "ea7afca1" or "0fecc956" ? 10 : 11), $"There are only {samples.Count} samples."); // 0.7 has merged some
-        var errors = samples.SelectMany(sample => Compiler.Errors([.. sample.UnionBy(shared, static file => file.Name).Select(static file => Compiler.Parse(WithoutAlias(file.Text))), Compiler.Parse(Usings)])
+        // 0.7 has merged some.
+        Assert.True(
+            samples.Count >= (commit is "89310ef3" or "22ef1546" or "8eea0a82" or "ea7afca1" or "0fecc956" ? 10 : 11),
+            $"There are only {samples.Count} samples.");
+        var errors = samples.SelectMany(sample => Compiler.Errors(
+            [.. sample.UnionBy(shared, static file => file.Name).Select(static file => Compiler.Parse(WithoutAlias(file.Text))), Compiler.Parse(Usings)])
             .Select(error => $"{sample.Key}: {error}")).ToList();
         Assert.True(errors.Count == 0, string.Join(Environment.NewLine, errors));
     }
@@ -51,7 +55,11 @@ public class ReleasedSamplesTests
     /// <summary>Reads the source files of the samples out of the history of this repository.</summary>
     private static async Task<List<(string Folder, string Name, string Text)>> ReadAsync(string commit)
     {
-        using var git = Process.Start(new ProcessStartInfo("git", ["-C", RepositoryFile.Folder, "archive", commit, "samples"]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var git = Process.Start(new ProcessStartInfo("git", ["-C", RepositoryFile.Folder, "archive", commit, "samples"])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
         using var archive = new MemoryStream();
         await git.StandardOutput.BaseStream.CopyToAsync(archive, TestContext.Current.CancellationToken);
         await git.WaitForExitAsync(TestContext.Current.CancellationToken);

@@ -32,7 +32,10 @@ public partial class SiloFileTests
 
         """;
 
-    /// <summary>The codecs of the packages Microsoft.Orleans.Serialization.SystemTextJson and Microsoft.Orleans.Serialization.MessagePack, which these tests do not load.</summary>
+    /// <summary>
+    /// The codecs of the packages Microsoft.Orleans.Serialization.SystemTextJson and Microsoft.Orleans.Serialization.MessagePack, which
+    /// these tests do not load.
+    /// </summary>
     private const string CodecsOfOrleans = """
         namespace Orleans.Serialization
         {
@@ -44,7 +47,8 @@ public partial class SiloFileTests
     [Fact]
     public void Silo_file_with_all_usings_compiles_with_the_documented_aliases()
     {
-        var aliases = Alias().Matches(RepositoryFile.Read("docs/reference/orleans.md")).ToDictionary(static match => match.Groups["name"].Value, static match => match.Value, StringComparer.Ordinal);
+        var aliases = Alias().Matches(RepositoryFile.Read("docs/reference/orleans.md"))
+            .ToDictionary(static match => match.Groups["name"].Value, static match => match.Value, StringComparer.Ordinal);
 
         Assert.Equal(Errors("").Order(StringComparer.Ordinal), aliases.Keys.Select(static name => $"CS0104 {name}").Order(StringComparer.Ordinal));
         Assert.Empty(Errors(string.Join('\n', aliases.Values)));
@@ -53,8 +57,12 @@ public partial class SiloFileTests
     /// <summary>The errors of a file that names every public type of the library.</summary>
     private static IEnumerable<string> Errors(string aliases)
     {
-        var types = typeof(GossipNode).Assembly.GetExportedTypes().Concat(typeof(GossipClusteringOptions).Assembly.GetExportedTypes()).Where(static type => !type.IsNested);
-        var uses = types.Select(static type => $"    typeof({(type.IsGenericType ? type.Name.Replace("`1", "<>", StringComparison.Ordinal).Replace("`2", "<,>", StringComparison.Ordinal) : type.Name)}),\n");
+        var types = typeof(GossipNode).Assembly.GetExportedTypes()
+            .Concat(typeof(GossipClusteringOptions).Assembly.GetExportedTypes())
+            .Where(static type => !type.IsNested);
+        var uses = types
+            .Select(static type => type.Name.Replace("`1", "<>", StringComparison.Ordinal).Replace("`2", "<,>", StringComparison.Ordinal))
+            .Select(static name => $"    typeof({name}),\n");
         return Compiler.Errors(Compiler.Parse($$"""
             {{Usings}}
             {{aliases}}

@@ -49,13 +49,15 @@ public sealed partial class TutorialTests
 
         await shop.WhenNewPricesReachAsync(senders: shop.Nodes.Keys, receivers: WebSilos);
         await shop.WhenAsync(() => shop.Invoices("Mailed").DistinctBy(static invoice => invoice.Node).Count() == 2);
-        await shop.WhenAsync(() => shop.Nodes.Values.SelectMany(static node => ThreeVoters().Matches(node.Output)).DistinctBy(static line => line.Value).Count() == 2);
+        await shop.WhenAsync(
+            () => shop.Nodes.Values.SelectMany(static node => ThreeVoters().Matches(node.Output)).DistinctBy(static line => line.Value).Count() == 2);
 
         var leader = shop.Invoices("Created").MaxBy(static invoice => invoice.Number).Node;
         shop.Nodes[leader].Kill();
         await shop.Nodes[leader].WaitForExitAsync();
         var before = shop.Invoices("Created").ToArray();
-        await shop.WhenAsync(() => shop.Invoices("Created").Except(before).Any(created => shop.Invoices("Mailed").Any(mailed => mailed.Number == created.Number)));
+        await shop.WhenAsync(
+            () => shop.Invoices("Created").Except(before).Any(created => shop.Invoices("Mailed").Any(mailed => mailed.Number == created.Number)));
         await shop.WhenNewPricesReachAsync(senders: shop.Nodes.Keys.Except([leader]), receivers: [.. WebSilos.Except([leader])]);
 
         Assert.DoesNotContain("now costs", shop.Nodes["cy"].Output, StringComparison.Ordinal);
@@ -89,14 +91,19 @@ public sealed partial class TutorialTests
         var lines = LogLine().Matches(Page);
 
         Assert.NotEmpty(lines);
-        Assert.All(lines, line => Assert.Matches($"^{string.Join(".+", Hole().Split(messages[line.Groups["id"].Value]).Select(Regex.Escape))}$", line.Groups["text"].Value));
+        Assert.All(
+            lines,
+            line => Assert.Matches($"^{string.Join(".+", Hole().Split(messages[line.Groups["id"].Value]).Select(Regex.Escape))}$", line.Groups["text"].Value));
     }
 
     [Fact]
     public void Compose_file_gives_each_node_valid_options_and_a_volume_of_its_own()
     {
         using var text = new StringReader(Block("yaml"));
-        var file = new DeserializerBuilder().WithCaseInsensitivePropertyMatching().IgnoreUnmatchedProperties().Build().Deserialize<ComposeFile>(new MergingParser(new Parser(text)));
+        var file = new DeserializerBuilder().WithCaseInsensitivePropertyMatching()
+            .IgnoreUnmatchedProperties()
+            .Build()
+            .Deserialize<ComposeFile>(new MergingParser(new Parser(text)));
 
         Assert.Equal(file.Volumes.Keys, file.Services.Keys);
         foreach (var (name, service) in file.Services)
@@ -105,7 +112,8 @@ public sealed partial class TutorialTests
             using var warnings = new Warnings();
             var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
             builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(Block("json"))))
-                .AddInMemoryCollection(service.Environment.Select(static pair => KeyValuePair.Create(pair.Key.Replace("__", ":", StringComparison.Ordinal), (string?)pair.Value)))
+                .AddInMemoryCollection(
+                    service.Environment.Select(static pair => KeyValuePair.Create(pair.Key.Replace("__", ":", StringComparison.Ordinal), (string?)pair.Value)))
                 .AddCommandLine(service.Command.Split(' '));
             builder.Services.AddSingleton<ILoggerProvider>(warnings);
             builder.AddGossip();
@@ -179,7 +187,10 @@ public sealed partial class TutorialTests
                 await File.WriteAllTextAsync(Path.Combine(_program.Folder, "appsettings.json"), Block("json"));
             }
 
-            var start = new ProcessStartInfo("dotnet", [_program.Dll, .. arguments, $"--Gossip:BindAddress={address}", $"--Gossip:Seeds={_seed}"]) { WorkingDirectory = _program.Folder };
+            var start = new ProcessStartInfo("dotnet", [_program.Dll, .. arguments, $"--Gossip:BindAddress={address}", $"--Gossip:Seeds={_seed}"])
+            {
+                WorkingDirectory = _program.Folder,
+            };
             start.Environment["Gossip__EncryptionKeys__0"] = _key;
             start.Environment["Orleans__Endpoints__AdvertisedIPAddress"] = "127.0.0.1";
             start.Environment["Orleans__Endpoints__SiloPort"] = $"{FreePorts.Find(1)[0]}";

@@ -110,10 +110,12 @@ internal sealed class ContainerCluster : IAsyncDisposable
     }
 
     /// <summary>The names of the members that a node sees as alive.</summary>
-    public static IEnumerable<string> Alive(NodeReport report) => report.Members.Where(static member => member.State == "Alive").Select(static member => member.Name).Order(StringComparer.Ordinal);
+    public static IEnumerable<string> Alive(NodeReport report) =>
+        report.Members.Where(static member => member.State == "Alive").Select(static member => member.Name).Order(StringComparer.Ordinal);
 
     /// <summary>Waits until the report of each node meets the condition. A timeout fails with the last reports.</summary>
-    public static async Task AwaitAsync(IReadOnlyList<NodeContainer> nodes, Predicate<NodeReport> condition, [CallerArgumentExpression(nameof(condition))] string text = "")
+    public static async Task AwaitAsync(
+        IReadOnlyList<NodeContainer> nodes, Predicate<NodeReport> condition, [CallerArgumentExpression(nameof(condition))] string text = "")
     {
         using var patience = new CancellationTokenSource(Patience);
         while (!patience.IsCancellationRequested)
@@ -130,7 +132,8 @@ internal sealed class ContainerCluster : IAsyncDisposable
         var reports = await Task.WhenAll(nodes.Select(static node => node.TryReportAsync(Token)));
         var states = nodes.Zip(reports, static (node, report) => report is null
             ? $"{node.Name} does not answer"
-            : $"{node.Name} at {report.Address} sees {string.Join(' ', report.Members.Select(static member => $"{member.Name}@{member.Address}={member.State}"))}; {report.Table}");
+            : $"{node.Name} at {report.Address} sees "
+                + $"{string.Join(' ', report.Members.Select(static member => $"{member.Name}@{member.Address}={member.State}"))}; {report.Table}");
         Assert.Fail($"`{text}` did not become true within {Patience}.\n{string.Join('\n', states)}");
     }
 
@@ -157,7 +160,10 @@ internal sealed class ContainerCluster : IAsyncDisposable
         foreach (var node in _nodes)
         {
             await File.WriteAllTextAsync(Path.Combine(kept, $"{node.Name}.log"), await node.ReadLogAsync(CancellationToken.None), CancellationToken.None);
-            await File.WriteAllLinesAsync(Path.Combine(kept, $"{node.Name}.history"), node.ReadHistories().SelectMany(static lines => lines), CancellationToken.None);
+            await File.WriteAllLinesAsync(
+                Path.Combine(kept, $"{node.Name}.history"),
+                node.ReadHistories().SelectMany(static lines => lines),
+                CancellationToken.None);
         }
 
         TestContext.Current.SendDiagnosticMessage($"What the containers of {TestContext.Current.Test?.TestDisplayName} said is kept in {kept}");

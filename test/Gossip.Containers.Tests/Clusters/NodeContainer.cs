@@ -30,7 +30,8 @@ internal sealed class NodeContainer : IDisposable
     {
         (_engine, _builder, _folder) = (engine, builder.WithEnvironment(Environment).WithBindMount(folder, ControlFolder), folder);
         Directory.CreateDirectory(folder);
-        _http = new HttpClient(new SocketsHttpHandler { ConnectCallback = async (_, token) => await ConnectAsync(token), PooledConnectionLifetime = TimeSpan.Zero })
+        _http = new HttpClient(
+            new SocketsHttpHandler { ConnectCallback = async (_, token) => await ConnectAsync(token), PooledConnectionLifetime = TimeSpan.Zero })
         {
             BaseAddress = new Uri("http://node"),
         };
@@ -105,7 +106,8 @@ internal sealed class NodeContainer : IDisposable
     }
 
     /// <summary>The complete history lines of each process of the node. A kill truncates the last line.</summary>
-    public IEnumerable<string[]> ReadHistories() => Directory.EnumerateFiles(_folder, $"{HistoryName}.*").Select(static path => File.ReadAllText(path).Split('\n')[..^1]);
+    public IEnumerable<string[]> ReadHistories() =>
+        Directory.EnumerateFiles(_folder, $"{HistoryName}.*").Select(static path => File.ReadAllText(path).Split('\n')[..^1]);
 
     public async Task<string> ReadLogAsync(CancellationToken cancellationToken)
     {

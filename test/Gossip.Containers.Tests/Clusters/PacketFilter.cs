@@ -15,7 +15,8 @@ internal static class PacketFilter
     {
         try
         {
-            var (exitCode, _, error) = await CommandLine.TryRunAsync("nsenter", ["--target", $"{Environment.ProcessId}", "--net", "iptables", "--list", "INPUT", "--numeric"], Token);
+            var (exitCode, _, error) = await CommandLine.TryRunAsync(
+                "nsenter", ["--target", $"{Environment.ProcessId}", "--net", "iptables", "--list", "INPUT", "--numeric"], Token);
             return exitCode == 0 ? null : error.Trim();
         }
         catch (System.ComponentModel.Win32Exception e)
@@ -49,7 +50,10 @@ internal static class PacketFilter
     private static async Task FilterAsync(NodeContainer node, params string[] rule)
     {
         var process = await node.FindProcessAsync(Token);
-        await CommandLine.RunAsync("nsenter", ["--target", string.Create(CultureInfo.InvariantCulture, $"{process}"), "--net", "iptables", "--wait", .. rule], Token);
+        await CommandLine.RunAsync(
+            "nsenter",
+            ["--target", string.Create(CultureInfo.InvariantCulture, $"{process}"), "--net", "iptables", "--wait", .. rule],
+            Token);
     }
 
     private static async Task<IPAddress> AddressAsync(NodeContainer node) =>

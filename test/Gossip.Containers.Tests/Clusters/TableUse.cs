@@ -26,9 +26,12 @@ internal static class TableUse
         var history = ReportedHistory.Read(cluster.Nodes.SelectMany(static node => node.ReadHistories()));
         TableHistoryCheck.Check(history);
         var commits = history.Count(static operation => operation.IsCommit);
-        TestContext.Current.SendDiagnosticMessage($"{TestContext.Current.TestMethod?.MethodName}: {history.Count} operations, {commits} changes, {history.Count(static operation => !operation.IsAnswered)} without an answer: one history");
+        TestContext.Current.SendDiagnosticMessage(
+            $"{TestContext.Current.TestMethod?.MethodName}: {history.Count} operations, {commits} changes, "
+            + $"{history.Count(static operation => !operation.IsAnswered)} without an answer: one history");
         return commits;
     }
 
-    private static int Commits(NodeContainer node) => node.ReadHistories().Sum(static lines => lines.Count(static line => line.Contains("\"won\":true", StringComparison.Ordinal)));
+    private static int Commits(NodeContainer node) =>
+        node.ReadHistories().Sum(static lines => lines.Count(static line => line.Contains("\"won\":true", StringComparison.Ordinal)));
 }

@@ -11,9 +11,12 @@ internal static class CommandLine
     public static async Task<string> RunAsync(string program, IReadOnlyList<string> arguments, CancellationToken cancellationToken)
     {
         var (exitCode, output, error) = await TryRunAsync(program, arguments, cancellationToken);
-        return exitCode == 0 ? output.Trim() : throw new InvalidOperationException($"'{program} {string.Join(' ', arguments)}' failed with {exitCode}: {error} {output}");
+        return exitCode == 0
+            ? output.Trim()
+            : throw new InvalidOperationException($"'{program} {string.Join(' ', arguments)}' failed with {exitCode}: {error} {output}");
     }
 
-    public static Task<(int ExitCode, string Output, string Errors)> TryRunAsync(string program, IReadOnlyList<string> arguments, CancellationToken cancellationToken) =>
+    public static Task<(int ExitCode, string Output, string Errors)> TryRunAsync(
+        string program, IReadOnlyList<string> arguments, CancellationToken cancellationToken) =>
         TestProcess.RunAsync(new ProcessStartInfo(program, arguments), null, Timeout.InfiniteTimeSpan, cancellationToken);
 }

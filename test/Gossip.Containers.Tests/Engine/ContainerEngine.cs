@@ -48,7 +48,8 @@ internal sealed class ContainerEngine : IDisposable
     /// <param name="environment">What each process in it has in its environment.</param>
     /// <param name="write">Writes the archive.</param>
     /// <param name="cancellationToken">Ends the import.</param>
-    public async Task ImportAsync(string name, IReadOnlyDictionary<string, string> environment, Func<Stream, CancellationToken, Task> write, CancellationToken cancellationToken)
+    public async Task ImportAsync(
+        string name, IReadOnlyDictionary<string, string> environment, Func<Stream, CancellationToken, Task> write, CancellationToken cancellationToken)
     {
         var pipe = new Pipe();
         var writing = WriteAsync();
@@ -112,12 +113,17 @@ internal sealed class ContainerEngine : IDisposable
     /// <summary>Connects a container to a network, where it has these names.</summary>
     public Task ConnectAsync(string network, IContainer container, IReadOnlyList<string> aliases, CancellationToken cancellationToken) =>
         _client.Networks.ConnectNetworkAsync(
-            network, new NetworkConnectParameters { Container = container.Id, EndpointConfig = new EndpointSettings { Aliases = [.. aliases] } }, cancellationToken);
+            network,
+            new NetworkConnectParameters { Container = container.Id, EndpointConfig = new EndpointSettings { Aliases = [.. aliases] } },
+            cancellationToken);
 
     /// <summary>Removes everything with the label of the run.</summary>
     public async Task RemoveAllAsync(CancellationToken cancellationToken)
     {
-        var label = new Dictionary<string, IDictionary<string, bool>>(StringComparer.Ordinal) { ["label"] = new Dictionary<string, bool>(StringComparer.Ordinal) { [$"{LabelName}={_run}"] = true } };
+        var label = new Dictionary<string, IDictionary<string, bool>>(StringComparer.Ordinal)
+        {
+            ["label"] = new Dictionary<string, bool>(StringComparer.Ordinal) { [$"{LabelName}={_run}"] = true },
+        };
         foreach (var container in await _client.Containers.ListContainersAsync(new ContainersListParameters { All = true, Filters = label }, cancellationToken))
         {
             await RemoveAsync(container.ID, cancellationToken);
@@ -129,7 +135,8 @@ internal sealed class ContainerEngine : IDisposable
         }
 
         // The newest images first, because an image with children cannot be removed.
-        foreach (var image in (await _client.Images.ListImagesAsync(new ImagesListParameters { Filters = label }, cancellationToken)).OrderByDescending(static image => image.Created))
+        foreach (var image in (await _client.Images.ListImagesAsync(new ImagesListParameters { Filters = label }, cancellationToken)).OrderByDescending(
+            static image => image.Created))
         {
             await _client.Images.DeleteImageAsync(image.ID, new ImageDeleteParameters { Force = true }, cancellationToken);
         }

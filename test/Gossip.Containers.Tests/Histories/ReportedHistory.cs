@@ -46,6 +46,8 @@ internal static class ReportedHistory
     {
         Version = new TableVersion(read.Version, read.Etag),
         Rows = read.Rows!.ToImmutableSortedDictionary(
-            static row => row.Key, static row => new StoredRow(Encoding.UTF8.GetBytes(row.Value), TableEtag.Parse(row.Etag), IsTerminal: false), StringComparer.Ordinal),
+            static row => row.Key,
+            static row => new StoredRow(Encoding.UTF8.GetBytes(row.Value), TableEtag.Parse(row.Etag), IsTerminal: false),
+            StringComparer.Ordinal),
     };
 }

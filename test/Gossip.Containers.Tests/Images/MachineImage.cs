@@ -27,7 +27,8 @@ internal static class MachineImage
     /// <summary>The libraries that the runtime links to or loads, by the start of their names.</summary>
     private static readonly string[] Libraries =
     [
-        "libc.so.", "libm.so.", "libdl.so.", "libpthread.so.", "librt.so.", "libresolv.so.", "libnss_files.so.", "libnss_dns.so.", "libgcc_s.so.", "libstdc++.so.", "libz.so.", "libssl.so.", "libcrypto.so.",
+        "libc.so.", "libm.so.", "libdl.so.", "libpthread.so.", "librt.so.", "libresolv.so.", "libnss_files.so.",
+        "libnss_dns.so.", "libgcc_s.so.", "libstdc++.so.", "libz.so.", "libssl.so.", "libcrypto.so.",
     ];
 
     /// <summary>The paths of the dynamic linker. Programs contain this path.</summary>
@@ -103,7 +104,13 @@ internal static class MachineImage
     private static async Task WriteTextAsync(TarWriter archive, string name, string text, CancellationToken cancellationToken)
     {
         using var content = new MemoryStream(System.Text.Encoding.ASCII.GetBytes(text));
-        await archive.WriteEntryAsync(new PaxTarEntry(TarEntryType.RegularFile, name) { Mode = UnixFileMode.UserRead | UnixFileMode.GroupRead | UnixFileMode.OtherRead, DataStream = content }, cancellationToken);
+        await archive.WriteEntryAsync(
+            new PaxTarEntry(TarEntryType.RegularFile, name)
+            {
+                Mode = UnixFileMode.UserRead | UnixFileMode.GroupRead | UnixFileMode.OtherRead,
+                DataStream = content,
+            },
+            cancellationToken);
     }
 
     /// <summary>Asks the dynamic linker's cache; of several libraries of one name the first is meant, as the linker does.</summary>

@@ -10,7 +10,9 @@ using Xunit;
 
 namespace Gossip.Containers.Tests.Images;
 
-/// <summary>The image of Gossip.NodeProgram, built once for all tests of a run from the compiled program. Disposal removes everything that the run created.</summary>
+/// <summary>
+/// The image of Gossip.NodeProgram, built once for all tests of a run from the compiled program. Disposal removes everything that the run created.
+/// </summary>
 public sealed class NodeImage : IAsyncLifetime
 {
     internal const string Name = "gossip-node";
@@ -54,7 +56,8 @@ public sealed class NodeImage : IAsyncLifetime
 
         if (!OperatingSystem.IsLinux())
         {
-            Obstacle = "the tests look into containers through sockets in their folders and through their network namespaces, which needs an engine on the same Linux";
+            Obstacle =
+                "the tests look into containers through sockets in their folders and through their network namespaces, which needs an engine on the same Linux";
             return;
         }
 
@@ -101,7 +104,9 @@ public sealed class NodeImage : IAsyncLifetime
         {
             var container = Engine.Container(MachineName).WithNetwork(Engine.Network(Prefix)).WithEntrypoint("dotnet").WithCommand("--list-runtimes").Build();
             await container.StartAsync(CancellationToken.None);
-            return await container.GetExitCodeAsync(CancellationToken.None) == 0 ? null : $"the engine answers, but runs no container: {await container.GetLogsAsync()}";
+            return await container.GetExitCodeAsync(CancellationToken.None) == 0
+                ? null
+                : $"the engine answers, but runs no container: {await container.GetLogsAsync()}";
         }
         catch (Exception e) when (e is DockerApiException or ContainerNotRunningException)
         {

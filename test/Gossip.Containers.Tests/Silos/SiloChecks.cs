@@ -50,7 +50,9 @@ internal static class SiloChecks
         var text = $"{Guid.NewGuid():N}";
         var results = await cluster[sender].SendAsync(tag, text);
 
-        Assert.True(results.Count(static result => result.Outcome == "Handled") == expected.Length, $"{sender} to {tag}: {string.Join(", ", results.AsEnumerable())}");
+        Assert.True(
+            results.Count(static result => result.Outcome == "Handled") == expected.Length,
+            $"{sender} to {tag}: {string.Join(", ", results.AsEnumerable())}");
         foreach (var silo in cluster.Running())
         {
             var report = await silo.ReportAsync();

@@ -62,7 +62,8 @@ internal static class SiloProgram
         using var answer = await PostAsync(silo, $"remind?name={name}");
     }
 
-    public static SiloContainer[] Running(this SiloCluster cluster) => [.. cluster.Silos.Where(static silo => silo.Container.State == TestcontainersStates.Running)];
+    public static SiloContainer[] Running(this SiloCluster cluster) =>
+        [.. cluster.Silos.Where(static silo => silo.Container.State == TestcontainersStates.Running)];
 
     private static async Task<HttpResponseMessage> PostAsync(SiloContainer silo, string path) =>
         (await Http.PostAsync(Route(silo, path), null, Token)).EnsureSuccessStatusCode();

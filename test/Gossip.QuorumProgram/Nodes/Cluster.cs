@@ -11,7 +11,10 @@ internal sealed class Cluster : ProcessGroup<NodeProcess>
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("quorum-");
 
     // The seeds name nodes by address, so all addresses must be known before the first node starts.
-    private readonly string[] _addresses = [.. FreePorts.Find(Names.Length).Select(static port => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}"))];
+    private readonly string[] _addresses =
+    [
+        .. FreePorts.Find(Names.Length).Select(static port => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}")),
+    ];
 
     // A unique cluster name keeps concurrent runs apart, even if one run reuses a port that another has released.
     private readonly string _clusterName = string.Create(CultureInfo.InvariantCulture, $"quorum-{Environment.ProcessId}");

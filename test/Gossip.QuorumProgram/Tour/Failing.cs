@@ -78,7 +78,11 @@ internal static class Failing
 
         screen.Say($"{string.Join(" and ", others.Select(other => other.Name))} are killed. {survivor.Name} alone is no majority of three.");
         await survivor.WhenAsync("the loss of the majority", status => !status.HasQuorum || broken, token);
-        foreach (var (what, asked) in new[] { ("write", survivor.TryAsync(Verb.Put, token, "alone", survivor.Name)), ("read", survivor.TryAsync(Verb.Read, token)) })
+        foreach (var (what, asked) in new[]
+        {
+            ("write", survivor.TryAsync(Verb.Put, token, "alone", survivor.Name)),
+            ("read", survivor.TryAsync(Verb.Read, token)),
+        })
         {
             var answer = await asked;
             screen.Reasons($"{survivor.Name} tries to {what}", answer.Error is null ? "done" : cluster.WithNames(answer.Error));
@@ -114,10 +118,12 @@ internal static class Failing
 
         await Working.ShowAsync(context);
         screen.Table(["row", "value", "etag"], reads[0].Items.Select(row => new[] { row.Key, row.Value, row.Etag }));
-        ClaimException.Unless(reads.All(read => read.Version == written.Version && read.Items.SequenceEqual(reads[0].Items)), "the nodes do not read the same rows");
+        ClaimException.Unless(
+            reads.All(read => read.Version == written.Version && read.Items.SequenceEqual(reads[0].Items)), "the nodes do not read the same rows");
         ClaimException.Unless(
             new[] { Key, "race", "together" }.Concat(Cluster.Names).All(key => reads[0].Items.Any(row => row.Key == key)), "a row that was written is missing");
-        return $"{survivor.Name} writes version {written.Version}, {Screen.Milliseconds(time)} after {name}'s process was started; every row that was written is there.";
+        return $"{survivor.Name} writes version {written.Version}, {Screen.Milliseconds(time)} after {name}'s process was started; "
+            + "every row that was written is there.";
     }
 
     /// <summary>Gets the coordinator, the node that commits writes. There must be one, because the previous step wrote to the table.</summary>

@@ -72,7 +72,9 @@ internal static class Working
             outcomes.AddRange(await Task.WhenAll(cluster.Running.Select(node => node.AskAsync<Written>(Verb.Put, token, "race", node.Name))));
         }
 
-        screen.Table(["node", "result"], cluster.Running.Zip(outcomes, (node, outcome) => new[] { node.Name, outcome.Done ? "done" : "another write came first" }));
+        screen.Table(
+            ["node", "result"],
+            cluster.Running.Zip(outcomes, (node, outcome) => new[] { node.Name, outcome.Done ? "done" : "another write came first" }));
         var after = await cluster.Running[^1].AskAsync<Rows>(Verb.Read, token);
         ClaimException.Unless(outcomes.Count(outcome => outcome.Done) == 1, "exactly one write should have succeeded");
         ClaimException.Unless(after.Version == before + 1, $"the version should be {before + 1}, and is {after.Version}");
@@ -117,7 +119,10 @@ internal static class Working
             ["voter", "address", "data", $"{cluster.Running[^1].Name} sees it as"],
             last!.Seats.OrderBy(seat => cluster.NameOf(seat.Address), StringComparer.Ordinal).Select(seat => new[]
             {
-                cluster.NameOf(seat.Address), seat.Address, seat.IsDurable switch { true => "on disk", false => "in memory", null => "?" }, seat.State.ToString(),
+                cluster.NameOf(seat.Address),
+                seat.Address,
+                seat.IsDurable switch { true => "on disk", false => "in memory", null => "?" },
+                seat.State.ToString(),
             }));
     }
 }

@@ -72,7 +72,11 @@ internal static class Setup
         configuration.Bind("Placement", options);
 #if !PAST
         // These ledgers are nothing but their state, so only the check of that state keeps some of them from migrating.
-        Type[] asking = [typeof(Counter), typeof(PlainLedger), typeof(NoSerializerLedger), typeof(PrivateMemberLedger), typeof(NestedMemberLedger), typeof(SubclassMemberLedger)];
+        Type[] asking =
+        [
+            typeof(Counter), typeof(PlainLedger), typeof(NoSerializerLedger), typeof(PrivateMemberLedger),
+            typeof(NestedMemberLedger), typeof(SubclassMemberLedger),
+        ];
         options.ShouldMigrate = grainClass => asking.Contains(grainClass) ? true : null;
 #endif
     }

@@ -48,7 +48,8 @@ internal sealed class TableDesk(
     private async Task<SiloReport> ReportAsync()
     {
         var status = await node.GetTableStatusAsync();
-        var view = membership.CurrentSnapshot.Members.Values.ToDictionary(static member => member.SiloAddress.ToParsableString(), static member => $"{member.Status}");
+        var view = membership.CurrentSnapshot.Members.Values.ToDictionary(
+            static member => member.SiloAddress.ToParsableString(), static member => $"{member.Status}");
         return new SiloReport(silo.SiloAddress.ToParsableString(), view, status.IsCoordinator, status.IsVoter, status.Voters.Length, status.Diagnosis);
     }
 

@@ -5,7 +5,12 @@ namespace Gossip.SiloProgram.Twins;
 
 /// <summary>Describes a silo. It reads the table only on demand, because the test counts reads.</summary>
 internal sealed class SiloObserver(
-    ILocalSiloDetails silo, IClusterMembershipService membership, IMembershipTable table, Activations activations, IConfiguration configuration, IServiceProvider services)
+    ILocalSiloDetails silo,
+    IClusterMembershipService membership,
+    IMembershipTable table,
+    Activations activations,
+    IConfiguration configuration,
+    IServiceProvider services)
 {
     private volatile TableCopy? _table;
 

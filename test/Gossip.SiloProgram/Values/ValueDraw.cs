@@ -89,7 +89,10 @@ internal sealed class ValueDraw(int seed)
         where TKey : notnull
     {
         return OneOf(
-            Of(Pairs), Of<IReadOnlyDictionary<TKey, TValue>>(Pairs), Of(() => Pairs().ToImmutableDictionary()), Of(() => new SortedDictionary<TKey, TValue>(Pairs())));
+            Of(Pairs),
+            Of<IReadOnlyDictionary<TKey, TValue>>(Pairs),
+            Of(() => Pairs().ToImmutableDictionary()),
+            Of(() => new SortedDictionary<TKey, TValue>(Pairs())));
 
         Dictionary<TKey, TValue> Pairs() => Some<TKey>(key).Distinct().ToDictionary(static each => each, _ => (TValue)value.Create());
     }

@@ -6,7 +6,9 @@ namespace Gossip.Twins.Tests.Cards;
 /// <summary>A network card.</summary>
 /// <param name="Network">The first three numbers of its addresses.</param>
 /// <param name="HasGateway">Whether it has the default route.</param>
-/// <param name="IsShared">Whether it leads to the other machines. Otherwise it has the same address on each, as Docker's bridge or Vagrant's first card.</param>
+/// <param name="IsShared">
+/// Whether it leads to the other machines. Otherwise it has the same address on each, as Docker's bridge or Vagrant's first card.
+/// </param>
 internal sealed record Card(string Network, bool HasGateway = false, bool IsShared = true)
 {
     /// <summary>The network of the manual's seeds.</summary>

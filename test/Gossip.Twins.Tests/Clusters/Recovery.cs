@@ -16,7 +16,9 @@ internal static class Recovery
     /// <summary>Outlasts the longest wait of Orleans: a client can shun a gateway for two periods of a minute.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(180);
 
-    /// <summary>Orleans 10.2 votes against a lost machine only when the answer to an indirect probe beats that probe's timeout, which can take minutes.</summary>
+    /// <summary>
+    /// Orleans 10.2 votes against a lost machine only when the answer to an indirect probe beats that probe's timeout, which can take minutes.
+    /// </summary>
     private static readonly TimeSpan OldestOrleansPatience = TimeSpan.FromMinutes(20);
 
     /// <summary>Outlasts two timeouts of a message.</summary>
@@ -44,7 +46,8 @@ internal static class Recovery
         WaitAsync(() => ViewTroubles(cluster).Concat(CallTroubles(cluster, after)).FirstOrDefault());
 
     /// <summary>Waits until each silo and client has sent a message to all silos after some time.</summary>
-    public static Task WaitForMessagesAsync(TwinCluster cluster, TimeSpan after) => WaitAsync(() => MessageTroubles(cluster, after).FirstOrDefault(), MessagePatience);
+    public static Task WaitForMessagesAsync(TwinCluster cluster, TimeSpan after) =>
+        WaitAsync(() => MessageTroubles(cluster, after).FirstOrDefault(), MessagePatience);
 
     /// <summary>Waits until a function names no trouble.</summary>
     public static async Task WaitAsync(Func<string?> findTrouble, TimeSpan? patience = null)
@@ -81,7 +84,8 @@ internal static class Recovery
         var addresses = views.Select(static view => view.Address).ToHashSet();
         foreach (var view in views.Where(view => !addresses.SetEquals(view.Active) || view.Changing.Length > 0))
         {
-            yield return $"{silos.Count} silos run, and {view.Address} lists [{string.Join(' ', view.Active)}] as active, [{string.Join(' ', view.Changing)}] as changing";
+            yield return $"{silos.Count} silos run, and {view.Address} lists [{string.Join(' ', view.Active)}] as active, "
+                + $"[{string.Join(' ', view.Changing)}] as changing";
         }
     }
 
@@ -108,5 +112,6 @@ internal static class Recovery
         from process in Running(cluster.Processes)
         from traffic in process.Status!.Traffic
         where traffic.MessageWorked < after || traffic.Receivers != Running(cluster.Silos).Count
-        select $"the last good message of {process} reached {traffic.Receivers} silos, {(Protocol.Now - traffic.MessageWorked).TotalSeconds:0} s ago. {traffic.MessageError}";
+        select $"the last good message of {process} reached {traffic.Receivers} silos, {(Protocol.Now - traffic.MessageWorked).TotalSeconds:0} s ago. "
+            + $"{traffic.MessageError}";
 }

@@ -22,7 +22,10 @@ public sealed class DeathVotesTests
 
     [Fact]
     public void Manual_recommends_the_tested_value() =>
-        Assert.Contains($"\"DeathVotes\": \"{DetectionSetup.Recommended.Name}\"", RepositoryFile.Read("docs", "orleans", "failures.md"), StringComparison.Ordinal);
+        Assert.Contains(
+            $"\"DeathVotes\": \"{DetectionSetup.Recommended.Name}\"",
+            RepositoryFile.Read("docs", "orleans", "failures.md"),
+            StringComparison.Ordinal);
 
     [Theory(Explicit = true)]
     [MemberData(nameof(Ways))]

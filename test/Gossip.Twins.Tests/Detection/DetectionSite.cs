@@ -8,7 +8,8 @@ namespace Gossip.Twins.Tests;
 /// <param name="Clients">The time until all grains have answered each client.</param>
 internal sealed record Healing(TimeSpan Dead, TimeSpan Silos, TimeSpan Clients)
 {
-    public override string ToString() => $"dead after {Dead.TotalSeconds:0.0} s, silos healed after {Silos.TotalSeconds:0.0} s, clients after {Clients.TotalSeconds:0.0} s";
+    public override string ToString() =>
+        $"dead after {Dead.TotalSeconds:0.0} s, silos healed after {Silos.TotalSeconds:0.0} s, clients after {Clients.TotalSeconds:0.0} s";
 }
 
 /// <summary>A cluster with a <see cref="DetectionSetup"/>, whose silos and clients keep calling.</summary>

@@ -2,7 +2,9 @@ using Gossip.Tests;
 
 namespace Gossip.Twins.Tests;
 
-/// <summary>A network and a host name. Their namespaces are anonymous, so they end with their last process, and cannot collide with those of other runs.</summary>
+/// <summary>
+/// A network and a host name. Their namespaces are anonymous, so they end with their last process, and cannot collide with those of other runs.
+/// </summary>
 internal sealed class Machine(Launcher launcher, TestProcess holder, string address)
 {
     public string Address => address;

@@ -12,9 +12,14 @@ internal static class AzuriteServer
     public static async Task<string> StartAsync(Machine router)
     {
         var folders = Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator);
-        Skipping.Unless(folders.Any(static folder => File.Exists(Path.Combine(folder, Executable))), $"{Executable} is not on PATH: npm install --global azurite.");
+        Skipping.Unless(
+            folders.Any(static folder => File.Exists(Path.Combine(folder, Executable))),
+            $"{Executable} is not on PATH: npm install --global azurite.");
         var key = TwinCluster.CreateKey();
-        string[] options = ["--tableHost", "127.0.0.1", "--tablePort", $"{Port}", "--disableTelemetry", "--inMemoryPersistence", "--skipApiVersionCheck", "--silent"];
+        string[] options =
+        [
+            "--tableHost", "127.0.0.1", "--tablePort", $"{Port}", "--disableTelemetry", "--inMemoryPersistence", "--skipApiVersionCheck", "--silent",
+        ];
         var process = await router.StartAsync("Azurite", ["env", $"AZURITE_ACCOUNTS=shop:{key}", Executable, .. options]);
         await router.RunScriptAsync($$"""
             echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet

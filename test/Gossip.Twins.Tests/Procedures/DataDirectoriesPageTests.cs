@@ -74,7 +74,10 @@ public sealed class DataDirectoriesPageTests
         }
 
         // Step 2
-        await silos[0].RunToolAsync("store", "import", Directory.GetFiles(Path.Combine(silos[0].DataDirectory, "coordination"), "superseded-*.backup").Single());
+        await silos[0].RunToolAsync(
+            "store",
+            "import",
+            Directory.GetFiles(Path.Combine(silos[0].DataDirectory, "coordination"), "superseded-*.backup").Single());
 
         // Step 3
         Assert.Contains("warning was cleared: 3", await silos[2].RunToolAsync("table", "acknowledge"), StringComparison.Ordinal);

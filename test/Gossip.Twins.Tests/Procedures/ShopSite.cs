@@ -24,9 +24,9 @@ internal sealed class ShopSite : IAsyncDisposable
         await NetworkTrial.SkipUnlessPossibleAsync(folder);
         var site = new ShopSite(folder);
         site._network = await RoutedNetwork.CreateAsync(site._launcher);
-        await site.ChangeFirewallAsync("""
-            table ip site { chain forward { type filter hook forward priority 0; policy drop; ct state established,related accept; tcp dport { 11111, 30000 } accept; }; }
-            """);
+        await site.ChangeFirewallAsync(
+            "table ip site { chain forward { type filter hook forward priority 0; policy drop; "
+            + "ct state established,related accept; tcp dport { 11111, 30000 } accept; }; }");
         return site;
     }
 
@@ -68,7 +68,8 @@ internal sealed class ShopSite : IAsyncDisposable
     public Task<ShopServer[]> AddServersAsync(int count) => Task.WhenAll(Enumerable.Range(0, count).Select(_ => AddServerAsync()));
 
     /// <summary>Moves the disks of stopped servers to machines with new addresses.</summary>
-    public Task<ShopServer[]> MoveDisksAsync(ShopServer[] servers) => Task.WhenAll(servers.Select(async server => server.MoveTo(await _network.AddMachineAsync())));
+    public Task<ShopServer[]> MoveDisksAsync(ShopServer[] servers) =>
+        Task.WhenAll(servers.Select(async server => server.MoveTo(await _network.AddMachineAsync())));
 
     /// <summary>Drops all packets between a group and the other machines.</summary>
     public Task CutOffAsync(ShopServer[] group)

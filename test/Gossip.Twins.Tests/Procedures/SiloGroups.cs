@@ -71,7 +71,10 @@ internal static class SiloGroups
     {
         await silos.LaunchAsync(release);
         await Task.WhenAll(silos.Select(static silo => silo.Process.WhenAsync("gossip table init")));
-        await Polling.UntilAsync("all members", () => silos[0].RunToolAsync("members"), members => silos.All(silo => members.Contains(silo.Address, StringComparison.Ordinal)));
+        await Polling.UntilAsync(
+            "all members",
+            () => silos[0].RunToolAsync("members"),
+            members => silos.All(silo => members.Contains(silo.Address, StringComparison.Ordinal)));
     }
 
     public static async Task<ShopServer[]> InitializeWithRemindersAsync(this ShopSite site, Release release)

@@ -50,7 +50,9 @@ public sealed class CacheWireTests
         var (random, refused) = (new Random(1), 0);
         for (var run = 0; run < 300; run++)
         {
-            var memberships = Enumerable.Range(1, 3).Select(static i => new CacheMembership(new(new NodeId((UInt128)i), 1), application: 0, copies: 2)).ToList();
+            var memberships = Enumerable.Range(1, 3)
+                .Select(static i => new CacheMembership(new(new NodeId((UInt128)i), 1), application: 0, copies: 2))
+                .ToList();
             var mail = new Queue<(NodeInstance From, NodeInstance To, NodeStatus Status)>();
             for (var heartbeat = 0; heartbeat < 8; heartbeat++)
             {

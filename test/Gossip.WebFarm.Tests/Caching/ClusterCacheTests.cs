@@ -98,7 +98,8 @@ public sealed class ClusterCacheTests
     public async Task Concurrent_writes_leave_all_copies_equal()
     {
         await using var script = await CacheScript.StartAsync("abc");
-        var writes = Enumerable.Range(0, 50).SelectMany(key => script.Nodes.Keys.Select(node => Task.Run(() => script[node].SetStringAsync($"{key}", node, Token))));
+        var writes = Enumerable.Range(0, 50)
+            .SelectMany(key => script.Nodes.Keys.Select(node => Task.Run(() => script[node].SetStringAsync($"{key}", node, Token))));
         await script.Cluster.RunAsync(Task.WhenAll(writes), Token);
         for (var key = 0; key < 50; key++)
         {
@@ -310,7 +311,11 @@ public sealed class ClusterCacheTests
     public async Task Reads_renew_a_sliding_entry_in_all_copies_until_its_absolute_end()
     {
         await using var script = await CacheScript.StartAsync("ab");
-        var sliding = new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromMinutes(5), AbsoluteExpirationRelativeToNow = TimeSpan.FromMinutes(14) };
+        var sliding = new DistributedCacheEntryOptions
+        {
+            SlidingExpiration = TimeSpan.FromMinutes(5),
+            AbsoluteExpirationRelativeToNow = TimeSpan.FromMinutes(14),
+        };
         await script.SetAsync("a", "used", "value", sliding);
         await script.SetAsync("a", "unused", "value", sliding);
         for (var i = 0; i < 3; i++)
@@ -349,7 +354,9 @@ public sealed class ClusterCacheTests
                     await hybrid.Writer.RemoveByTagAsync($"{key}", Token);
                     await Task.Delay(TimeSpan.FromMilliseconds(key * 10), script.Cluster.Time, Token);
                     Assert.Equal($"{next}", await reader.GetStringAsync($"{key}", Token));
-                    Assert.Equal(next, await hybrid.Reader.GetOrCreateAsync($"{key}", _ => ValueTask.FromResult(next), tags: [$"{key}"], cancellationToken: Token));
+                    Assert.Equal(
+                        next,
+                        await hybrid.Reader.GetOrCreateAsync($"{key}", _ => ValueTask.FromResult(next), tags: [$"{key}"], cancellationToken: Token));
                     await Task.Delay(TimeSpan.FromMilliseconds(100), script.Cluster.Time, Token);
                 }
             },

@@ -50,7 +50,8 @@ public sealed class EntryTableTests
     [InlineData(16, 8)]
     [InlineData(384, 96)]
     [InlineData(8192, 256)]
-    public void Default_budget_is_a_quarter_of_the_memory_limit(long limit, long budget) => Assert.Equal(budget << 20, GossipCacheOptions.DefaultBytes(limit << 20));
+    public void Default_budget_is_a_quarter_of_the_memory_limit(long limit, long budget) =>
+        Assert.Equal(budget << 20, GossipCacheOptions.DefaultBytes(limit << 20));
 
     [Theory]
     [InlineData(Key)]

@@ -68,7 +68,9 @@ public sealed class GossipHybridCacheTests
         await using var script = await CacheScript.StartAsync("a");
         var (database, calls) = (new TaskCompletionSource<List<int>>(), 0);
         using var impatient = new CancellationTokenSource();
-        var callers = new[] { impatient.Token, Token, Token }.Select(token => script.Hybrid("a").GetOrCreateAsync("key", Compute, cancellationToken: token).AsTask()).ToList();
+        var callers = new[] { impatient.Token, Token, Token }
+            .Select(token => script.Hybrid("a").GetOrCreateAsync("key", Compute, cancellationToken: token).AsTask())
+            .ToList();
 
         await impatient.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => callers[0]);

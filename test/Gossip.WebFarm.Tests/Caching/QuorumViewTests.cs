@@ -74,7 +74,10 @@ public sealed class QuorumViewTests
         var peers = members.ToDictionary(static member => member.Node, static member => new Peer(member.Node));
         foreach (var member in members)
         {
-            peers[member.Node].OnStatus(TimeSpan.FromSeconds(1), new NodeStatus { TableId = table.Id, MemberId = member.Id, Suspects = suspects[member.Slot] }, table);
+            peers[member.Node].OnStatus(
+                TimeSpan.FromSeconds(1),
+                new NodeStatus { TableId = table.Id, MemberId = member.Id, Suspects = suspects[member.Slot] },
+                table);
         }
 
         Assert.Equal(yields, new QuorumView(table, members[1], node => peers[node]).HasOlderRival(suspects[1]));
@@ -82,7 +85,9 @@ public sealed class QuorumViewTests
 
     private static string Judge(string nodes, int silence, bool wasPaused = false)
     {
-        var members = Enumerable.Range(0, nodes.Length).Select(static slot => new CacheMember((ulong)slot + 1, default, Generation: (ulong)slot + 1, slot)).ToList();
+        var members = Enumerable.Range(0, nodes.Length)
+            .Select(static slot => new CacheMember((ulong)slot + 1, default, Generation: (ulong)slot + 1, slot))
+            .ToList();
         var table = PartitionTable.Bootstrap(members[0]) with { Members = [.. members] };
         var side = table.Where(member => nodes[member.Slot] == 'S');
         var peers = members.ToDictionary(static member => member.Node, static member => new Peer(member.Node));

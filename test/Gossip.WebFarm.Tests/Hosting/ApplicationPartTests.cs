@@ -32,7 +32,8 @@ public sealed class ApplicationPartTests
     {
         using var log = new LogLines();
         await using var cluster = new LocalCluster();
-        (string, string?, string)[] hosts = [("Shop", null, "cache"), ("Shop", null, "cache"), ("Wiki", "wiki", "cache"), ("Chat", null, "hubs"), ("Blog", null, "cache")];
+        (string, string?, string)[] hosts =
+            [("Shop", null, "cache"), ("Shop", null, "cache"), ("Wiki", "wiki", "cache"), ("Chat", null, "hubs"), ("Blog", null, "cache")];
         foreach (var (program, name, part) in hosts)
         {
             await cluster.AddWebAsync(builder => builder.Services.AddSingleton<ILoggerFactory>(log)
@@ -50,10 +51,12 @@ public sealed class ApplicationPartTests
     public void Section_reads_units_and_names_its_mistakes()
     {
         using var log = new LogLines();
-        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("Part:Size", "256MiB"), new("Part:Time", "10s"), new("Part:Tyme", "1")]).Build();
+        var configuration =
+            new ConfigurationBuilder().AddInMemoryCollection([new("Part:Size", "256MiB"), new("Part:Time", "10s"), new("Part:Tyme", "1")]).Build();
         var services = new ServiceCollection().AddSingleton<IConfiguration>(configuration).AddSingleton<ILoggerFactory>(log);
         services.AddOptions<MessagingOptions>().BindGossipSection(
-            "Part", static (section, options) => (options.HandlerBytes, options.BroadcastWindow) = (section.Size("Size") ?? 0, section.Time("Time") ?? default));
+            "Part",
+            static (section, options) => (options.HandlerBytes, options.BroadcastWindow) = (section.Size("Size") ?? 0, section.Time("Time") ?? default));
         using var provider = services.BuildServiceProvider();
         var factory = provider.GetRequiredService<IOptionsFactory<MessagingOptions>>();
 

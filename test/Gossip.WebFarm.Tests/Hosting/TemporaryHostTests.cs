@@ -25,7 +25,8 @@ public sealed class TemporaryHostTests
         await using var cluster = new LocalCluster();
         var root = Directory.CreateDirectory(cluster.DirectoryOf("site")).FullName;
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ContentRootPath = root });
-        builder.AddGossip(options => (options.ClusterName, options.Table) = (cluster.Name, new TableOptions { DataDirectory = cluster.DirectoryOf(directory) }));
+        builder.AddGossip(
+            options => (options.ClusterName, options.Table) = (cluster.Name, new TableOptions { DataDirectory = cluster.DirectoryOf(directory) }));
         builder.Services.AddDataProtection().PersistKeysToGossip();
         builder.Services.AddSingleton<TestServer>();
         using var host = builder.Build();

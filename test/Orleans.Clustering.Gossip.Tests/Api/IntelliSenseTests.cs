@@ -33,7 +33,9 @@ public sealed class IntelliSenseTests
     [InlineData(typeof(GossipTopics))]
     public void Node_shows_type_numbers_only_where_no_typed_call_exists(Type type, params string[] expected)
     {
-        var numbered = IntelliSense.Shown(type).OfType<IMethodSymbol>().Where(static method => method.Parameters.Any(static parameter => parameter.Name == "type"));
+        var numbered = IntelliSense.Shown(type)
+            .OfType<IMethodSymbol>()
+            .Where(static method => method.Parameters.Any(static parameter => parameter.Name == "type"));
 
         Assert.Equal(expected, numbered.Select(static method => method.Name).Order(StringComparer.Ordinal));
     }

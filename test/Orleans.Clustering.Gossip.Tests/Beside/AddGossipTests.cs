@@ -63,7 +63,9 @@ public sealed class AddGossipTests
         // A silo in this process cannot crash. A row whose port is closed, and a node that does crash, look the same from outside.
         var (plain, victim) = (await AddRowAsync(), await AddRowAsync());
         await using var nodes = new LocalCluster { Name = cluster.Id };
-        var node = await nodes.JoinAsync(silos[0].Get<GossipNode>(), options => (options.ServiceId, options.Metadata["orleans.silo"]) = (cluster.Id, victim.ToParsableString()));
+        var node = await nodes.JoinAsync(
+            silos[0].Get<GossipNode>(),
+            options => (options.ServiceId, options.Metadata["orleans.silo"]) = (cluster.Id, victim.ToParsableString()));
         await Awaiting.UntilAsync(() => silos.All(silo => silo.Get<GossipSilos>().NodeOf(victim) is not null && silo.Membership().Members.ContainsKey(victim)));
         await Task.WhenAll(silos.Select(silo => silo.Get<GossipNode>().UntilWatchingAsync(node)));
         await node.FallSilentAsync();
@@ -115,7 +117,8 @@ public sealed class AddGossipTests
         Assert.Contains("Table.InitialNodes", unused.Message, StringComparison.Ordinal);
 
         var silo = await cluster.AddSiloAsync(static silo => silo.AddGossip(static options => options.Table!.InitialNodes = 1));
-        var client = await cluster.AddClientAsync(static client => client.AddGossip(static options => (options.Table!.InitialNodes, options.Table.OperationTimeout) = (1, TimeSpan.FromMinutes(2))));
+        var client = await cluster.AddClientAsync(
+            static client => client.AddGossip(static options => (options.Table!.InitialNodes, options.Table.OperationTimeout) = (1, TimeSpan.FromMinutes(2))));
         await client.Get<IGossipStore>().SetAsync("key", "value", cancellationToken: Token);
 
         Assert.Equal("value", (await client.Get<IGossipStore>().GetAsync("key", Token))!.Read<string>());
@@ -136,7 +139,9 @@ public sealed class AddGossipTests
         await Awaiting.UntilAsync(() => silos.All(silo => silos.All(other => silo.Membership().GetSiloStatus(other.Address()) == SiloStatus.Active)));
         foreach (var key in Enumerable.Range(0, 20))
         {
-            Assert.All(await Task.WhenAll(silos.Select(silo => silo.Get<IGrainFactory>().GetGrain<IEchoGrain>(key).EchoAsync(key))), echo => Assert.Equal(key, echo));
+            Assert.All(
+                await Task.WhenAll(silos.Select(silo => silo.Get<IGrainFactory>().GetGrain<IEchoGrain>(key).EchoAsync(key))),
+                echo => Assert.Equal(key, echo));
         }
     }
 

@@ -44,7 +44,9 @@ public sealed class BesideDefaultsTests
 
         Assert.Equal(isOurs, host.Get<IMembershipTable>() is GossipMembershipTable);
         Assert.Equal(hasVoters, OptionsOf(host).Table is not null);
-        Assert.Equal(isOurs, host.Get<IOptions<ClusterMembershipOptions>>().Value.IAmAliveTablePublishTimeout != new ClusterMembershipOptions().IAmAliveTablePublishTimeout);
+        Assert.Equal(
+            isOurs,
+            host.Get<IOptions<ClusterMembershipOptions>>().Value.IAmAliveTablePublishTimeout != new ClusterMembershipOptions().IAmAliveTablePublishTimeout);
     }
 
     [Theory]

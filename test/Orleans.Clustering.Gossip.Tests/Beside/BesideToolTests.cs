@@ -63,7 +63,10 @@ public sealed class BesideToolTests : IAsyncDisposable
         var silos = await StartAsync(1, initialNodes: 0);
 
         Assert.Equal("[]", (await RunAsync(silos[0], "table recover --json --timeout 1s")).Trim());
-        Assert.StartsWith("Nothing was recovered. These silos have no store", await RunAsync(silos[0], "table recover --yes --timeout 1s", exitCode: 1), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Nothing was recovered. These silos have no store",
+            await RunAsync(silos[0], "table recover --yes --timeout 1s", exitCode: 1),
+            StringComparison.Ordinal);
         Assert.StartsWith("These silos have no store", await RunAsync(silos[0], "table status --timeout 1s", exitCode: 3), StringComparison.Ordinal);
     }
 
@@ -73,7 +76,8 @@ public sealed class BesideToolTests : IAsyncDisposable
         var silos = await StartAsync(3, initialNodes: 3);
         var survivor = silos[0].Get<GossipNode>();
         await survivor.Store.SetAsync("color", "blue", cancellationToken: Token);
-        await Awaiting.UntilAsync(async () => await survivor.GetTableStatusAsync(Token) is { Voters.Length: 3, Coordination: { Voters.Length: 3, Diagnosis: "" } });
+        await Awaiting.UntilAsync(
+            async () => await survivor.GetTableStatusAsync(Token) is { Voters.Length: 3, Coordination: { Voters.Length: 3, Diagnosis: "" } });
 
         // The nodes end before their silos, so that they cannot hand over their votes.
         await Task.WhenAll(silos[1..].Select(static silo => silo.Get<GossipNode>().RuntimeOrNull!.DisposeAsync().AsTask()));
@@ -121,7 +125,9 @@ public sealed class BesideToolTests : IAsyncDisposable
     }
 
     private static IEnumerable<string> Describe(JsonElement silos) =>
-        silos.EnumerateArray().Select(static silo => $"{silo.GetProperty("address")} {silo.GetProperty("status")}{CordonOf(silo)}").Order(StringComparer.Ordinal);
+        silos.EnumerateArray()
+            .Select(static silo => $"{silo.GetProperty("address")} {silo.GetProperty("status")}{CordonOf(silo)}")
+            .Order(StringComparer.Ordinal);
 
     private static string CordonOf(JsonElement silo) => silo.TryGetProperty("cordon", out var cordon) ? $" {cordon}" : "";
 

@@ -100,12 +100,13 @@ public sealed class ClientMembershipTests : IAsyncDisposable
     private static void RemoveGrain(ISiloBuilder silo) =>
         silo.Services.PostConfigure<GrainTypeOptions>(static options => options.Classes.Remove(typeof(MembershipCopyGrain)));
 
-    private Task<IHost> AddSiloAsync(Action<ISiloBuilder> configure) => _cluster.AddSiloAsync(silo => configure(silo.Configure<ClusterMembershipOptions>(static options =>
-    {
-        options.TableRefreshTimeout = TimeSpan.FromDays(1); // the first period is a random part of this
-        options.IAmAliveTablePublishTimeout = TimeSpan.FromDays(1);
-        options.DefunctSiloCleanupPeriod = null;
-    })));
+    private Task<IHost> AddSiloAsync(Action<ISiloBuilder> configure) =>
+        _cluster.AddSiloAsync(silo => configure(silo.Configure<ClusterMembershipOptions>(static options =>
+        {
+            options.TableRefreshTimeout = TimeSpan.FromDays(1); // the first period is a random part of this
+            options.IAmAliveTablePublishTimeout = TimeSpan.FromDays(1);
+            options.DefunctSiloCleanupPeriod = null;
+        })));
 
     private Task<IHost> AddClientAsync(Questions questions) => _cluster.AddClientAsync(client => client
         .AddGossip()

@@ -15,7 +15,9 @@ internal sealed class Database(string kind) : IAsyncDisposable
 
     private const string Versions = "/usr/lib/postgresql";
 
-    /// <summary>The queries that Microsoft's provider loads from the database. Its package has no scripts, so this is the least schema for one cluster.</summary>
+    /// <summary>
+    /// The queries that Microsoft's provider loads from the database. Its package has no scripts, so this is the least schema for one cluster.
+    /// </summary>
     private const string Schema = """
         create table head as select 0 as version;
         create table silos (
@@ -85,7 +87,8 @@ internal sealed class Database(string kind) : IAsyncDisposable
 
     private async Task StartPostgreSqlAsync()
     {
-        var programs = (Directory.Exists(Versions) ? Directory.GetDirectories(Versions) : []).FirstOrDefault(static version => File.Exists($"{version}/bin/postgres"));
+        var programs = (Directory.Exists(Versions) ? Directory.GetDirectories(Versions) : []).FirstOrDefault(
+            static version => File.Exists($"{version}/bin/postgres"));
         Skipping.Unless(programs is not null, "PostgreSQL is not installed: apt-get install postgresql.");
         var (exitCode, _, errors) = await TestProcess.RunAsync(Command("initdb", "--no-sync", "--no-locale", "--auth=trust", "--username=postgres", _folder));
         Assert.True(exitCode == 0, errors);

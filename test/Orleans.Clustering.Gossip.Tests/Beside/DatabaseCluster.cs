@@ -38,7 +38,8 @@ internal sealed class DatabaseCluster(string kind) : IAsyncDisposable
         Database.AddTo(silo).UseSmallCache().ConfigureEndpoints(Address, FreePorts.FindConsecutive(1), FreePorts.FindConsecutive(1));
 
         // Orleans' own probes declare no silo dead: neither on a busy machine, nor in place of gossip.
-        silo.Configure<ClusterMembershipOptions>(static options => (options.NumMissedProbesLimit, options.TableRefreshTimeout) = (1000, TimeSpan.FromSeconds(2)));
+        silo.Configure<ClusterMembershipOptions>(
+            static options => (options.NumMissedProbesLimit, options.TableRefreshTimeout) = (1000, TimeSpan.FromSeconds(2)));
         configure?.Invoke(silo);
     });
 
@@ -95,7 +96,9 @@ internal static class OrleansHosts
 
     public static T Part<T>(this IHost silo) => silo.Services.GetServices<ILifecycleParticipant<ISiloLifecycle>>().OfType<T>().Single();
 
-    /// <summary>Orleans reserves 9 MB for the addresses of grains. Each start of a silo forces full collections, which scan that of every silo in the process.</summary>
+    /// <summary>
+    /// Orleans reserves 9 MB for the addresses of grains. Each start of a silo forces full collections, which scan that of every silo in the process.
+    /// </summary>
     public static ISiloBuilder UseSmallCache(this ISiloBuilder silo) => silo.Configure<GrainDirectoryOptions>(static options => options.CacheSize = 10_000);
 
     public static SiloAddress Address(this IHost silo) => silo.Get<ILocalSiloDetails>().SiloAddress;

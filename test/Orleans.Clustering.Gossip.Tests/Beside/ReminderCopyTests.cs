@@ -119,14 +119,18 @@ public sealed class ReminderCopyTests : IAsyncDisposable
     {
         var silo = await _cluster.AddSiloAsync(static silo => silo.AddGossip());
 
-        Assert.Contains("no reminder provider", (await Assert.ThrowsAsync<GossipClusteringException>(() => PlanInAsync(silo))).Message, StringComparison.Ordinal);
-        Assert.Contains("the store is disabled", (await Assert.ThrowsAsync<GossipClusteringException>(() => PlanOutAsync(silo))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "no reminder provider", (await Assert.ThrowsAsync<GossipClusteringException>(() => PlanInAsync(silo))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "the store is disabled", (await Assert.ThrowsAsync<GossipClusteringException>(() => PlanOutAsync(silo))).Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<ArgumentException>(() => GossipReminderCopy.PlanAsync(silo.Services, ReminderHome.Database, ReminderHome.Database, Token));
     }
 
-    private static Task<GossipReminderCopy> PlanInAsync(IHost silo) => GossipReminderCopy.PlanAsync(silo.Services, ReminderHome.Database, ReminderHome.GossipStore, Token);
+    private static Task<GossipReminderCopy> PlanInAsync(IHost silo) =>
+        GossipReminderCopy.PlanAsync(silo.Services, ReminderHome.Database, ReminderHome.GossipStore, Token);
 
-    private static Task<GossipReminderCopy> PlanOutAsync(IHost silo) => GossipReminderCopy.PlanAsync(silo.Services, ReminderHome.GossipStore, ReminderHome.Database, Token);
+    private static Task<GossipReminderCopy> PlanOutAsync(IHost silo) =>
+        GossipReminderCopy.PlanAsync(silo.Services, ReminderHome.GossipStore, ReminderHome.Database, Token);
 
     private static ISiloBuilder AddStore(ISiloBuilder silo) => silo.AddGossip(static options =>
     {
@@ -142,7 +146,13 @@ public sealed class ReminderCopyTests : IAsyncDisposable
     {
         foreach (var i in Enumerable.Range(first, count))
         {
-            var reminder = new ReminderEntry { GrainId = GrainId.Create("cart", $"{i}"), ReminderName = "expire", StartAt = DateTime.UtcNow.AddDays(i), Period = TimeSpan.FromHours(i) };
+            var reminder = new ReminderEntry
+            {
+                GrainId = GrainId.Create("cart", $"{i}"),
+                ReminderName = "expire",
+                StartAt = DateTime.UtcNow.AddDays(i),
+                Period = TimeSpan.FromHours(i),
+            };
             await silo.Get<IReminderTable>().UpsertRow(reminder, Token);
         }
     }

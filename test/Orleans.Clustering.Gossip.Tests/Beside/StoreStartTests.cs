@@ -66,9 +66,11 @@ public sealed class StoreStartTests : IAsyncDisposable
     {
         var grain = GrainId.Create("cart", "7");
         var voter = await AddVoterAsync();
-        await voter.Get<IReminderTable>().UpsertRow(new() { GrainId = grain, ReminderName = "expire", StartAt = DateTime.UtcNow.AddDays(1), Period = TimeSpan.FromDays(1) }, Token);
+        await voter.Get<IReminderTable>()
+            .UpsertRow(new() { GrainId = grain, ReminderName = "expire", StartAt = DateTime.UtcNow.AddDays(1), Period = TimeSpan.FromDays(1) }, Token);
         var reader = await _cluster.AddSiloAsync(static silo => silo.UseGossipReminders().AddGossip(static options =>
-            (options.Table!.InitialNodes, options.Table.Votes, options.Table.OperationTimeout, options.InitializationTimeout) = (1, false, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(2))));
+            (options.Table!.InitialNodes, options.Table.Votes, options.Table.OperationTimeout, options.InitializationTimeout) =
+                (1, false, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(2))));
         var table = reader.Get<IReminderTable>();
         await _cluster.StopAsync(voter);
 
@@ -78,7 +80,8 @@ public sealed class StoreStartTests : IAsyncDisposable
 
         Assert.Equal(grain, Assert.Single((await reading).Reminders).GrainId);
 
-        Task<IHost> AddVoterAsync() => _cluster.AddSiloAsync(silo => AddStore(silo, 0).UseGossipReminders().AddGossip(static options => options.Table!.InitialNodes = 1));
+        Task<IHost> AddVoterAsync() =>
+            _cluster.AddSiloAsync(silo => AddStore(silo, 0).UseGossipReminders().AddGossip(static options => options.Table!.InitialNodes = 1));
     }
 
     [Theory]
@@ -109,7 +112,8 @@ public sealed class StoreStartTests : IAsyncDisposable
         await _cluster.AddSiloAsync(silo => AddStore(silo, 0)
             .AddGossip(static options => options.Table!.OperationTimeout = TimeSpan.FromSeconds(1))
             .AddStartupTask(
-                static (services, token) => Assert.ThrowsAsync<CoordinationUnavailableException>(() => services.GetRequiredService<IGossipStore>().GetAsync("key", token)),
+                static (services, token) =>
+                    Assert.ThrowsAsync<CoordinationUnavailableException>(() => services.GetRequiredService<IGossipStore>().GetAsync("key", token)),
                 ServiceLifecycleStage.RuntimeServices));
 
         Assert.True(HasWarned("before this silo joined"));

@@ -17,7 +17,8 @@ public sealed class GossipGatewayListProviderTests
     public async Task Client_behind_published_ports_is_not_told_to_recover()
     {
         var (published, inner, name) = (FreePorts.FindConsecutive(1), FreePorts.FindConsecutive(1), $"{Guid.NewGuid():N}");
-        await using var silo = ProviderHandle.Silo(name, options => (options.BindAddress, options.AdvertiseAddress) = ($"127.0.0.1:{published}", $"127.0.0.1:{inner}"));
+        await using var silo = ProviderHandle.Silo(
+            name, options => (options.BindAddress, options.AdvertiseAddress) = ($"127.0.0.1:{published}", $"127.0.0.1:{inner}"));
         await silo.Table.InitializeMembershipTable(true);
         await using var client = ProviderHandle.Client(name, options => options.Seeds.Add($"127.0.0.1:{published}"));
         await client.Gateways.InitializeGatewayListProvider();
@@ -27,7 +28,8 @@ public sealed class GossipGatewayListProviderTests
         {
             var error = await Assert.ThrowsAsync<TableUnavailableException>(() => client.Node.Table.ReadAllAsync(TestContext.Current.CancellationToken));
             Assert.DoesNotContain("recover", error.Message, StringComparison.Ordinal);
-            return error.Message.Contains("cannot reach any member", StringComparison.Ordinal) && error.Message.Contains("AdvertiseAddress", StringComparison.Ordinal);
+            return error.Message.Contains("cannot reach any member", StringComparison.Ordinal)
+                && error.Message.Contains("AdvertiseAddress", StringComparison.Ordinal);
         });
     }
 
@@ -91,7 +93,8 @@ public sealed class GossipGatewayListProviderTests
     public async Task Unresolvable_seed_is_looked_up_again_at_each_attempt()
     {
         byte[][] known = [];
-        await using var dns = new FakeDns((query, _) => [DnsBytes.Reply(query, code: known.Length == 0 ? NoSuchName : 0, answers: DnsBytes.Asked(query).Type == DnsBytes.A ? known : [])]);
+        await using var dns = new FakeDns(
+            (query, _) => [DnsBytes.Reply(query, code: known.Length == 0 ? NoSuchName : 0, answers: DnsBytes.Asked(query).Type == DnsBytes.A ? known : [])]);
         await using var cluster = await Providers.StartAsync(1);
         await cluster.Table(0).InsertRow(Entries.New(SiloStatus.Active), (await cluster.Table(0).ReadAll()).Version.Next());
         await using var client = cluster.NewClient(options =>
@@ -119,7 +122,10 @@ public sealed class GossipGatewayListProviderTests
         {
             options.Seeds.Add("127.0.0.1:1");
             options.Table!.OperationTimeout = TimeSpan.FromMilliseconds(100);
-            options.Tls = new TlsOptions { AuthoritiesSelector = () => isMounted ? [TestAuthority.Common.Root] : throw new FileNotFoundException("The secret is not mounted yet.") };
+            options.Tls = new TlsOptions
+            {
+                AuthoritiesSelector = () => isMounted ? [TestAuthority.Common.Root] : throw new FileNotFoundException("The secret is not mounted yet."),
+            };
         });
         _ = client.Node; // its options are valid
         isMounted = false;

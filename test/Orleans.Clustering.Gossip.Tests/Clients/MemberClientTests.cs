@@ -19,7 +19,9 @@ public sealed class MemberClientTests
     {
         await using var cluster = new LocalCluster();
         var ports = FreePorts.Find(2);
-        using var silo = CreateBuilder(cluster, "silo").UseOrleans(builder => builder.ConfigureEndpoints(IPAddress.Loopback, ports[0], ports[1]).UseGossipClustering()).Build();
+        using var silo = CreateBuilder(cluster, "silo")
+            .UseOrleans(builder => builder.ConfigureEndpoints(IPAddress.Loopback, ports[0], ports[1]).UseGossipClustering())
+            .Build();
         await silo.StartAsync(Token);
         var voter = silo.Services.GetRequiredService<GossipNode>();
         using var site = CreateBuilder(cluster, "site").AddGossip(options => options.Seeds.Add(LocalCluster.Address(voter)))

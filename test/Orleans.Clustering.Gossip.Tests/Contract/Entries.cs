@@ -25,7 +25,8 @@ internal static class Entries
         IAmAliveTime = Noon,
     };
 
-    public static Tuple<SiloAddress, DateTime> Vote(int generation, int seconds) => Tuple.Create(SiloAddress.New(IPAddress.Loopback, 12345, generation), Noon.AddSeconds(seconds));
+    public static Tuple<SiloAddress, DateTime> Vote(int generation, int seconds) =>
+        Tuple.Create(SiloAddress.New(IPAddress.Loopback, 12345, generation), Noon.AddSeconds(seconds));
 
     /// <summary>All fields, to the last tick.</summary>
     public static string Describe(MembershipEntry entry) => string.Join(' ', Fields(entry, withHeartbeat: true));
@@ -44,7 +45,9 @@ internal static class Entries
         yield return $"{entry.Status} {entry.ProxyPort} {entry.HostName} {entry.SiloName} {entry.RoleName ?? "null"} {entry.UpdateZone} {entry.FaultZone}";
         yield return Time(entry.StartTime);
         yield return withHeartbeat ? Time(entry.IAmAliveTime) : "";
-        yield return entry.SuspectTimes is null ? "none" : string.Join(',', entry.SuspectTimes.Select(vote => $"{vote.Item1.ToParsableString()}={Time(vote.Item2)}"));
+        yield return entry.SuspectTimes is null
+            ? "none"
+            : string.Join(',', entry.SuspectTimes.Select(vote => $"{vote.Item1.ToParsableString()}={Time(vote.Item2)}"));
     }
 
     private static string Time(DateTime time) => $"{time.Ticks}{time.Kind}";

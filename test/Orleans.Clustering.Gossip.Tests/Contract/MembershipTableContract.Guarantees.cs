@@ -384,6 +384,8 @@ public partial class MembershipTableContract
         // Orleans treats all times as UTC, whatever their kind.
         entry.StartTime = DateTime.SpecifyKind(Entries.Noon, DateTimeKind.Local);
         await UpdateAsync(cluster.Table(0), entry.SiloAddress, row => row.StartTime = entry.StartTime);
-        Assert.Equal((Entries.Noon.Ticks, DateTimeKind.Utc), Assert.Single((await cluster.Table(0).ReadAll()).Members).Item1.StartTime is var time ? (time.Ticks, time.Kind) : default);
+        Assert.Equal(
+            (Entries.Noon.Ticks, DateTimeKind.Utc),
+            Assert.Single((await cluster.Table(0).ReadAll()).Members).Item1.StartTime is var time ? (time.Ticks, time.Kind) : default);
     }
 }

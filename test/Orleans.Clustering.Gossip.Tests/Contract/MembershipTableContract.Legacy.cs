@@ -83,7 +83,8 @@ public partial class MembershipTableContract
         var inserted = await Task.WhenAll(Enumerable.Range(0, Workers).Select(i => Task.Run(() => cluster.Table(i).InsertRow(entry, start))));
         Assert.Single(inserted, won => won);
 
-        await Task.WhenAll(Enumerable.Range(1, Workers - 1).Select(i => Task.Run(() => UpdateAsync(cluster.Table(i), entry.SiloAddress, static row => row.ProxyPort++))));
+        await Task.WhenAll(
+            Enumerable.Range(1, Workers - 1).Select(i => Task.Run(() => UpdateAsync(cluster.Table(i), entry.SiloAddress, static row => row.ProxyPort++))));
 
         var table = await cluster.Table(0).ReadAll();
         Assert.Equal(Workers, table.Version.Version);
@@ -117,7 +118,10 @@ public partial class MembershipTableContract
         await using var cluster = await StartAsync();
         var table = cluster.Table(0);
         var old = Entries.Noon.AddDays(-10);
-        foreach (var status in new[] { SiloStatus.Created, SiloStatus.Joining, SiloStatus.Active, SiloStatus.ShuttingDown, SiloStatus.Stopping, SiloStatus.Dead })
+        foreach (var status in new[]
+        {
+            SiloStatus.Created, SiloStatus.Joining, SiloStatus.Active, SiloStatus.ShuttingDown, SiloStatus.Stopping, SiloStatus.Dead,
+        })
         {
             var entry = Entries.New(status);
             (entry.StartTime, entry.IAmAliveTime) = (old, old);

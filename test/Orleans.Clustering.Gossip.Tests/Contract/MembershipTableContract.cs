@@ -41,7 +41,9 @@ public partial class MembershipTableContract
         var read = await table.ReadRowAsync(entry.SiloAddress, Token);
         Assert.True(await table.UpdateRowAsync(entry, read.Members[0].Item2, read.Version.Next(), Token));
         await table.UpdateIAmAliveAsync(new MembershipEntry { SiloAddress = entry.SiloAddress, IAmAliveTime = Entries.Noon.AddMinutes(1) }, Token);
-        Assert.Equal((2, Entries.Noon.AddMinutes(1)), (read = await table.ReadAll()) is { } all ? (all.Version.Version, all.Members[0].Item1.IAmAliveTime) : default);
+        Assert.Equal(
+            (2, Entries.Noon.AddMinutes(1)),
+            (read = await table.ReadAll()) is { } all ? (all.Version.Version, all.Members[0].Item1.IAmAliveTime) : default);
         await table.CleanupDefunctSiloEntriesAsync(new DateTimeOffset(Entries.Noon.AddDays(1)), Token);
         Assert.Empty((await table.ReadAll()).Members);
         await table.DeleteMembershipTableEntriesAsync(cluster.Name, Token);

@@ -12,7 +12,8 @@ internal sealed class ProviderHandle : ISiloBuilder, IClientBuilder, IAsyncDispo
 {
     private readonly ServiceProvider _provider;
 
-    private ProviderHandle(string cluster, string service, Action<GossipClusteringOptions> configure, bool isClient, Action<IServiceCollection>? services = null)
+    private ProviderHandle(
+        string cluster, string service, Action<GossipClusteringOptions> configure, bool isClient, Action<IServiceCollection>? services = null)
     {
         Services.AddSingleton<IConfiguration>(Configuration).AddLogging().AddSingleton(TimeProvider.System);
         Services.Configure<ClusterOptions>(options => (options.ClusterId, options.ServiceId) = (cluster, service));
@@ -47,10 +48,12 @@ internal sealed class ProviderHandle : ISiloBuilder, IClientBuilder, IAsyncDispo
 
     public string Address => $"{Node.View.Local.Address}";
 
-    public static ProviderHandle Silo(string cluster, Action<GossipClusteringOptions> configure, string service = "tests", Action<IServiceCollection>? services = null) =>
+    public static ProviderHandle Silo(
+        string cluster, Action<GossipClusteringOptions> configure, string service = "tests", Action<IServiceCollection>? services = null) =>
         new(cluster, service, configure, isClient: false, services);
 
-    public static ProviderHandle Client(string cluster, Action<GossipClusteringOptions> configure, string service = "tests") => new(cluster, service, configure, isClient: true);
+    public static ProviderHandle Client(string cluster, Action<GossipClusteringOptions> configure, string service = "tests") =>
+        new(cluster, service, configure, isClient: true);
 
     /// <summary>Shortens the timeout of the table's calls, once the calls that must succeed are done.</summary>
     public void ExpectTimeouts() => Node.TableOrNull!.Client.Timeout = TimeSpan.FromSeconds(1);

@@ -13,15 +13,19 @@ internal static class Providers
     /// <summary>The timeout of a call while coordinators are killed. It is long enough that every call succeeds.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    public static Task<LocalCluster> StartAsync(int nodes, string? name = null) => new LocalCluster { Name = name ?? LocalCluster.NewName() }.SetUpAsync(async cluster =>
-    {
-        for (var i = 0; i < nodes; i++)
+    public static Task<LocalCluster> StartAsync(int nodes, string? name = null) =>
+        new LocalCluster { Name = name ?? LocalCluster.NewName() }.SetUpAsync(async cluster =>
         {
-            await cluster.AddProviderAsync(options => options.Table!.Founding = options.Seeds.Count == 0 ? TableFounding.Single : TableFounding.Never);
-        }
-    });
+            for (var i = 0; i < nodes; i++)
+            {
+                await cluster.AddProviderAsync(options => options.Table!.Founding = options.Seeds.Count == 0 ? TableFounding.Single : TableFounding.Never);
+            }
+        });
 
-    /// <summary>Starts three providers that keep the table on disk, and whose coordinator is killed repeatedly. Only the handles of further nodes, which do not vote, are listed.</summary>
+    /// <summary>
+    /// Starts three providers that keep the table on disk, and whose coordinator is killed repeatedly.
+    /// Only the handles of further nodes, which do not vote, are listed.
+    /// </summary>
     public static Task<LocalCluster> StartKillingAsync(int nodes) => new LocalCluster { StopsAtOnce = true }.SetUpAsync(async cluster =>
     {
         var voters = new GossipNode[Voters];
@@ -37,7 +41,8 @@ internal static class Providers
 
         for (var i = 0; i < nodes; i++)
         {
-            await cluster.AddProviderAsync(static options => (options.Table!.Votes, options.Table.Founding, options.Table.OperationTimeout) = (false, TableFounding.Never, Patience));
+            await cluster.AddProviderAsync(
+                static options => (options.Table!.Votes, options.Table.Founding, options.Table.OperationTimeout) = (false, TableFounding.Never, Patience));
         }
 
         cluster.KeepKillingCoordinator(voters, index => StartVoterAsync(cluster, index));
@@ -60,12 +65,13 @@ internal static class Providers
     }
 
     /// <summary>Creates a client that watches the cluster.</summary>
-    public static ProviderHandle NewClient(this LocalCluster cluster, Action<GossipClusteringOptions>? configure = null) => ProviderHandle.Client(cluster.Name, options =>
-    {
-        Configure(options, []);
-        cluster.AddSeeds(options);
-        configure?.Invoke(options);
-    });
+    public static ProviderHandle NewClient(this LocalCluster cluster, Action<GossipClusteringOptions>? configure = null) =>
+        ProviderHandle.Client(cluster.Name, options =>
+        {
+            Configure(options, []);
+            cluster.AddSeeds(options);
+            configure?.Invoke(options);
+        });
 
     public static void Configure(GossipClusteringOptions options, IEnumerable<string> seeds)
     {

@@ -142,7 +142,8 @@ public sealed class FirstDeploymentTests : IAsyncDisposable
     {
         var builder = new TestingHost.InProcessTestClusterBuilder(initialSilosCount: 1);
         builder.Options.ConfigureFileLogging = false;
-        builder.ConfigureSilo((_, silo) => silo.UseGossipClustering(static options => options.BindAddress = LocalCluster.AnyPort).Services.AddSingleton<ILoggerProvider>(_warnings));
+        builder.ConfigureSilo((_, silo) =>
+            silo.UseGossipClustering(static options => options.BindAddress = LocalCluster.AnyPort).Services.AddSingleton<ILoggerProvider>(_warnings));
         await using var cluster = builder.Build();
 
         await cluster.DeployAsync(Token);

@@ -38,7 +38,8 @@ public sealed class GossipExceptionCodecTests(GossipExceptionCodecTests.Silo sil
             Assert.Equal($"Text of {type.Name}", error.Message);
             Assert.Contains(nameof(FailingGrain), error.StackTrace, StringComparison.Ordinal);
 
-            var cause = (await Assert.ThrowsAsync<InvalidOperationException>(() => Grain.ThrowAsync(type.AssemblyQualifiedName!, asCause: true))).InnerException;
+            var cause =
+                (await Assert.ThrowsAsync<InvalidOperationException>(() => Grain.ThrowAsync(type.AssemblyQualifiedName!, asCause: true))).InnerException;
             Assert.Equal((type, error.Message), (cause?.GetType(), cause?.Message));
         }
     }
@@ -52,7 +53,8 @@ public sealed class GossipExceptionCodecTests(GossipExceptionCodecTests.Silo sil
         {
             var sent = Encoding.Latin1.GetString(silo.Service<Serializer>().SerializeToArray(Create(type, silo.Service<ExceptionCodec>(), "Delete entries.")));
 
-            var error = receiver.GetRequiredService<Serializer>().Deserialize<Exception>(Encoding.Latin1.GetBytes(sent.Replace("Gossip", "Absent", StringComparison.Ordinal)));
+            var error = receiver.GetRequiredService<Serializer>()
+                .Deserialize<Exception>(Encoding.Latin1.GetBytes(sent.Replace("Gossip", "Absent", StringComparison.Ordinal)));
 
             Assert.Equal("Delete entries.", Assert.IsType<UnavailableExceptionFallbackException>(error).Message);
         }
@@ -119,7 +121,8 @@ public sealed class GossipExceptionCodecTests(GossipExceptionCodecTests.Silo sil
         public async ValueTask InitializeAsync() => Cluster = await SiloCluster.StartAloneAsync(
             static silo => silo.AddGossipGrainStorage(Storage),
             configureClient: static client => client.Services.Remove(
-                client.Services.Single(static service => service.ServiceType == typeof(IGeneralizedCodec) && service.ImplementationType == typeof(GossipExceptionCodec))));
+                client.Services.Single(
+                    static service => service.ServiceType == typeof(IGeneralizedCodec) && service.ImplementationType == typeof(GossipExceptionCodec))));
 
         public ValueTask DisposeAsync() => Cluster?.DisposeAsync() ?? ValueTask.CompletedTask;
 
@@ -136,7 +139,8 @@ public sealed class GossipExceptionCodecTests(GossipExceptionCodecTests.Silo sil
         Task WriteWithoutLockAsync();
     }
 
-    public sealed class FailingGrain([PersistentState("text", Storage)] IPersistentState<List<string>> state, GossipLocks locks, GossipStore store, ExceptionCodec codec)
+    public sealed class FailingGrain(
+        [PersistentState("text", Storage)] IPersistentState<List<string>> state, GossipLocks locks, GossipStore store, ExceptionCodec codec)
         : Grain, IFailingGrain
     {
         public Task ThrowAsync(string type, bool asCause)

@@ -30,7 +30,12 @@ public sealed class GossipProviderBuilderTests
     [Fact]
     public void Silo_options_are_read_in_the_usual_notations()
     {
-        var options = Read(($"{Section}:InitializationTimeout", "90s"), ($"{Section}:ReportDeaths", "yes"), ($"{Section}:ReportDeathsAfter", "3s"), ($"{Section}:StopWithoutMajorityAfter", "2s"), ($"{Section}:Table:Votes", "no"));
+        var options = Read(
+            ($"{Section}:InitializationTimeout", "90s"),
+            ($"{Section}:ReportDeaths", "yes"),
+            ($"{Section}:ReportDeathsAfter", "3s"),
+            ($"{Section}:StopWithoutMajorityAfter", "2s"),
+            ($"{Section}:Table:Votes", "no"));
         Assert.Equal((TimeSpan.FromSeconds(90), true, false), (options.InitializationTimeout, options.ReportDeaths, options.Table!.Votes));
         Assert.Equal((TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(2)), (options.ReportDeathsAfter, options.StopWithoutMajorityAfter));
     }
@@ -64,7 +69,8 @@ public sealed class GossipProviderBuilderTests
         const string url = "http://127.0.0.1:1/gossip";
         using var warnings = new Warnings();
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?> { [$"{Section}:ProviderType"] = "Gossip", [$"{section}:Listener:Url"] = url, [$"{section}:Listener:Urls"] = url });
+        builder.Configuration.AddInMemoryCollection(
+            new Dictionary<string, string?> { [$"{Section}:ProviderType"] = "Gossip", [$"{section}:Listener:Url"] = url, [$"{section}:Listener:Urls"] = url });
         builder.Services.AddSingleton<ILoggerProvider>(warnings);
         builder.UseOrleans().AddGossipWebListener();
         using var host = builder.Build();
@@ -76,7 +82,8 @@ public sealed class GossipProviderBuilderTests
 
     private static GossipClusteringOptions Read(params (string Key, string Value)[] settings)
     {
-        var configuration = new ConfigurationBuilder().AddInMemoryCollection(settings.ToDictionary(static item => item.Key, static item => (string?)item.Value)).Build();
+        var configuration =
+            new ConfigurationBuilder().AddInMemoryCollection(settings.ToDictionary(static item => item.Key, static item => (string?)item.Value)).Build();
         var services = new ServiceCollection();
         services.AddSingleton<IConfiguration>(configuration).AddLogging();
         services.Configure<ClusterOptions>(static options => (options.ClusterId, options.ServiceId) = ("orders", "shop"));

@@ -64,7 +64,8 @@ public sealed class InitializationTests
     [Fact]
     public async Task Failed_initialization_names_a_taken_port_and_holds_none()
     {
-        await using var first = await GossipNode.StartAsync(new GossipOptions { BindAddress = LocalCluster.NewAddress() }, cancellationToken: TestContext.Current.CancellationToken);
+        await using var first = await GossipNode.StartAsync(
+            new GossipOptions { BindAddress = LocalCluster.NewAddress() }, cancellationToken: TestContext.Current.CancellationToken);
         var address = $"{first.View.Local.Address}";
         await using (var handle = ProviderHandle.Silo("alone", options => options.BindAddress = address))
         {
@@ -73,14 +74,16 @@ public sealed class InitializationTests
         }
 
         await first.StopAsync(TestContext.Current.CancellationToken);
-        await using var second = await GossipNode.StartAsync(new GossipOptions { BindAddress = address }, cancellationToken: TestContext.Current.CancellationToken);
+        await using var second = await GossipNode.StartAsync(
+            new GossipOptions { BindAddress = address }, cancellationToken: TestContext.Current.CancellationToken);
     }
 
     [Fact]
     public async Task Silo_at_the_address_of_a_running_silo_does_not_start()
     {
         using var host = new StandInHost();
-        await using var living = ProviderHandle.Silo("alone", static options => options.BindAddress = "127.0.0.1:0", services: services => host.AddTo(services, At(generation: 1)));
+        await using var living =
+            ProviderHandle.Silo("alone", static options => options.BindAddress = "127.0.0.1:0", services: services => host.AddTo(services, At(generation: 1)));
         await living.Table.InitializeMembershipTable(true);
         await using var newcomer = ProviderHandle.Silo(
             "alone",
@@ -93,7 +96,8 @@ public sealed class InitializationTests
             services: services => host.AddTo(services, At(generation: 2)));
 
         await newcomer.Table.ReadAll();
-        await newcomer.Node.WatchAsync(TestContext.Current.CancellationToken).FirstAsync(change => change.Current is { IsLocal: false, Metadata.Count: > 0 }, TestContext.Current.CancellationToken);
+        await newcomer.Node.WatchAsync(TestContext.Current.CancellationToken)
+            .FirstAsync(change => change.Current is { IsLocal: false, Metadata.Count: > 0 }, TestContext.Current.CancellationToken);
         var error = await Assert.ThrowsAsync<GossipClusteringException>(() => newcomer.Table.InitializeMembershipTable(true));
         Assert.Contains("Another silo runs at this silo's address, 127.0.0.1:5", error.Message, StringComparison.Ordinal);
 
@@ -107,6 +111,7 @@ public sealed class InitializationTests
         await handle.Table.InitializeMembershipTable(true);
         var address = handle.Address;
         handle.Dispose();
-        await using var second = await GossipNode.StartAsync(new GossipOptions { BindAddress = address }, cancellationToken: TestContext.Current.CancellationToken);
+        await using var second = await GossipNode.StartAsync(
+            new GossipOptions { BindAddress = address }, cancellationToken: TestContext.Current.CancellationToken);
     }
 }

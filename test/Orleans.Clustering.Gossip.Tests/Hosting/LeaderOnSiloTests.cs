@@ -28,7 +28,9 @@ public sealed class LeaderOnSiloTests
 
         await host.StartAsync(Token);
         await began.Task.WaitAsync(Patience, Token);
-        Assert.Equal(host.Services.GetRequiredService<GossipNode>().Instance, (await host.Services.GetRequiredService<GossipLocks>().FindAsync("job", Token))?.Node);
+        Assert.Equal(
+            host.Services.GetRequiredService<GossipNode>().Instance,
+            (await host.Services.GetRequiredService<GossipLocks>().FindAsync("job", Token))?.Node);
         await host.StopAsync(Token);
         Assert.True(await endedAsLeader.Task.WaitAsync(Patience, Token));
     }

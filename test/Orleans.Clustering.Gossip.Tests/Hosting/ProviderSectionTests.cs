@@ -46,7 +46,9 @@ public sealed class ProviderSectionTests
     public void Key_is_read_if_Orleans_is_added_to_the_services(bool isClient)
     {
         var builder = Builder((KeyPath, Key));
-        _ = isClient ? builder.Services.AddOrleansClient(static client => client.UseGossipClustering()) : builder.Services.AddOrleans(static silo => silo.UseGossipClustering());
+        _ = isClient
+            ? builder.Services.AddOrleansClient(static client => client.UseGossipClustering())
+            : builder.Services.AddOrleans(static silo => silo.UseGossipClustering());
         using var host = builder.Build();
 
         Assert.Equal([Key], Options<GossipOptions>(host).EncryptionKeys);
@@ -75,7 +77,8 @@ public sealed class ProviderSectionTests
     [Fact]
     public void Sections_set_the_options_of_reminders_storage_and_leases()
     {
-        var builder = Builder(("Orleans:Reminders:AcceptLoss", "true"), ("ORLEANS:GRAINSTORAGE:CARTS:SERIALIZERKEY", "own"), ("Orleans:Clustering:Leases", "true"));
+        var builder =
+            Builder(("Orleans:Reminders:AcceptLoss", "true"), ("ORLEANS:GRAINSTORAGE:CARTS:SERIALIZERKEY", "own"), ("Orleans:Clustering:Leases", "true"));
         builder.Services.AddKeyedSingleton<IGrainStorageSerializer, OrleansGrainStorageSerializer>("own");
         builder.UseOrleans(static silo => silo.UseGossipReminders().AddGossipGrainStorage("carts").AddGossipGrainStorage("others").UseGossipClustering());
         using var host = builder.Build();
@@ -106,7 +109,8 @@ public sealed class ProviderSectionTests
         using var host = builder.Build();
 
         Assert.NotEmpty(host.Services.GetServices<IHostedService>()); // validates the configuration
-        Assert.DoesNotContain(builder.Services, static service => service.ServiceType.Assembly == typeof(ProviderSection).Assembly || service.ServiceType == typeof(GossipNode));
+        Assert.DoesNotContain(
+            builder.Services, static service => service.ServiceType.Assembly == typeof(ProviderSection).Assembly || service.ServiceType == typeof(GossipNode));
     }
 
     /// <summary>Orleans refuses such a section too. Ignoring it would hide a forgotten <c>ProviderType</c>.</summary>
@@ -155,6 +159,7 @@ public sealed class ProviderSectionTests
 
     internal sealed class OwnDefault : IProviderBuilder<ISiloBuilder>
     {
-        public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) => builder.Services.Configure<ClusterOptions>(configurationSection);
+        public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
+            builder.Services.Configure<ClusterOptions>(configurationSection);
     }
 }

@@ -19,7 +19,8 @@ internal sealed class StandInHost : IHostApplicationLifetime, IDisposable
 
     public CancellationToken ApplicationStopped => CancellationToken.None;
 
-    public void AddTo(IServiceCollection services, SiloAddress silo) => services.AddSingleton<IHostApplicationLifetime>(this).AddSingleton<ILocalSiloDetails>(new Details(silo));
+    public void AddTo(IServiceCollection services, SiloAddress silo) =>
+        services.AddSingleton<IHostApplicationLifetime>(this).AddSingleton<ILocalSiloDetails>(new Details(silo));
 
     public void StopApplication() => _stopping.Cancel();
 

@@ -63,7 +63,9 @@ public sealed class WebOnlySiloTests
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseUrls($"http://127.0.0.1:{port}");
         builder.Services.AddRoutingCore().AddLogging();
-        builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan); // until then a server waits for its connections
+
+        // Until then a server waits for its connections.
+        builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan);
         var ports = FreePorts.Find(2);
         builder.UseOrleans(silo => silo.ConfigureEndpoints(IPAddress.Loopback, ports[0], ports[1]).UseGossipClustering((GossipClusteringOptions options) =>
         {

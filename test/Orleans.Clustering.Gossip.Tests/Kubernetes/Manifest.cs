@@ -45,7 +45,11 @@ internal sealed partial class Manifest
         var stream = new YamlStream();
         using var text = new StringReader(RepositoryFile.Read("samples", "Kubernetes", "statefulset.yaml"));
         stream.Load(text);
-        return new Manifest(stream.Documents.Select(static document => document.RootNode).ToDictionary(static root => Text(root["kind"]), StringComparer.Ordinal)) { StartsInOrder = startsInOrder };
+        return new Manifest(
+            stream.Documents.Select(static document => document.RootNode).ToDictionary(static root => Text(root["kind"]), StringComparer.Ordinal))
+        {
+            StartsInOrder = startsInOrder,
+        };
     }
 
     /// <summary>The environment variables of a pod.</summary>

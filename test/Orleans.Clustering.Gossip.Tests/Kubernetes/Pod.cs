@@ -22,7 +22,11 @@ internal sealed class Pod : IAsyncDisposable
     {
         (_manifest, Name, Address) = (manifest, name, address);
         Environment = environment;
-        _http = new HttpClient { BaseAddress = new Uri(string.Create(CultureInfo.InvariantCulture, $"http://{address}:{manifest.Readiness.Port}")), Timeout = ProbeTimeout };
+        _http = new HttpClient
+        {
+            BaseAddress = new Uri(string.Create(CultureInfo.InvariantCulture, $"http://{address}:{manifest.Readiness.Port}")),
+            Timeout = ProbeTimeout,
+        };
         var start = new ProcessStartInfo("dotnet", ["exec", program]) { WorkingDirectory = Path.GetDirectoryName(program) }; // as in its image
         start.Environment["ASPNETCORE_URLS"] = $"{_http.BaseAddress}";
         foreach (var (variable, value) in environment)

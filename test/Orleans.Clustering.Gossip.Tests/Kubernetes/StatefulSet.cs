@@ -9,7 +9,9 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Plays the controller of a StatefulSet, with silos in processes as pods. A pod keeps its name and its volume when it restarts, but not its address.</summary>
+/// <summary>
+/// Plays the controller of a StatefulSet, with silos in processes as pods. A pod keeps its name and its volume when it restarts, but not its address.
+/// </summary>
 internal sealed class StatefulSet : IAsyncDisposable
 {
     private const uint DnsSeconds = 5; // as long as CoreDNS lets answers be kept
@@ -59,7 +61,8 @@ internal sealed class StatefulSet : IAsyncDisposable
         await starting;
 
         bool AreAllWaiting() => Enumerable.Range(0, _manifest.Replicas)
-            .All(ordinal => _log.Any(line => line.StartsWith($"{_manifest.Service}-{ordinal} ", StringComparison.Ordinal) && line.Contains("gossip table init", StringComparison.Ordinal)));
+            .All(ordinal => _log.Any(line =>
+                line.StartsWith($"{_manifest.Service}-{ordinal} ", StringComparison.Ordinal) && line.Contains("gossip table init", StringComparison.Ordinal)));
     }
 
     /// <summary>Starts or stops the last pods, and waits until all are ready.</summary>
@@ -119,16 +122,19 @@ internal sealed class StatefulSet : IAsyncDisposable
         {
             var reports = await Task.WhenAll(_pods.Values.Select(static pod => pod.TryGetAsync<NodeReport>("/status", Token)));
             var silos = await Task.WhenAll(_pods.Values.Select(static pod => pod.TryGetAsync<SiloReport[]>("/silos", Token)));
-            if (Array.TrueForAll(reports, report => report is { Table.Acceptors: > 0 } && (report.Table.Diagnosis.Length == 0 || !hasAllVoters) && report.Members.Count(static member => member.State == "Alive") == _pods.Count)
+            if (Array.TrueForAll(
+                reports,
+                report => report is { Table.Acceptors: > 0 }
+                    && (report.Table.Diagnosis.Length == 0 || !hasAllVoters)
+                    && report.Members.Count(static member => member.State == "Alive") == _pods.Count)
                 && Array.TrueForAll(silos, view => view?.Count(static silo => silo.Status == "Active") == _pods.Count)
                 && reports.DistinctBy(static report => report!.Table.Incarnation).Count() == 1)
             {
                 return reports[0]!.Table.Incarnation;
             }
 
-            Assert.True(
-                TimeProvider.System.GetElapsedTime(start) < Patience,
-                $"{string.Join('\n', _pods.Values.Zip(reports, static (pod, report) => $"{pod.Name}: {report?.Table}, {string.Join<object>(' ', report?.Members ?? [])}"))}\n{Log}");
+            var states = _pods.Values.Zip(reports, static (pod, report) => $"{pod.Name}: {report?.Table}, {string.Join<object>(' ', report?.Members ?? [])}");
+            Assert.True(TimeProvider.System.GetElapsedTime(start) < Patience, $"{string.Join('\n', states)}\n{Log}");
         }
     }
 

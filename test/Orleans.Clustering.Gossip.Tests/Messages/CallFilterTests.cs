@@ -16,7 +16,8 @@ public sealed class CallFilterTests
     public async Task Middleware_guards_handlers_and_its_absence_is_logged_once()
     {
         await using var cluster = new DatabaseCluster(Database.Redis);
-        var silo = await cluster.AddSiloAsync(static silo => silo.AddGossip().AddIncomingGrainCallFilter(static call => FilterAsync(call, call.Grain is IAmbientGrain)));
+        var silo = await cluster.AddSiloAsync(
+            static silo => silo.AddGossip().AddIncomingGrainCallFilter(static call => FilterAsync(call, call.Grain is IAmbientGrain)));
         var node = silo.Get<GossipNode>();
         var grain = silo.Get<IGrainFactory>().GetGrain<IAmbientGrain>(0);
         node.Messages.HandleRequest<bool, string>(async (callsGrain, _, _) => callsGrain ? await grain.GetAsync("user") : "handled");

@@ -92,7 +92,9 @@ public sealed class GrainCallOracleTests
 
             async Task ExpectAsync(string way, object result)
             {
-                Assert.True(result is true or SendResult { Succeeded: true } or PublishResult { Succeeded: true, IsEmpty: false }, $"{way} of {typeof(T)}: {result}");
+                Assert.True(
+                    result is true or SendResult { Succeeded: true } or PublishResult { Succeeded: true, IsEmpty: false },
+                    $"{way} of {typeof(T)}: {result}");
                 Expect(way, await heard.NextAsync());
             }
         }

@@ -66,7 +66,8 @@ public sealed class ShortCallNameTests
     private static string MethodOf(string call)
     {
         var token = TestContext.Current.CancellationToken;
-        var code = $"class C {{ void M(IGossipMessaging messages, Target target, ISiloBuilder silo, IClientBuilder client, CancellationToken token) => {call}; }}";
+        var code =
+            $"class C {{ void M(IGossipMessaging messages, Target target, ISiloBuilder silo, IClientBuilder client, CancellationToken token) => {call}; }}";
         var program = Compiler.Compile(Compiler.Usings("web", hasOrleans: true), Compiler.Parse(code), Compiler.Parse(Types));
         Assert.Empty(Compiler.Errors(program));
 

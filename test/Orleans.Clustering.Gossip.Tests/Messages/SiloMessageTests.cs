@@ -27,7 +27,8 @@ public sealed class SiloMessageTests
         var nodes = cluster.Test.Silos.Select(cluster.Service<GossipNode>).Append(cluster.Client.ServiceProvider.GetRequiredService<GossipNode>()).ToArray();
         var (first, client) = (nodes[0], nodes[^1]);
         await cluster.AwaitActiveAsync(3);
-        await Awaiting.UntilAsync(() => nodes.All(static node => node.View.WithMetadata("orleans.silo").Count() == 3 && !node.View.WithMetadata(IMessageHost.PausedKey).Any()));
+        await Awaiting.UntilAsync(
+            () => nodes.All(static node => node.View.WithMetadata("orleans.silo").Count() == 3 && !node.View.WithMetadata(IMessageHost.PausedKey).Any()));
         var (grain, message) = (cluster.Client.GetGrain<IResultGrain>(0), new Carrying<IEchoGrain>(cluster.Client.GetGrain<IEchoGrain>(7)));
 
         RequestContext.Set("payment", Payment.Sample);

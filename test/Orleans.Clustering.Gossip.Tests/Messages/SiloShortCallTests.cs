@@ -58,7 +58,10 @@ public sealed class SiloShortCallTests
         var second = cluster.Test.Silos[1].SiloAddress;
 
         var failure = await Assert.ThrowsAsync<GossipSendException>(() => cluster.Client.GetGrain<INoteGrain>(0).SendAsync(new Note(FailsAt: $"{second}")));
-        Assert.StartsWith($"1 of 2 targets may not have received the message: silo {second.ToParsableString()} with node {nodes[1].View.Local.Instance}: Failed", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"1 of 2 targets may not have received the message: silo {second.ToParsableString()} with node {nodes[1].View.Local.Instance}: Failed",
+            failure.Message,
+            StringComparison.Ordinal);
 
         var predecessor = SiloAddress.New(second.Endpoint, second.Generation - 1);
         foreach (var messages in nodes.Select(static node => node.Messages))
@@ -84,7 +87,14 @@ public sealed class SiloShortCallTests
         var silo = NodesOf(cluster)[0];
         await silo.AddTagAsync("web", Token);
         var names = cluster.Service<Microsoft.Extensions.Options.IOptions<GossipClusteringOptions>>(cluster.Test.Silos[0]).Value;
-        var options = new GossipOptions { ClusterName = names.ClusterName, ServiceId = names.ServiceId, BindAddress = "127.0.0.1:0", Seeds = { $"{silo.View.Local.Address}" }, Tags = { "web" } };
+        var options = new GossipOptions
+        {
+            ClusterName = names.ClusterName,
+            ServiceId = names.ServiceId,
+            BindAddress = "127.0.0.1:0",
+            Seeds = { $"{silo.View.Local.Address}" },
+            Tags = { "web" },
+        };
         await using var plain = await GossipNode.StartAsync(options, cancellationToken: Token);
 
         foreach (var sender in new[] { silo, plain })
@@ -110,7 +120,8 @@ public sealed class SiloShortCallTests
         [.. cluster.Test.Silos.Select(cluster.Service<GossipNode>), cluster.Client.ServiceProvider.GetRequiredService<GossipNode>()];
 
     // A repeated registration must not run the handler again.
-    private void AddDesk(ISiloBuilder silo) => silo.AddGossipHandler<Desk>().AddGossipHandler<Desk>().AddGossipHandler<Note, Desk>().Services.AddSingleton(_heard);
+    private void AddDesk(ISiloBuilder silo) =>
+        silo.AddGossipHandler<Desk>().AddGossipHandler<Desk>().AddGossipHandler<Note, Desk>().Services.AddSingleton(_heard);
 
     private Task<SiloCluster> StartAsync() =>
         SiloCluster.StartAsync(2, AddDesk, configureClient: client => client.AddGossipHandler<Desk>().Services.AddSingleton(_heard));

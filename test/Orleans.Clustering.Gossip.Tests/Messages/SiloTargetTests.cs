@@ -70,10 +70,15 @@ public sealed class SiloTargetTests
         var row = new MembershipEntry { SiloAddress = unseen, Status = SiloStatus.Active, SiloName = "unseen", HostName = "here", StartTime = DateTime.UtcNow };
         Assert.True(await table.InsertRow(row, (await table.ReadAll()).Version.Next()));
 
-        foreach (var sender in new[] { cluster.Service<IGossipMessaging>(cluster.Test.Silos[0]), cluster.Client.ServiceProvider.GetRequiredService<IGossipMessaging>() })
+        foreach (var sender in new[]
         {
-            await Awaiting.UntilAsync(async () => await sender.SendAsync(Target.All.IncludingSelf(), new Paid(1), cancellationToken: Token) is { Succeeded: false } sent
-                && $"{sent}".Contains($"{unseen.Endpoint}", StringComparison.Ordinal) && sent.Targets.Count(static each => each.Succeeded) == 1);
+            cluster.Service<IGossipMessaging>(cluster.Test.Silos[0]),
+            cluster.Client.ServiceProvider.GetRequiredService<IGossipMessaging>(),
+        })
+        {
+            await Awaiting.UntilAsync(
+                async () => await sender.SendAsync(Target.All.IncludingSelf(), new Paid(1), cancellationToken: Token) is { Succeeded: false } sent
+                    && $"{sent}".Contains($"{unseen.Endpoint}", StringComparison.Ordinal) && sent.Targets.Count(static each => each.Succeeded) == 1);
         }
 
         row.Status = SiloStatus.Dead;
@@ -113,10 +118,13 @@ public sealed class SiloTargetTests
 
         // Two forms of these would exceed the limits of a value, a transaction and a publication.
         await silo.Store.SetAsync("large", new Carrying<byte[]>(new byte[1_000_000]), Token);
-        Assert.True(await silo.Store.CommitAsync(static all => Array.ForEach([1, 2, 3, 4, 5], i => all.Set($"{i}", new Carrying<byte[]>(new byte[500_000]))), Token));
+        Assert.True(
+            await silo.Store.CommitAsync(static all => Array.ForEach([1, 2, 3, 4, 5], i => all.Set($"{i}", new Carrying<byte[]>(new byte[500_000]))), Token));
         Assert.Equal(1_000_000, (await client.Store.GetAsync<Carrying<byte[]>>("large", Token))!.Value.Length);
         await client.Topics.SubscribeAsync<Carrying<byte[]>>("large", static (_, _, _) => default, new() { Timeout = Awaiting.Silence }, Token);
-        Assert.True(await silo.Topics.PublishAsync("large", new Carrying<byte[]>(new byte[4_000_000]), cancellationToken: Token) is { Succeeded: true, IsEmpty: false });
+        Assert.True(
+            await silo.Topics.PublishAsync("large", new Carrying<byte[]>(new byte[4_000_000]), cancellationToken: Token)
+                is { Succeeded: true, IsEmpty: false });
     }
 
     [GenerateSerializer]

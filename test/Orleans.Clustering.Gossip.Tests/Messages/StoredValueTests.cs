@@ -61,7 +61,13 @@ public sealed class StoredValueTests
         var received = MessageHostLink.Unpack(MessageHostLink.Pack(_silo.Encode(new Carrying<Secret>(secret)).Payload)!);
 
         Assert.All(
-            [Store(secret), Store(new Carrying<Secret>(secret)), Store(new Carrying<List<Secret>>([secret])), Store(new List<object> { secret }), Store(received)],
+            [
+                Store(secret),
+                Store(new Carrying<Secret>(secret)),
+                Store(new Carrying<List<Secret>>([secret])),
+                Store(new List<object> { secret }),
+                Store(received),
+            ],
             static stored => Assert.DoesNotContain("open-sesame", Encoding.Latin1.GetString(stored.Encoded.Span), StringComparison.Ordinal));
         Assert.Equal(secret, Pass(new Carrying<Secret>(secret)).Value);
     }
@@ -253,8 +259,10 @@ public sealed class StoredValueTests
     }
 
     [Theory]
-    [InlineData((int)ValueForm.Shared, "82D908246F726C65616E73C41E" + "C88C4EC4" + "080412001A002200" + "B2010FC40823B0F62220E840210810C401E0" + "A556616C7565B030313233343536373839616263646566")]
-    [InlineData((int)ValueForm.OrleansFirst, "23B0F62220E8402130313233343536373839616263646566E0" + "81B1FB72" + "080412001A002200" + "B2010EC40881A556616C7565B00810C400" + "19000000D908246F726C65616E73")]
+    [InlineData((int)ValueForm.Shared, "82D908246F726C65616E73C41E" + "C88C4EC4" + "080412001A002200"
+        + "B2010FC40823B0F62220E840210810C401E0" + "A556616C7565B030313233343536373839616263646566")]
+    [InlineData((int)ValueForm.OrleansFirst, "23B0F62220E8402130313233343536373839616263646566E0" + "81B1FB72"
+        + "080412001A002200" + "B2010EC40881A556616C7565B00810C400" + "19000000D908246F726C65616E73")]
     public void Layouts_keep_their_bytes_and_damage_gives_only_typed_errors(int layout, string golden)
     {
         var value = new Carrying<string>("0123456789abcdef");
@@ -348,9 +356,11 @@ public sealed class StoredValueTests
     /// <summary>Stands for a converter that encrypts.</summary>
     private sealed class Reverser : JsonConverter<Secret>
     {
-        public override Secret Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => new(string.Concat(reader.GetString()!.Reverse()));
+        public override Secret Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            new(string.Concat(reader.GetString()!.Reverse()));
 
-        public override void Write(Utf8JsonWriter writer, Secret value, JsonSerializerOptions options) => writer.WriteStringValue(string.Concat(value.Text.Reverse()));
+        public override void Write(Utf8JsonWriter writer, Secret value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(string.Concat(value.Text.Reverse()));
     }
 }
 

@@ -99,7 +99,8 @@ public sealed class Version04RulesTests
             var bundle = _silo.Encode(value).Payload.Bundle!;
             var written = Encoding.Latin1.GetString(bundle.Orleans.Span);
             Assert.Contains(",Orleans.", written, StringComparison.Ordinal);
-            return _silo.Decode<T>(new(bundle with { Orleans = Encoding.Latin1.GetBytes(written.Replace(",Orleans.", ",Another.", StringComparison.Ordinal)) }));
+            return _silo.Decode<T>(
+                new(bundle with { Orleans = Encoding.Latin1.GetBytes(written.Replace(",Orleans.", ",Another.", StringComparison.Ordinal)) }));
         }
     }
 

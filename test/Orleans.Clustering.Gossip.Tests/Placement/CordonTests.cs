@@ -57,7 +57,10 @@ public sealed class CordonTests : IAsyncDisposable
         await _cluster.CordonAsync(1);
         Assert.Equal((1, 1), await CountReceiversAsync());
         Assert.Equal("0", (await sender.Messages.RequestAsync(Target.Silos(), 200, MessagePayload.Empty, cancellationToken: Token)).ReadText());
-        Assert.Equal(2, (await sender.Messages.SendAsync(Target.Silos(), 200, MessagePayload.Empty, cancellationToken: Token)).Targets.Count(static each => each.Succeeded));
+        Assert.Equal(
+            2,
+            (await sender.Messages.SendAsync(Target.Silos(), 200, MessagePayload.Empty, cancellationToken: Token)).Targets.Count(
+                static each => each.Succeeded));
 
         await _cluster.CordonAsync(0);
         Assert.Equal((2, 2), await CountReceiversAsync());
@@ -92,7 +95,8 @@ public sealed class CordonTests : IAsyncDisposable
             $$"""{"Silo":"{{other.ToParsableString()}}","Kind":8,"Grains":[null,{}]}"""];
         foreach (var text in texts)
         {
-            var reply = await _cluster[0].Get<GossipNode>().Messages.RequestAsync(Silos.NodeOf(other)!.Value.Id, 119, MessagePayload.FromText(text), cancellationToken: Token);
+            var reply = await _cluster[0].Get<GossipNode>()
+                .Messages.RequestAsync(Silos.NodeOf(other)!.Value.Id, 119, MessagePayload.FromText(text), cancellationToken: Token);
             Assert.StartsWith("{\"Refusal\":\"", System.Text.Encoding.UTF8.GetString(reply.Encoded.Span), StringComparison.Ordinal);
         }
 
@@ -115,7 +119,8 @@ public sealed class CordonTests : IAsyncDisposable
 
         Assert.Equal([0, 2], await _cluster.FindAsync(grains, expectedCount: 2));
         Assert.NotEmpty(await _cluster.FindAsync(_cluster.New<RegionTally>(30, caller: 2, "eu/")));
-        Assert.Contains("AddGossipPlacement", (await Assert.ThrowsAsync<GossipClusteringException>(() => _cluster.CordonAsync(2))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "AddGossipPlacement", (await Assert.ThrowsAsync<GossipClusteringException>(() => _cluster.CordonAsync(2))).Message, StringComparison.Ordinal);
     }
 
     [Fact]

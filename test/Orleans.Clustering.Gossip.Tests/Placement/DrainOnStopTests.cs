@@ -174,7 +174,8 @@ public sealed class DrainOnStopTests : IAsyncDisposable
 
         await limit.CancelAsync();
 
-        var warnings = _cluster.Hosts.Warnings.Lines.Where(static line => line.Contains("may not have saved their state. Raise HostOptions.ShutdownTimeout", StringComparison.Ordinal));
+        var warnings = _cluster.Hosts.Warnings.Lines.Where(
+            static line => line.Contains("may not have saved their state. Raise HostOptions.ShutdownTimeout", StringComparison.Ordinal));
         Assert.Equal(hasStopped ? 0 : 1, warnings.Count());
     }
 

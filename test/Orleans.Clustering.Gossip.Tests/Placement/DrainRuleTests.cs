@@ -310,7 +310,8 @@ public sealed class DrainRuleTests : IAsyncDisposable
         {
             if (properties.TryGetValue(changed, out var shapes))
             {
-                properties[changed] = shapes.Replace(Assert.Single(new TypeShapes(new()).NeededFor(typeof(TallyState))), TypeShapes.Hash("next"), StringComparison.Ordinal);
+                properties[changed] = shapes.Replace(
+                    Assert.Single(new TypeShapes(new()).NeededFor(typeof(TallyState))), TypeShapes.Hash("next"), StringComparison.Ordinal);
             }
         }
     }

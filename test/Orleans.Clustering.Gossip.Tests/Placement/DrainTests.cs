@@ -27,7 +27,12 @@ public sealed class DrainTests : IAsyncDisposable
         await _cluster.StartAsync(2, static silo => silo.AddMemoryGrainStorage("memory"));
         await _cluster.TagAsync(1, "gpu");
         var grains = await _cluster.FillAsync<PlainTally>(1, 300);
-        List<ITallyGrain> staying = [.. await _cluster.FillAsync<FixedTally>(1, 2), .. await _cluster.FillAsync<GpuTally>(1, 3), .. await _cluster.FillAsync<LocalTally>(1, 1)];
+        List<ITallyGrain> staying =
+        [
+            .. await _cluster.FillAsync<FixedTally>(1, 2),
+            .. await _cluster.FillAsync<GpuTally>(1, 3),
+            .. await _cluster.FillAsync<LocalTally>(1, 1),
+        ];
         RequestContext.Set(IPlacementDirector.PlacementHintKey, _cluster[1].Address());
         await _cluster[0].Get<IGrainFactory>().GetGrain<IMemoryStorageGrain>(1).WriteStateAsync("key", new GrainState<string>("value"));
         RequestContext.Clear();
@@ -215,14 +220,16 @@ public sealed class DrainTests : IAsyncDisposable
     {
 #pragma warning disable ORLEANSEXP001 // the repartitioner is experimental
         await _cluster.StartAsync(3, static silo => silo.AddActivationRepartitioner().Configure<ActivationRepartitionerOptions>(static options =>
-            (options.MinRoundPeriod, options.MaxRoundPeriod, options.RecoveryPeriod) = (TimeSpan.FromSeconds(0.3), TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(0.1))));
+            (options.MinRoundPeriod, options.MaxRoundPeriod, options.RecoveryPeriod) =
+                (TimeSpan.FromSeconds(0.3), TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(0.1))));
 #pragma warning restore ORLEANSEXP001
         await _cluster.CordonAsync(0);
         var grains = await _cluster.FillAsync<PlainTally>(1, 20);
 
         // The calls come from the cordoned silo, so the repartitioner wants the grains there.
         await Awaiting.UntilAsync(async () =>
-            await _cluster.FindAsync(grains) is not [1] || _cluster.Hosts.Warnings.Lines.Count(static line => line.Contains("exchange", StringComparison.Ordinal)) >= 3);
+            await _cluster.FindAsync(grains) is not [1]
+            || _cluster.Hosts.Warnings.Lines.Count(static line => line.Contains("exchange", StringComparison.Ordinal)) >= 3);
         Assert.Equal([1], await _cluster.FindAsync(grains));
 
         await Silos.UncordonAsync(_cluster[0].Address(), Token);

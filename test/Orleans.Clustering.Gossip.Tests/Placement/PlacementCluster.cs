@@ -63,7 +63,8 @@ internal sealed class PlacementCluster : IAsyncDisposable
 
     public List<ITallyGrain> New(Type grainClass, int count, int caller = 0, string prefix = "") =>
     [
-        .. Enumerable.Range(0, count).Select(_ => this[caller].Get<IGrainFactory>().GetGrain<ITallyGrain>($"{prefix}{Interlocked.Increment(ref _lastKey)}", grainClass.FullName)),
+        .. Enumerable.Range(0, count)
+            .Select(_ => this[caller].Get<IGrainFactory>().GetGrain<ITallyGrain>($"{prefix}{Interlocked.Increment(ref _lastKey)}", grainClass.FullName)),
     ];
 
     public Task<List<ITallyGrain>> FillAsync<T>(int silo, int count, string prefix = "") => FillAsync(typeof(T), silo, count, prefix);
@@ -87,7 +88,8 @@ internal sealed class PlacementCluster : IAsyncDisposable
 
     public Task CordonAsync(int silo) => this[0].Get<GossipSilos>().CordonAsync(this[silo].Address(), TestContext.Current.CancellationToken);
 
-    public Task<MigrationReport> DrainAsync(int silo) => this[0].Get<GossipSilos>().DrainAsync(this[silo].Address(), null, TestContext.Current.CancellationToken);
+    public Task<MigrationReport> DrainAsync(int silo) =>
+        this[0].Get<GossipSilos>().DrainAsync(this[silo].Address(), null, TestContext.Current.CancellationToken);
 
     public string StateOf(int silo) => this[silo].Get<GossipNode>().View.Local.Metadata.ConvertOr("orleans.cordon", "");
 

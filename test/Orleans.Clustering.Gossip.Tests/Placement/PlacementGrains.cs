@@ -144,7 +144,8 @@ public sealed class TenantTally : AskingTally;
 
 public sealed class TenantRule : IGrainTagRule
 {
-    public static string? TagOf(GrainId grain, IReadOnlyDictionary<string, object> requestContext) => (string)requestContext.GetValueOrDefault("tenant", "default");
+    public static string? TagOf(GrainId grain, IReadOnlyDictionary<string, object> requestContext) =>
+        (string)requestContext.GetValueOrDefault("tenant", "default");
 }
 
 /// <summary>A storage without data, which counts its reads.</summary>

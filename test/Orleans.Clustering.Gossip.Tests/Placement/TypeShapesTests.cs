@@ -27,7 +27,8 @@ public sealed class TypeShapesTests
     [InlineData("record State(long A, long B);", "record State(long B, long A);")]
     [InlineData("class Base { [Id(0)] long a; } class State : Base;", "class Base { [Id(1)] long a; } class State : Base;")]
     [InlineData("enum State { Open, Paid }", "enum State { New, Open, Paid }")]
-    [InlineData("class Item { [Id(0)] long a; } class Box<T>; class State : Box<Item[]>;", "class Item { [Id(1)] long a; } class Box<T>; class State : Box<Item[]>;")]
+    [InlineData(
+        "class Item { [Id(0)] long a; } class Box<T>; class State : Box<Item[]>;", "class Item { [Id(1)] long a; } class Box<T>; class State : Box<Item[]>;")]
     [InlineData("class State;", "class State { [System.Runtime.Serialization.OnDeserialized] void Upgrade() { } }")]
     [InlineData(Upgrading + "{ } }", Upgrading + "{ GetHashCode(); } }")]
     public void Change_that_could_move_a_value_changes_a_shape(string first, string second) => Assert.False(Fits(first, second));

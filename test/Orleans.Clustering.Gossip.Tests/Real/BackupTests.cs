@@ -6,13 +6,17 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Restores a backup of real silos into a cluster with another <c>ClusterId</c> and <c>ServiceId</c>, by the steps of docs/operations/backup.md.</summary>
+/// <summary>
+/// Restores a backup of real silos into a cluster with another <c>ClusterId</c> and <c>ServiceId</c>, by the steps of docs/operations/backup.md.
+/// </summary>
 [Real]
 public sealed class BackupTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>Without a restart, Orleans finds the reminders when it next reads its table. With one, it does so at its start, long before that period.</summary>
+    /// <summary>
+    /// Without a restart, Orleans finds the reminders when it next reads its table. With one, it does so at its start, long before that period.
+    /// </summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -70,7 +74,8 @@ public sealed class BackupTests
             StoreSilos.AddTo(silo);
             silo.AddMemoryStreams(NewsGrain.Provider, static streams => streams.ConfigurePartitioning(1));
             silo.Configure<ReminderOptions>(options =>
-                (options.MinimumReminderPeriod, options.RefreshReminderListPeriod, options.ReminderLoadingWindow) = (AlarmGrain.Period, refreshPeriod, 2 * refreshPeriod));
+                (options.MinimumReminderPeriod, options.RefreshReminderListPeriod, options.ReminderLoadingWindow) =
+                    (AlarmGrain.Period, refreshPeriod, 2 * refreshPeriod));
         },
         options =>
         {

@@ -26,7 +26,10 @@ public sealed class ChurnTests
     [InlineData(true)]
     public async Task Rolling_restart_of_five_silos_fails_no_call_twice(bool distributedDirectory)
     {
-        await using var cluster = await SiloCluster.StartAsync(5, silo => Directory(silo, distributedDirectory), configureClient: static client => client.Configure<ClientMessagingOptions>(static options => options.ResponseTimeout = TimeSpan.FromSeconds(5)));
+        await using var cluster = await SiloCluster.StartAsync(
+            5,
+            silo => Directory(silo, distributedDirectory),
+            configureClient: static client => client.Configure<ClientMessagingOptions>(static options => options.ResponseTimeout = TimeSpan.FromSeconds(5)));
         await cluster.AwaitActiveAsync(5);
         await cluster.CallAsync(0, Grains);
         using var stop = new CancellationTokenSource();

@@ -71,7 +71,8 @@ public sealed class LivenessTests
         var stopped = new TaskCompletionSource<SiloAddress>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var cluster = await SiloCluster.StartAsync(3, silo => silo
             .Configure<ClusterMembershipOptions>(static options => options.TableRefreshTimeout = TimeSpan.FromHours(1))
-            .Services.AddSingleton<IFatalErrorHandler>(services => new FatalErrors(() => stopped.TrySetResult(services.GetRequiredService<ILocalSiloDetails>().SiloAddress))));
+            .Services.AddSingleton<IFatalErrorHandler>(
+                services => new FatalErrors(() => stopped.TrySetResult(services.GetRequiredService<ILocalSiloDetails>().SiloAddress))));
         await cluster.AwaitActiveAsync(3);
         var victim = cluster.Test.Silos[2].SiloAddress;
 
@@ -144,7 +145,12 @@ public sealed class LivenessTests
         var silo = cluster.Test.Silos[0];
 
         Assert.Equal(PortAnswer.Refusing, await SiloPortCheck.CheckAsync([silo.SiloAddress.Endpoint], DeathRule.ConnectTimeout, Token));
-        Assert.Equal(PortAnswer.Mixed, await SiloPortCheck.CheckAsync(SiloPortCheck.EndpointsOf(silo.SiloAddress, cluster.Service<GossipNode>(silo).View.Local), DeathRule.ConnectTimeout, Token));
+        Assert.Equal(
+            PortAnswer.Mixed,
+            await SiloPortCheck.CheckAsync(
+                SiloPortCheck.EndpointsOf(silo.SiloAddress, cluster.Service<GossipNode>(silo).View.Local),
+                DeathRule.ConnectTimeout,
+                Token));
     }
 
     /// <summary>Orleans ends the process by default.</summary>

@@ -70,7 +70,10 @@ public sealed class OrleansClientTests
         }
     }
 
-    /// <summary>Orleans connects to a gateway at the first call through it. It reports the number of connections from several threads in any order, so the highest one counts.</summary>
+    /// <summary>
+    /// Orleans connects to a gateway at the first call through it.
+    /// It reports the number of connections from several threads in any order, so the highest one counts.
+    /// </summary>
     [Fact]
     public async Task Client_connects_to_all_gateways_and_survives_the_loss_of_one()
     {

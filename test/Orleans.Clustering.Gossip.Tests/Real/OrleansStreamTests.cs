@@ -22,7 +22,8 @@ public sealed class OrleansStreamTests
             {
                 streams.ConfigurePartitioning(4);
                 streams.UseLeaseBasedQueueBalancer(static options => options.Configure(static balancer =>
-                    (balancer.LeaseLength, balancer.LeaseRenewPeriod, balancer.LeaseAcquisitionPeriod) = (TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1))));
+                    (balancer.LeaseLength, balancer.LeaseRenewPeriod, balancer.LeaseAcquisitionPeriod) =
+                        (TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1))));
             });
         });
         var readers = Enumerable.Range(0, Grains).Select(static _ => Guid.NewGuid()).ToList();

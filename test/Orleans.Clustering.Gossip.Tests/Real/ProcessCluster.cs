@@ -38,7 +38,8 @@ internal sealed class ProcessCluster : IAsyncDisposable
         var cluster = new ProcessCluster(silos, isDurable, configure ?? (static settings => settings));
         try
         {
-            await cluster.AwaitAsync(report => report.Active == silos && report.Acceptors == (silos < 3 ? 1 : silos < 9 ? 3 : 5) && report.Diagnosis.Length == 0);
+            await cluster.AwaitAsync(
+                report => report.Active == silos && report.Acceptors == (silos < 3 ? 1 : silos < 9 ? 3 : 5) && report.Diagnosis.Length == 0);
             return cluster;
         }
         catch
@@ -93,7 +94,9 @@ internal sealed class ProcessCluster : IAsyncDisposable
         }
         catch (OperationCanceledException) when (!TestContext.Current.CancellationToken.IsCancellationRequested)
         {
-            Assert.Fail($"What was waited for did not come within {Patience}.\n{string.Join('\n', Running.Select(static silo => $"{silo.Settings.Name}: {silo.Process.Output}"))}");
+            Assert.Fail(
+                $"What was waited for did not come within {Patience}.\n"
+                + $"{string.Join('\n', Running.Select(static silo => $"{silo.Settings.Name}: {silo.Process.Output}"))}");
         }
     }
 }

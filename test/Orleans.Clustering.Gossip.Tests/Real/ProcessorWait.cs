@@ -11,7 +11,8 @@ internal sealed class ProcessorWait(int[] processes)
     private readonly Dictionary<string, long> _start = Read(processes);
 
     /// <summary>Gets the time of the thread that has waited longest since this object was created.</summary>
-    public TimeSpan Longest => TimeSpan.FromMicroseconds(Read(processes).Select(thread => thread.Value - _start.GetValueOrDefault(thread.Key)).DefaultIfEmpty().Max() / 1000);
+    public TimeSpan Longest =>
+        TimeSpan.FromMicroseconds(Read(processes).Select(thread => thread.Value - _start.GetValueOrDefault(thread.Key)).DefaultIfEmpty().Max() / 1000);
 
     /// <summary>Reads the nanoseconds of each thread.</summary>
     private static Dictionary<string, long> Read(int[] processes)

@@ -50,7 +50,10 @@ public sealed class ReminderTests
         var folder = Directory.CreateTempSubdirectory("gossip-reminders-");
         try
         {
-            await using var cluster = await SiloCluster.StartAsync(3, AddReminders, options => options.Table!.DataDirectory = Path.Combine(folder.FullName, $"{IPEndPoint.Parse(options.BindAddress!).Port}"));
+            await using var cluster = await SiloCluster.StartAsync(
+                3,
+                AddReminders,
+                options => options.Table!.DataDirectory = Path.Combine(folder.FullName, $"{IPEndPoint.Parse(options.BindAddress!).Port}"));
             var alarms = await SetAlarmsAsync(cluster, Grains);
             await cluster.Test.StopAllSilosAsync(Token);
 
@@ -65,7 +68,8 @@ public sealed class ReminderTests
     }
 
     private static void AddReminders(ISiloBuilder silo) =>
-        silo.UseGossipReminders(static options => options.AcceptLoss = true).Configure<ReminderOptions>(static options => options.MinimumReminderPeriod = AlarmGrain.Period);
+        silo.UseGossipReminders(static options => options.AcceptLoss = true)
+            .Configure<ReminderOptions>(static options => options.MinimumReminderPeriod = AlarmGrain.Period);
 
     private static void Alone(GossipClusteringOptions options)
     {

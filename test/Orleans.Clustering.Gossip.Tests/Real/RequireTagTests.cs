@@ -91,7 +91,8 @@ public sealed class RequireTagTests
         await using var cluster = await SiloCluster.StartAsync(2, static silo => silo.UseGossipTagsAsSiloMetadata("ssd"));
         await cluster.AwaitActiveAsync(2);
         var (first, second) = (cluster.Test.Silos[0], cluster.Test.Silos[1]);
-        await Awaiting.UntilAsync(() => cluster.Service<ISiloMetadataCache>(first).GetSiloMetadata(second.SiloAddress).Metadata.TryGetValue("tag:ssd", out var value) && value == "true");
+        await Awaiting.UntilAsync(() =>
+            cluster.Service<ISiloMetadataCache>(first).GetSiloMetadata(second.SiloAddress).Metadata.TryGetValue("tag:ssd", out var value) && value == "true");
         Assert.Contains("ssd", cluster.Service<GossipSilos>(first).TagsOf(second.SiloAddress));
         Assert.Contains(second.SiloAddress, cluster.Service<GossipSilos>(first).WithTag("ssd"));
     }

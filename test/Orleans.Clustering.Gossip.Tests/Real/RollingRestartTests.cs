@@ -21,7 +21,8 @@ public sealed class RollingRestartTests
         using var log = new Log();
         var known = -1; // absences of seeds in the log before a restart
         await using var cluster = await SiloCluster.StartAsync(3, silo => silo
-            .Configure<ClusterMembershipOptions>(static options => options.LocalHealthDegradationMonitoringPeriod = TimeSpan.FromMilliseconds(20)) // so that checks meet each moment of a stop
+            // so that checks meet each moment of a stop
+            .Configure<ClusterMembershipOptions>(static options => options.LocalHealthDegradationMonitoringPeriod = TimeSpan.FromMilliseconds(20))
             .Services.AddSingleton<ILoggerProvider>(log).AddSingleton<IHostedService>(new Pause(() => log.AddsAsync(SeedAbsent, known))));
         await cluster.AwaitActiveAsync(3);
         var start = log.Lines.Count();
@@ -35,7 +36,8 @@ public sealed class RollingRestartTests
         // A node that missed a leave would suspect that member before this wait ends.
         await Awaiting.UntilAsync(() => cluster.Test.Silos.All(silo => cluster.Service<GossipNode>(silo).View.Present.Count() == 3));
 
-        // Orleans itself warns of each restart, of the test's machine, and of requests to silos that stop. The very first silo names the seeds that are still absent.
+        // Orleans itself warns of each restart, of the test's machine, and of requests to silos that stop.
+        // The very first silo names the seeds that are still absent.
         var warnings = log.Lines.Where((line, number) => line.Level >= LogLevel.Warning && line.Text.Contains("Gossip", StringComparison.Ordinal)
             && !line.Text.StartsWith("Orleans.Runtime.Scheduler.", StringComparison.Ordinal) // it names slow work, such as Orleans' own GossipToRemoteSilos
             && !(number < start && line.Text.Contains("Could not join through", StringComparison.Ordinal))).ToList();

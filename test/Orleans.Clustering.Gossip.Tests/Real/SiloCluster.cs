@@ -13,7 +13,10 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Silos in this process, with their client, that find each other by gossip on ports of their own. The first three are the seeds, and any number of silos may start at once.</summary>
+/// <summary>
+/// Silos in this process, with their client, that find each other by gossip on ports of their own.
+/// The first three are the seeds, and any number of silos may start at once.
+/// </summary>
 internal sealed class SiloCluster : IAsyncDisposable
 {
     private const int Seeds = 3;
@@ -45,7 +48,10 @@ internal sealed class SiloCluster : IAsyncDisposable
     public IClusterClient Client => (IClusterClient)Test.Client;
 
     public static async Task<SiloCluster> StartAsync(
-        short silos, Action<ISiloBuilder>? configureSilo = null, Action<GossipClusteringOptions>? configure = null, Action<IClientBuilder>? configureClient = null)
+        short silos,
+        Action<ISiloBuilder>? configureSilo = null,
+        Action<GossipClusteringOptions>? configure = null,
+        Action<IClientBuilder>? configureClient = null)
     {
         var cluster = new SiloCluster(silos, configureSilo, configure, configureClient);
         try

@@ -75,7 +75,8 @@ public sealed class SmokeTests : IAsyncDisposable
         await _nodes.FormAsync(2);
         _nodes[1].Messages.HandleRequest(Type, static (context, _) => new ValueTask<MessagePayload>(MessagePayload.FromText($"{context.ReadText()}!")));
 
-        var reply = await _nodes[0].Messages.RequestAsync(_nodes[1].Id, Type, MessagePayload.FromText("hello"), new RequestOptions { Timeout = Awaiting.Silence }, Token);
+        var reply = await _nodes[0].Messages.RequestAsync(
+            _nodes[1].Id, Type, MessagePayload.FromText("hello"), new RequestOptions { Timeout = Awaiting.Silence }, Token);
 
         Assert.Equal("hello!", reply.ReadText());
     }
@@ -100,7 +101,8 @@ public sealed class SmokeTests : IAsyncDisposable
 
         Assert.Equal("blue", await (await _nodes.AddAloneAsync(AddDirectory)).Store.GetAsync<string>("color", Token));
 
-        void AddDirectory(GossipOptions options) => options.Table = new TableOptions { DataDirectory = _nodes.DirectoryOf(0), OperationTimeout = Awaiting.Silence };
+        void AddDirectory(GossipOptions options) =>
+            options.Table = new TableOptions { DataDirectory = _nodes.DirectoryOf(0), OperationTimeout = Awaiting.Silence };
     }
 
     [Fact]

@@ -7,7 +7,9 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>The limits that docs/orleans/storage.md states, in one store. Transactions fill it, and a silo that does not vote writes the last of each kind.</summary>
+/// <summary>
+/// The limits that docs/orleans/storage.md states, in one store. Transactions fill it, and a silo that does not vote writes the last of each kind.
+/// </summary>
 [Real]
 public sealed class CapacityTests
 {

@@ -103,10 +103,15 @@ public sealed class GossipReminderTableTests(StoreSilos silos, ITestOutputHelper
         var hashes = reminders.Select(static reminder => reminder.GrainId.GetUniformHashCode()).Order().ToList();
         var (low, high) = (hashes[count / 3], hashes[count / 3 * 2]);
         clock.Restart();
-        foreach (var (begin, end) in new[] { (0u, uint.MaxValue), (0u, 0u), (low, high), (high, low), (low, low), (low, low + 1), (uint.MaxValue, 0u), (low - 1, low) })
+        foreach (var (begin, end) in new[]
+        {
+            (0u, uint.MaxValue), (0u, 0u), (low, high), (high, low), (low, low), (low, low + 1), (uint.MaxValue, 0u), (low - 1, low),
+        })
         {
             var expected = hashes.Where(hash => begin < end ? hash > begin && hash <= end : hash > begin || hash <= end);
-            Assert.Equal(expected, (await Reader.ReadRows(begin, end, Token)).Reminders.Select(static reminder => reminder.GrainId.GetUniformHashCode()).Order());
+            Assert.Equal(
+                expected,
+                (await Reader.ReadRows(begin, end, Token)).Reminders.Select(static reminder => reminder.GrainId.GetUniformHashCode()).Order());
         }
 
         output.WriteLine($"8 ranges were read in {clock.Elapsed}");
@@ -141,7 +146,8 @@ public sealed class GossipReminderTableTests(StoreSilos silos, ITestOutputHelper
         await Writer.UpsertRow(reminder, Token);
     }
 
-    private static ReminderEntry New(string key, string name) => new() { GrainId = GrainOf(key), ReminderName = name, StartAt = Start, Period = TimeSpan.FromMinutes(90) };
+    private static ReminderEntry New(string key, string name) =>
+        new() { GrainId = GrainOf(key), ReminderName = name, StartAt = Start, Period = TimeSpan.FromMinutes(90) };
 
     private static GrainId GrainOf(string key) => GrainId.Create("order", key);
 }

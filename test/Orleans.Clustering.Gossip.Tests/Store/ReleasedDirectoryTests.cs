@@ -29,7 +29,8 @@ public sealed class ReleasedDirectoryTests : IDisposable
     {
         var stored = Unpack("09ecb2bd");
         Assert.Equal(["reminder", "state", "lock", "entry"], stored.Select(static line => line.Split(' ')[0]).Distinct());
-        var token = long.Parse(stored.Single(static line => line.StartsWith("lock held ", StringComparison.Ordinal)).Split(' ')[2], CultureInfo.InvariantCulture);
+        var token =
+            long.Parse(stored.Single(static line => line.StartsWith("lock held ", StringComparison.Ordinal)).Split(' ')[2], CultureInfo.InvariantCulture);
         stored = [.. stored.Where(OutlivesLease)];
         string[] grown;
         var begun = Stopwatch.GetTimestamp();
@@ -137,9 +138,12 @@ public sealed class ReleasedDirectoryTests : IDisposable
     private sealed record PlainAudit(Dictionary<string, object> Details);
 
     private string[] Unpack(string commit) => StoredSilo.Unpack(
-        RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", $"silo-{commit}.txt").Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries), _directory);
+        RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", $"silo-{commit}.txt")
+            .Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries),
+        _directory);
 
-    private static bool OutlivesLease(string line) => !line.StartsWith("lock ", StringComparison.Ordinal) && !line.StartsWith("entry bound ", StringComparison.Ordinal);
+    private static bool OutlivesLease(string line) =>
+        !line.StartsWith("lock ", StringComparison.Ordinal) && !line.StartsWith("entry bound ", StringComparison.Ordinal);
 
     private int VersionOf(string folder) => File.ReadAllBytes(Path.Combine(_directory, folder, "identity"))[VersionOffset];
 }

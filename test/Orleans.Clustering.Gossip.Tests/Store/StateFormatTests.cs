@@ -72,7 +72,10 @@ public sealed class StateFormatTests(StateFormatTests.Services silo, ITestOutput
 
         var value = stream.Write(format, mayCompact: true).ToArray();
 
-        Assert.EndsWith(Convert.ToHexString(Scrambler.Flip(stream.Write(Format(Json), mayCompact: false))), Convert.ToHexString(value), StringComparison.Ordinal);
+        Assert.EndsWith(
+            Convert.ToHexString(Scrambler.Flip(stream.Write(Format(Json), mayCompact: false))),
+            Convert.ToHexString(value),
+            StringComparison.Ordinal);
         Assert.Equal($"{stream}", $"{StreamState.Read(format, stream.Grain, value)}");
     }
 

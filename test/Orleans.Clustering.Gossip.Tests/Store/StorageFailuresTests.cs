@@ -25,7 +25,8 @@ public sealed class StorageFailuresTests
         await grain.RaiseAsync(1024 * 1024);
 
         string? line = null;
-        await Awaiting.UntilAsync(() => (line = log.Lines.FirstOrDefault(text => text.Contains($"' of grain {grain.GetGrainId()}.", StringComparison.Ordinal))) is not null);
+        await Awaiting.UntilAsync(
+            () => (line = log.Lines.FirstOrDefault(text => text.Contains($"' of grain {grain.GetGrainId()}.", StringComparison.Ordinal))) is not null);
         Assert.Contains($"the limit is {GossipStore.MaxValueSize}", line, StringComparison.Ordinal);
         Assert.EndsWith("A JournaledGrain waits until this call succeeds.", line, StringComparison.Ordinal);
         await grain.ShrinkAsync(); // or the silo's stop would wait for the journal

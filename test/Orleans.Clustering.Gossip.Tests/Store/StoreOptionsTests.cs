@@ -18,7 +18,8 @@ public sealed class StoreOptionsTests
     [Fact]
     public void Configuration_alone_chooses_all_of_them()
     {
-        using var host = Host((Provider, "Gossip"), (Reminders, "Gossip"), ("Orleans:GrainStorage:PubSubStore:ProviderType", "Gossip"), ("Orleans:Clustering:Leases", "yes"));
+        using var host = Host(
+            (Provider, "Gossip"), (Reminders, "Gossip"), ("Orleans:GrainStorage:PubSubStore:ProviderType", "Gossip"), ("Orleans:Clustering:Leases", "yes"));
         Assert.IsType<GossipReminderTable>(host.Services.GetRequiredService<IReminderTable>());
         Assert.IsType<GossipGrainStorage>(host.Services.GetRequiredKeyedService<IGrainStorage>("PubSubStore"));
         Assert.IsType<GossipLeaseProvider>(host.Services.GetRequiredService<ILeaseProvider>());
@@ -71,7 +72,11 @@ public sealed class StoreOptionsTests
         var validator = host.Services.GetServices<IConfigurationValidator>().OfType<ReminderOptionsValidator>().Single();
         var error = Record.Exception(validator.ValidateConfiguration);
         Assert.Equal(isValid, error is null);
-        Assert.True(isValid || (error is OrleansConfigurationException && error.Message.Contains("DataDirectory", StringComparison.Ordinal) && error.Message.Contains("AcceptLoss", StringComparison.Ordinal)));
+        Assert.True(
+            isValid
+            || (error is OrleansConfigurationException
+                && error.Message.Contains("DataDirectory", StringComparison.Ordinal)
+                && error.Message.Contains("AcceptLoss", StringComparison.Ordinal)));
     }
 
     [Theory]
@@ -135,7 +140,8 @@ public sealed class StoreOptionsTests
     [Fact]
     public void Key_without_a_serializer_stops_the_start()
     {
-        using var host = Host((Provider, "Gossip"), ("Orleans:GrainStorage:carts:ProviderType", "Gossip"), ("Orleans:GrainStorage:carts:SerializerKey", "secret"));
+        using var host =
+            Host((Provider, "Gossip"), ("Orleans:GrainStorage:carts:ProviderType", "Gossip"), ("Orleans:GrainStorage:carts:SerializerKey", "secret"));
         var error = Assert.Throws<OptionsValidationException>(host.Services.GetRequiredService<IStartupValidator>().Validate);
         Assert.Contains("Orleans:GrainStorage:carts:SerializerKey is 'secret'", error.Message, StringComparison.Ordinal);
     }

@@ -35,7 +35,9 @@ public sealed class ClusterIdRowTests : IDisposable
         }
     }
 
-    /// <summary>The directory belongs to a witness, which knows nothing of Orleans. One silo has joined without the check, as those of earlier releases do.</summary>
+    /// <summary>
+    /// The directory belongs to a witness, which knows nothing of Orleans. One silo has joined without the check, as those of earlier releases do.
+    /// </summary>
     [Fact]
     public async Task Silo_without_a_directory_removes_the_former_silos_and_no_member()
     {

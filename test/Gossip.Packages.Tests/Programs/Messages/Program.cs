@@ -10,7 +10,8 @@ using var handler = worker.Messages.Handle(Greeting, (context, cancellationToken
     return ValueTask.CompletedTask;
 });
 
-await using var sender = await GossipNode.StartAsync(new GossipOptions { ClusterName = "packages", BindAddress = "127.0.0.1:0", Seeds = { worker.View.Local.Address.ToString() } });
+await using var sender = await GossipNode.StartAsync(
+    new GossipOptions { ClusterName = "packages", BindAddress = "127.0.0.1:0", Seeds = { worker.View.Local.Address.ToString() } });
 await foreach (var change in sender.WatchAsync())
 {
     if (sender.View.WithTag("worker").Any())

@@ -1,7 +1,12 @@
 // A one-file script that registers its type, and stores a number and a type that it has not registered.
 using Gossip;
 
-var options = new GossipOptions { ClusterName = "packages", BindAddress = "127.0.0.1:0", Table = new TableOptions { OperationTimeout = TimeSpan.FromMinutes(1) } };
+var options = new GossipOptions
+{
+    ClusterName = "packages",
+    BindAddress = "127.0.0.1:0",
+    Table = new TableOptions { OperationTimeout = TimeSpan.FromMinutes(1) },
+};
 options.MessageTypes.Register<Greeting>(MessageTypeNumber.FirstUser);
 await using var node = await GossipNode.StartAsync(options);
 

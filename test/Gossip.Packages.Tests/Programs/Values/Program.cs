@@ -11,7 +11,8 @@ shop.Messages.HandleRequest(Order, (message, token) =>
     return ValueTask.FromResult(MessagePayload.FromValue(3.5 * (long)order["count"]!));
 });
 
-await using var customer = await GossipNode.StartAsync(new GossipOptions { ClusterName = "script", BindAddress = "127.0.0.1:0", Seeds = { shop.View.Local.Address.ToString() } });
+await using var customer = await GossipNode.StartAsync(
+    new GossipOptions { ClusterName = "script", BindAddress = "127.0.0.1:0", Seeds = { shop.View.Local.Address.ToString() } });
 var wanted = new Dictionary<string, object?> { ["items"] = new[] { "tea", "milk" }, ["count"] = 2 };
 var price = (await customer.Messages.RequestAsync(shop.Id, Order, MessagePayload.FromValue(wanted))).ReadValue();
 Console.WriteLine($"The price is {price}.");

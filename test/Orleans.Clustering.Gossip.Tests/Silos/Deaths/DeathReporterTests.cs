@@ -236,13 +236,15 @@ public sealed class DeathReporterTests
     }
 
     /// <summary>A dead member that the view of the node does not have.</summary>
-    private static global::Gossip.ClusterMember Forgotten(GossipNode node) => node.View.Local with { Instance = new(new NodeId(7), 1), State = MemberState.Dead };
+    private static global::Gossip.ClusterMember Forgotten(GossipNode node) =>
+        node.View.Local with { Instance = new(new NodeId(7), 1), State = MemberState.Dead };
 
     private static Task<bool> VoteAsync(ProviderHandle voter, Membership orleans, DeathReport report = DeathReport.Vote) =>
         voter.Service<VoteWriter>().TryCastAsync(orleans, orleans.Silo, () => report, Token);
 
     /// <summary>Starts the provider of a silo, and gives that silo a row.</summary>
-    private static async Task<ProviderHandle> JoinAsync(LocalCluster cluster, Action<GossipClusteringOptions>? configure = null, SiloStatus status = SiloStatus.Active)
+    private static async Task<ProviderHandle> JoinAsync(
+        LocalCluster cluster, Action<GossipClusteringOptions>? configure = null, SiloStatus status = SiloStatus.Active)
     {
         var row = Entries.New(status);
         row.SiloAddress = SiloAddress.New(IPAddress.Loopback, FreePorts.FindConsecutive(1), 1);
@@ -258,14 +260,18 @@ public sealed class DeathReporterTests
         }
     }
 
-    private static async Task InsertAsync(IMembershipTable table, MembershipEntry row) => Assert.True(await table.InsertRow(row, (await table.ReadAll()).Version.Next()));
+    private static async Task InsertAsync(IMembershipTable table, MembershipEntry row) =>
+        Assert.True(await table.InsertRow(row, (await table.ReadAll()).Version.Next()));
 
     /// <summary>Has a silo report the death of another one. Returns the time until the awaited end.</summary>
     private static async Task<TimeSpan> ReportAsync(Membership orleans, bool reportDeaths, TimeSpan after, Func<Task, Task> end)
     {
         await using var cluster = await Providers.StartAsync(1);
         await using var reporter = await JoinAsync(cluster, Configure);
-        var victim = ProviderHandle.Silo(cluster.Name, options => Providers.Configure(options, [cluster.Handle(0).Address]), services: services => new StandInHost().AddTo(services, orleans.Silo));
+        var victim = ProviderHandle.Silo(
+            cluster.Name,
+            options => Providers.Configure(options, [cluster.Handle(0).Address]),
+            services: services => new StandInHost().AddTo(services, orleans.Silo));
         await victim.Table.InitializeMembershipTable(true);
         await orleans.JoinAsync(reporter.Table);
         await reporter.Node.WaitForMembersAsync(3, Token);
@@ -314,7 +320,9 @@ public sealed class DeathReporterTests
         protected override Task ReportAsync(Func<DeathReport> decide, CancellationToken cancellationToken) => Task.FromResult(++Reports);
     }
 
-    /// <summary>Orleans' view of a silo with a port of its own, and of others. The system accepts connections for a paused process, and refuses them after its end.</summary>
+    /// <summary>
+    /// Orleans' view of a silo with a port of its own, and of others. The system accepts connections for a paused process, and refuses them after its end.
+    /// </summary>
     private sealed class Membership : IClusterMembershipService, IDisposable
     {
         private readonly TaskCompletionSource _killed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -339,7 +347,8 @@ public sealed class DeathReporterTests
 
         public ClusterMembershipSnapshot CurrentSnapshot => new(
             Enumerable.Range(0, _others).Select(static _ => Entries.New().SiloAddress).Append(Silo).ToImmutableDictionary(
-                static silo => silo, silo => new Orleans.Runtime.ClusterMember(silo, silo.Equals(Silo) && _killed.Task.IsCompleted ? SiloStatus.Dead : SiloStatus.Active, "silo")),
+                static silo => silo,
+                silo => new Orleans.Runtime.ClusterMember(silo, silo.Equals(Silo) && _killed.Task.IsCompleted ? SiloStatus.Dead : SiloStatus.Active, "silo")),
             new MembershipVersion(Interlocked.Increment(ref _reads)));
 
         /// <summary>Adds the silo and the others to the table.</summary>

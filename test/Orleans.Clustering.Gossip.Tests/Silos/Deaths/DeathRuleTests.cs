@@ -113,7 +113,8 @@ public sealed class DeathRuleTests
 
     [Fact]
     public void Silence_needs_gossips_death_and_the_options() => Assert.All(
-        new[] { Silent with { IsDead = false }, Silent with { MayReportSilence = false } }, static seen => Assert.Equal("never", Play(AfterSilence, seen, "N")));
+        new[] { Silent with { IsDead = false }, Silent with { MayReportSilence = false } },
+        static seen => Assert.Equal("never", Play(AfterSilence, seen, "N")));
 
     [Fact]
     public void Time_without_a_majority_does_not_count()
@@ -156,7 +157,12 @@ public sealed class DeathRuleTests
     {
         var section = new ConfigurationBuilder().AddCommandLine(settings.Split(' ')).Build();
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Configuration.AddCommandLine([.. settings.Split(' ').Where(static setting => setting is ['S', ..] or ['R' or 'D', 'e', ..]).Select(static setting => "Orleans:Clustering:" + setting)]);
+        builder.Configuration.AddCommandLine(
+            [
+                .. settings.Split(' ')
+                    .Where(static setting => setting is ['S', ..] or ['R' or 'D', 'e', ..])
+                    .Select(static setting => "Orleans:Clustering:" + setting),
+            ]);
 #pragma warning disable ORLEANSEXP003 // the directory is the subject
         builder.UseOrleans(silo => (section["Distributed"] is null ? silo : silo.AddDistributedGrainDirectory())
             .UseGossipClustering().Configure<ClusterMembershipOptions>(section).Configure<GrainDirectoryOptions>(section));
@@ -174,7 +180,12 @@ public sealed class DeathRuleTests
     [InlineData(4, true)]
     [InlineData(5, false)]
     public void Silence_is_reported_after_a_set_time_only_if_a_cut_off_silo_stops_by_then(int? stopsAfter, bool reports) => Assert.Equal(
-        reports, new GossipClusteringOptions { StopWithoutMajorityAfter = stopsAfter * TimeSpan.FromSeconds(1), ReportDeathsAfter = TimeSpan.FromSeconds(6) }.ReportDeaths);
+        reports,
+        new GossipClusteringOptions
+        {
+            StopWithoutMajorityAfter = stopsAfter * TimeSpan.FromSeconds(1),
+            ReportDeathsAfter = TimeSpan.FromSeconds(6),
+        }.ReportDeaths);
 
     [Theory]
     [InlineData("InitializationTimeout=00:01:00", null, null)]

@@ -15,7 +15,8 @@ public sealed class DeathNoticeWatchTests
         await using var cluster = new DatabaseCluster(Database.Redis);
         var exit = new RecordedExit();
         var judge = await cluster.AddSiloAsync(static silo => silo.AddGossip());
-        var victim = await cluster.AddSiloAsync(silo => silo.AddGossip().Configure<ClusterMembershipOptions>(KeepUnaware).Services.AddSingleton<IFatalErrorHandler>(exit));
+        var victim = await cluster.AddSiloAsync(
+            silo => silo.AddGossip().Configure<ClusterMembershipOptions>(KeepUnaware).Services.AddSingleton<IFatalErrorHandler>(exit));
         await Awaiting.UntilAsync(() => judge.Membership().GetSiloStatus(victim.Address()) == SiloStatus.Active);
 
         await judge.Get<IClusterMembershipService>().TryKill(victim.Address());

@@ -81,7 +81,8 @@ public sealed class MajorityWatchTests
     [Fact]
     public void Longest_time_follows_the_shortest_probe_timeout() => Assert.Equal(
         TimeSpan.FromSeconds(6),
-        MajorityWatch.GetMaxStopWithoutMajorityAfter(new GossipClusteringOptions(), new ClusterMembershipOptions { MinProbeTimeout = TimeSpan.FromSeconds(4) }));
+        MajorityWatch.GetMaxStopWithoutMajorityAfter(
+            new GossipClusteringOptions(), new ClusterMembershipOptions { MinProbeTimeout = TimeSpan.FromSeconds(4) }));
 
     private static async Task<ProviderHandle> StartAsync(LocalCluster cluster, IFatalErrorHandler errors, TimeSpan? limit)
     {

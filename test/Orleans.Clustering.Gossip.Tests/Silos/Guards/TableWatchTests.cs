@@ -36,7 +36,8 @@ public sealed class TableWatchTests
     {
         public int Reads { get; private set; }
 
-        public ClusterMembershipSnapshot CurrentSnapshot => new(ImmutableDictionary<SiloAddress, ClusterMember>.Empty, new MembershipVersion(Reads < reads ? 1 : latest));
+        public ClusterMembershipSnapshot CurrentSnapshot =>
+            new(ImmutableDictionary<SiloAddress, ClusterMember>.Empty, new MembershipVersion(Reads < reads ? 1 : latest));
 
         public IAsyncEnumerable<ClusterMembershipSnapshot> MembershipUpdates => throw new NotSupportedException();
 

@@ -135,7 +135,8 @@ public sealed class KubernetesPodTests : IDisposable
             if (now == order)
             {
                 builder.Services.UseKubernetesHosting(static hosting =>
-                    hosting.Configure(static options => options.GetClientConfiguration = static () => throw new InvalidOperationException("There is no API server.")));
+                    hosting.Configure(
+                        static options => options.GetClientConfiguration = static () => throw new InvalidOperationException("There is no API server.")));
             }
         }
     }

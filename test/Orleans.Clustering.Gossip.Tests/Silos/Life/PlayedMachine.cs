@@ -8,7 +8,9 @@ using MachineAddresses = provider::Gossip.Node.MachineAddresses;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>A machine with made-up interfaces. Orleans would take the last address of a family. A node ignores link-local ones, and those of <c>lo</c>.</summary>
+/// <summary>
+/// A machine with made-up interfaces. Orleans would take the last address of a family. A node ignores link-local ones, and those of <c>lo</c>.
+/// </summary>
 internal sealed class PlayedMachine(params (string Address, string Name)[] interfaces) : ISiloMachine
 {
     private readonly InterfaceAddress[] _all = [.. interfaces.Select(static each => new InterfaceAddress(IPAddress.Parse(each.Address), 24, each.Name))];

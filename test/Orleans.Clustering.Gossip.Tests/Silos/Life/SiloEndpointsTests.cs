@@ -62,7 +62,8 @@ public sealed class SiloEndpointsTests
     {
         using var silo = Silo(silo =>
         {
-            silo.UseGossipClustering(static options => options.Configure<IOptions<EndpointOptions>>(static (own, endpoints) => own.BindAddress = $"127.0.0.1:{endpoints.Value.SiloPort + 1}"));
+            silo.UseGossipClustering(static options =>
+                options.Configure<IOptions<EndpointOptions>>(static (own, endpoints) => own.BindAddress = $"127.0.0.1:{endpoints.Value.SiloPort + 1}"));
             silo.Services.Configure<EndpointOptions>(options => options.SiloPort = hasEndpoints ? 5000 : options.SiloPort);
         });
 
@@ -74,7 +75,8 @@ public sealed class SiloEndpointsTests
     public void Endpoints_that_the_gossip_options_have_kept_get_the_same_choice()
     {
         EndpointOptions? kept = null; // as ILocalSiloDetails keeps them
-        using var silo = Silo(silo => silo.Services.AddOptions<GossipClusteringOptions>().Configure<IOptions<EndpointOptions>>((_, early) => kept = early.Value));
+        using var silo = Silo(
+            silo => silo.Services.AddOptions<GossipClusteringOptions>().Configure<IOptions<EndpointOptions>>((_, early) => kept = early.Value));
 
         var chosen = Endpoints(silo);
 
@@ -142,7 +144,8 @@ public sealed class SiloEndpointsTests
         living.Bind(new IPEndPoint(IPAddress.Loopback, FreePorts.FindConsecutive(1)));
         living.Listen();
         var port = ((IPEndPoint)living.LocalEndPoint!).Port;
-        using var silo = Silo(silo => silo.Services.Configure<EndpointOptions>(options => (options.AdvertisedIPAddress, options.SiloPort, options.GatewayPort) = (IPAddress.Loopback, port, 0)));
+        using var silo = Silo(silo => silo.Services.Configure<EndpointOptions>(
+            options => (options.AdvertisedIPAddress, options.SiloPort, options.GatewayPort) = (IPAddress.Loopback, port, 0)));
 
         var error = Assert.Throws<OrleansConfigurationException>(() => Validate(silo));
         Assert.Contains($"Another process listens at 127.0.0.1:{port}, the SiloPort of this silo", error.Message, StringComparison.Ordinal);

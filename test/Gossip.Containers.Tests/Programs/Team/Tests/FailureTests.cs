@@ -106,11 +106,18 @@ public sealed class FailureTests
             var containers = await docker.Containers.ListContainersAsync(new() { All = true }, Token);
             var images = await docker.Images.ListImagesAsync(new(), Token);
             var volumes = await docker.Volumes.ListAsync(Token);
-            return [.. containers.Select(static each => each.ID), .. images.Select(static each => each.ID), .. volumes.Volumes.Select(static each => each.Name)];
+            return
+            [
+                .. containers.Select(static each => each.ID),
+                .. images.Select(static each => each.ID),
+                .. volumes.Volumes.Select(static each => each.Name),
+            ];
         }
     }
 
-    /// <summary>Orleans' own probes need a minute, so the limit shows that the call has worked. The silos' code sets DeathVotes to more than that limit.</summary>
+    /// <summary>
+    /// Orleans' own probes need a minute, so the limit shows that the call has worked. The silos' code sets DeathVotes to more than that limit.
+    /// </summary>
     [Theory]
     [MemberData(nameof(BusyRuns))]
     public async Task Quick_detection_ends_a_paused_and_an_isolated_silo_and_no_healthy_one_on_a_busy_machine(int run)
@@ -135,7 +142,8 @@ public sealed class FailureTests
         {
             var start = TimeProvider.System.GetTimestamp();
             await cluster.WaitUntilSettledAsync(Token).WaitAsync(TimeSpan.FromSeconds(29), Token);
-            TestContext.Current.TestOutputHelper!.WriteLine($"The {fault} of run {run} has settled after {TimeProvider.System.GetElapsedTime(start).TotalSeconds:F1} s.");
+            TestContext.Current.TestOutputHelper!.WriteLine(
+                $"The {fault} of run {run} has settled after {TimeProvider.System.GetElapsedTime(start).TotalSeconds:F1} s.");
             Assert.All(cluster.Silos, static silo => Assert.True(silo.IsRunning));
         }
     }

@@ -68,7 +68,11 @@ public sealed class ImageTests
         var folder = Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, "../../../../Greeter")).FullName;
         File.WriteAllText(Path.Combine(folder, "Greeter.csproj"), """
             <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><OutputType>Exe</OutputType><ContainerUser>root</ContainerUser><ContainerWorkingDirectory>/srv</ContainerWorkingDirectory></PropertyGroup>
+              <PropertyGroup>
+                <OutputType>Exe</OutputType>
+                <ContainerUser>root</ContainerUser>
+                <ContainerWorkingDirectory>/srv</ContainerWorkingDirectory>
+              </PropertyGroup>
               <Import Project="../Guest.props" />
               <ItemGroup><ContainerAppCommand Include="./Greeter" /><ContainerDefaultArgs Include="$(Guest)" /></ItemGroup>
               <Target Name="Mark" AfterTargets="Publish"><WriteLinesToFile File="../published.txt" Lines="once" /></Target>
@@ -93,14 +97,17 @@ public sealed class ImageTests
 
         void WriteProgram(string word)
         {
-            File.WriteAllText(Path.Combine(folder, "Program.cs"), $$"""Console.WriteLine($"{{word}} {args[0]} in {Environment.CurrentDirectory}"); Thread.Sleep(-1);""");
+            File.WriteAllText(
+                Path.Combine(folder, "Program.cs"),
+                $$"""Console.WriteLine($"{{word}} {args[0]} in {Environment.CurrentDirectory}"); Thread.Sleep(-1);""");
         }
 
         async Task<string> RunAsync()
         {
             await using var cluster = Three().Build();
             var image = await cluster.BuildImageAsync(folder, cancellationToken: Token);
-            var greeter = await cluster.AddContainerAsync("greeter", image, static each => each.WithWaitStrategy(Wait.ForUnixContainer().UntilMessageIsLogged(" in ")), Token);
+            var greeter = await cluster.AddContainerAsync(
+                "greeter", image, static each => each.WithWaitStrategy(Wait.ForUnixContainer().UntilMessageIsLogged(" in ")), Token);
             return (await greeter.GetLogsAsync(timestampsEnabled: false, ct: Token)).Stdout.Trim();
         }
     }
