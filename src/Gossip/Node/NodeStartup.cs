@@ -24,7 +24,8 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
         var tlsLinks = _options.Tls is { } tls ? new TlsLinks(tls, node.Logger) : null;
         var seedResolver = SeedLookup.CreateResolver(_options.DnsServers, Time, SeededRandom.Mix(node.RandomSeed));
         var plan = await AddressPlan.OpenAsync(_options, seedResolver, node.Gate, tlsLinks, Time, cancellationToken).ConfigureAwait(false);
-        var runtime = CreateRuntime(directory, plan);
+        var runtime = await CreateRuntimeAsync(directory, plan).ConfigureAwait(false);
+        Attach(runtime);
         TablePresence? presence = null;
         if (_options.Table is { } table)
         {
@@ -37,16 +38,29 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
         await runtime.JoinSeedsAsync(_options.SeedsMustResolve && !_options.ObeysNodeList, cancellationToken).ConfigureAwait(false);
     }
 
-    private NodeRuntime CreateRuntime(NodeDirectory? directory, AddressPlan plan)
+    /// <summary>Creates the runtime, which then owns the sockets. Closes them if that fails, so that the start can be repeated.</summary>
+    private async Task<NodeRuntime> CreateRuntimeAsync(NodeDirectory? directory, AddressPlan plan)
     {
-        var runtime = NodeSetup.CreateRuntime(_options, directory?.Own, plan, node.Keys, _random, _context, StopInBackground);
+        try
+        {
+            return NodeSetup.CreateRuntime(_options, directory?.Own, plan, node.Keys, _random, _context, StopInBackground);
+        }
+        catch
+        {
+            await plan.Transport.DisposeAsync().ConfigureAwait(false);
+            plan.Dispose();
+            throw;
+        }
+    }
+
+    private void Attach(NodeRuntime runtime)
+    {
         runtime.OtherNamesSeen = node.OtherNamesSeen;
         var messages = node.Messages;
         var lifelines = new LifelineService(_context, messages.Service.Silos, messages.HostLink.OnDeathNotice);
         runtime.Add(messages.Service, node.Topics, node.Streams.Service, lifelines);
         runtime.Add(node.JointStop is { } jointStop ? [jointStop.Drains] : []);
         _context.Attach(runtime);
-        return runtime;
     }
 
     /// <summary>Opens the table and the lock store. Returns the service that announces the table, or null for a client.</summary>

@@ -29,6 +29,7 @@ public sealed class NodeStartupTests : IAsyncDisposable
     {
         ChooseDirectory,
         Bind,
+        CreateRuntime,
         OpenTable,
         WriteNote,
         PollProviders,
@@ -51,6 +52,7 @@ public sealed class NodeStartupTests : IAsyncDisposable
         { Step.ChooseDirectory, Ending.Cancellation, GossipNodeState.Created },
         { Step.ChooseDirectory, Ending.Stop, GossipNodeState.Stopped },
         { Step.Bind, Ending.Failure, GossipNodeState.Created },
+        { Step.CreateRuntime, Ending.Failure, GossipNodeState.Created },
         { Step.OpenTable, Ending.Failure, GossipNodeState.Stopped },
         { Step.OpenTable, Ending.Cancellation, GossipNodeState.Stopped },
         { Step.OpenTable, Ending.Stop, GossipNodeState.Stopped },
@@ -153,6 +155,9 @@ public sealed class NodeStartupTests : IAsyncDisposable
             case Step.Bind:
                 _obstacle = new UdpClient(IPEndPoint.Parse(_address));
                 return typeof(GossipBindException);
+            case Step.CreateRuntime:
+                options.SeedProviders.Add(new NamelessProvider());
+                return typeof(NotSupportedException);
             case Step.OpenTable:
                 options.Machine = options.Machine! with { DiskDelay = static (_, _) => throw new IOException("The disk has failed.") };
                 return typeof(IOException);
@@ -239,6 +244,14 @@ public sealed class NodeStartupTests : IAsyncDisposable
         using var storage = StorageDirectory.TryLock(DataDirectory, DirectoryLock.Name);
         Assert.NotNull(turn);
         Assert.NotNull(storage);
+    }
+
+    /// <summary>The runtime reads the names of its providers when it is created.</summary>
+    private sealed class NamelessProvider : ISeedProvider
+    {
+        public ValueTask<IReadOnlyList<string>> GetSeedsAsync(CancellationToken cancellationToken) => new([]);
+
+        public override string ToString() => throw new NotSupportedException();
     }
 
     /// <summary>The system clock. It counts the timers that were set, and neither stopped nor disposed.</summary>
