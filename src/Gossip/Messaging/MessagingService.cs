@@ -49,7 +49,6 @@ internal sealed class MessagingService : INodeService
         Instruments = new MessagingInstruments(host, types);
         var transmitter = new EnvelopeTransmitter(host);
         var compression = new PayloadCompression(options);
-        var formats = new PayloadFormats(types, compression);
         _announcer = new CompressionAnnouncer(host, compression);
         _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, OnRelayed, ReportLost);
         _legacySender = new LegacySender(host, transmitter, Counters, options);
@@ -80,7 +79,8 @@ internal sealed class MessagingService : INodeService
         new ClientForwarder(host, Sender).Serve(Handlers);
         silos.Changed += (_, _) => _lanes.OnViewChanged(silos.Routing.View);
         _lanes.Context.AsksForBundles = !host.SpreadsMetadata && types.Orleans is not null;
-        _intake = new MessageIntake(host, types, Handlers, Queue, _dispatcher, _libraryDispatcher, _invocation, _parts, formats, Counters);
+        _intake = new MessageIntake(
+            host, types, Handlers, Queue, _dispatcher, _libraryDispatcher, _invocation, _parts, new PayloadFormats(types, compression), Counters);
         _legacyReceiver = new LegacyReceiver(host, _legacySender, _intake, Counters);
         _receiver = new MessageReceiver(host, _lanes, new DatagramInbox(host, _intake, _backgroundWork, Counters), _legacyReceiver, _intake, Counters);
         MessagingMetrics.Register(host.Meter, this, Counters);
