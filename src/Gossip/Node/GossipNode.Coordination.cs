@@ -18,13 +18,12 @@ public sealed partial class GossipNode
     internal Func<CancellationToken, Task>? StartOnDemand { get; init; }
 
     /// <summary>The locks and the store, or null if the node has no table or has not started.</summary>
-    internal NodeCoordination? CoordinationOrNull { get; set; }
+    internal NodeCoordination? CoordinationOrNull => _parts?.Coordination;
 
     /// <summary>The cluster's locks and key-value store. The first use by any node creates the lock store that holds them.</summary>
     /// <exception cref="GossipStateException">The node was not started.</exception>
     /// <exception cref="InvalidOperationException">The node has no table: <see cref="GossipOptions.Table"/> is null.</exception>
-    internal NodeCoordination Coordination => CoordinationOrNull
-        ?? throw (RuntimeOrNull is not null && _options.Table is null ? CreateNoTableException() : new GossipStateException("This operation", State));
+    internal NodeCoordination Coordination => GetParts().Coordination ?? throw CreateNoTableException();
 
     /// <summary>
     /// Gets the operator functions that make <see cref="Locks"/> and <see cref="Store"/> usable again after a majority of their voters is lost.

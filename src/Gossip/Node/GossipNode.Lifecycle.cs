@@ -102,10 +102,10 @@ public sealed partial class GossipNode
         await _lifecycleLock.WaitAsync(CancellationToken.None).ConfigureAwait(false);
         try
         {
-            var runtime = _context.GetRunningRuntime(nameof(LeaveAsync));
+            _context.GetRunningRuntime(nameof(LeaveAsync));
             _context.SetState(GossipNodeState.Left);
             using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
-            await new NodeShutdown(this, runtime).LeaveAsync(wait.Token).ConfigureAwait(false);
+            await new NodeShutdown(this, GetParts()).LeaveAsync(wait.Token).ConfigureAwait(false);
         }
         finally
         {
@@ -134,7 +134,7 @@ public sealed partial class GossipNode
         await _lifecycleLock.WaitAsync(CancellationToken.None).ConfigureAwait(false);
         try
         {
-            if (State is GossipNodeState.Stopped || RuntimeOrNull is not { } runtime)
+            if (State is GossipNodeState.Stopped || _parts is not { } parts)
             {
                 _context.SetState(GossipNodeState.Stopped);
                 return;
@@ -142,8 +142,8 @@ public sealed partial class GossipNode
 
             var hasLeft = State == GossipNodeState.Left;
             _context.SetState(GossipNodeState.Stopping);
-            await new NodeShutdown(this, runtime).DrainAndLeaveAsync(hasLeft, cancellationToken).ConfigureAwait(false);
-            await runtime.DisposeAsync().ConfigureAwait(false);
+            await new NodeShutdown(this, parts).DrainAndLeaveAsync(hasLeft, cancellationToken).ConfigureAwait(false);
+            await parts.Runtime.DisposeAsync().ConfigureAwait(false);
             _context.SetState(GossipNodeState.Stopped);
             GossipLog.Stopped(Logger);
         }
@@ -195,7 +195,9 @@ public sealed partial class GossipNode
             try
             {
                 using var start = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
-                await new NodeStartup(this, _registerMetrics).RunAsync(start.Token).ConfigureAwait(false);
+                var startup = new NodeStartup(this, _registerMetrics);
+                _parts = await startup.OpenAsync(start.Token).ConfigureAwait(false);
+                await startup.StartAsync(_parts, start.Token).ConfigureAwait(false);
                 _context.SetState(GossipNodeState.Running);
             }
             catch
@@ -234,6 +236,8 @@ public sealed partial class GossipNode
     /// <returns>A task that completes when the node has started.</returns>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task OpenAsync(CancellationToken cancellationToken = default) => StartAsync(cancellationToken);
+
+    private NodeParts GetParts() => _parts ?? throw new GossipStateException("This operation", State);
 
     /// <summary>Checks that the node may join. A node that left gets a new generation.</summary>
     private async Task<NodeRuntime> BeginJoinAsync(CancellationToken cancellationToken)

@@ -25,7 +25,7 @@ public sealed partial class GossipNode
 
     private bool IsHostStarting => HostStarted is { IsCancellationRequested: false };
 
-    /// <summary>The host's <see cref="NodeRuntime.OtherNamesSeen"/>. Set before the node starts.</summary>
+    /// <summary>The host's <see cref="RuntimeCallbacks.OtherNamesSeen"/>. Set before the node starts.</summary>
     internal Action<NodeEndpoint, ClusterNames>? OtherNamesSeen { get; set; }
 
     /// <summary>Whether a request to leave has signalled the host. A host that was started without waiting for that signal keeps running.</summary>
@@ -114,7 +114,7 @@ public sealed partial class GossipNode
     {
         var describeHealth = DescribeHostHealth ?? DescribeTableProblemsAsync;
         var health = await describeHealth(cancellationToken).ConfigureAwait(false);
-        var zones = SeedMajorityWatch is { } watch ? await watch.DescribeAsync(cancellationToken).ConfigureAwait(false) : null;
+        var zones = _parts?.SeedMajorityWatch is { } watch ? await watch.DescribeAsync(cancellationToken).ConfigureAwait(false) : null;
         return $"{health} {zones}".Trim();
     }
 

@@ -4,7 +4,7 @@ using Gossip.Runtime;
 namespace Gossip.Node;
 
 /// <summary>The steps by which a running node ends its work, hands over its votes and leaves its cluster, each within its share of the stop timeout.</summary>
-internal sealed class NodeShutdown(GossipNode node, NodeRuntime runtime)
+internal sealed class NodeShutdown(GossipNode node, NodeParts parts)
 {
     /// <summary>
     /// The fraction of the stop timeout that is spent on draining handlers and reliable messages. The rest is reserved for leaving the cluster.
@@ -16,6 +16,8 @@ internal sealed class NodeShutdown(GossipNode node, NodeRuntime runtime)
 
     /// <summary>The fraction of the stop timeout in which the node's clients move their subscriptions. It is part of <see cref="DrainShare"/>.</summary>
     private const double ClientShare = 0.3;
+
+    private NodeRuntime Runtime => parts.Runtime;
 
     private TimeSpan Timeout => node.Options.StopTimeout;
 
@@ -29,7 +31,7 @@ internal sealed class NodeShutdown(GossipNode node, NodeRuntime runtime)
         await node.Topics.Handover.RunAsync(Timeout * ClientShare, handover.Token).ConfigureAwait(false);
         await Task.WhenAll(EndLockWorkAsync(Task.CompletedTask, handover.Token), HandOverAsync(handover.Token)).ConfigureAwait(false);
         await CloseLeaseAsync(handover.Token).ConfigureAwait(false);
-        await runtime.LeaveAsync(cancellationToken).ConfigureAwait(false);
+        await Runtime.LeaveAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -42,17 +44,17 @@ internal sealed class NodeShutdown(GossipNode node, NodeRuntime runtime)
         using var lockTimeout = new CancellationTokenSource(Timeout * LockShare, Time);
         using var lockWork = CancellationTokenSource.CreateLinkedTokenSource(lockTimeout.Token, cancellationToken);
         using var stopTimeout = new CancellationTokenSource(Timeout, Time);
-        var shouldLeave = !hasLeft && runtime.Failure is null;
+        var shouldLeave = !hasLeft && Runtime.Failure is null;
         try
         {
             if (shouldLeave)
             {
                 await (node.JointStop?.BeginAsync() ?? Task.CompletedTask).ConfigureAwait(false);
                 await node.Topics.Handover.RunAsync(Timeout * ClientShare, drain.Token).ConfigureAwait(false);
-                await runtime.AnnounceLeavingAsync().ConfigureAwait(false);
+                await Runtime.AnnounceLeavingAsync().ConfigureAwait(false);
             }
 
-            var handlers = Task.WhenAll(runtime.Services.Select(service => service.DrainAsync(drain.Token)));
+            var handlers = Task.WhenAll(Runtime.Services.Select(service => service.DrainAsync(drain.Token)));
             await Task.WhenAll(
                 handlers,
                 shouldLeave ? EndLockWorkAsync(handlers, lockWork.Token) : Task.CompletedTask,
@@ -64,7 +66,7 @@ internal sealed class NodeShutdown(GossipNode node, NodeRuntime runtime)
                 await CloseLeaseAsync(leaving.Token).ConfigureAwait(false);
                 if (node.JointStop is null)
                 {
-                    await runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
+                    await Runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
                 }
                 else
                 {
@@ -92,13 +94,13 @@ internal sealed class NodeShutdown(GossipNode node, NodeRuntime runtime)
 
         using var timeout = new CancellationTokenSource(Timeout * (1 - DrainShare), Time);
         using var leaving = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-        await runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
+        await Runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
     }
 
     /// <summary>Gets the voters of each register on which this node votes.</summary>
     private IEnumerable<Configuration> FindOwnVotes()
     {
-        Configuration?[] registers = [node.TableOrNull?.Agreement.Voters, node.CoordinationOrNull?.Host?.Agreement.Voters];
+        Configuration?[] registers = [parts.Table?.Agreement.Voters, parts.LockStore?.Agreement.Voters];
         return registers.OfType<Configuration>().Where(voters => voters.HasVoterOn(node.Id));
     }
 
@@ -110,14 +112,13 @@ internal sealed class NodeShutdown(GossipNode node, NodeRuntime runtime)
     {
         await Task.WhenAll(node.Locks.EndLeadershipsAsync(), handlers).WaitAsync(Timeout / 2, Time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await (node.CoordinationOrNull?.Host?.Locks.DrainAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
+        await (parts.LockStore?.Locks.DrainAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
     }
 
-    private Task CloseLeaseAsync(CancellationToken cancellationToken) =>
-        node.CoordinationOrNull?.Host?.Locks.CloseAsync(cancellationToken) ?? Task.CompletedTask;
+    private Task CloseLeaseAsync(CancellationToken cancellationToken) => parts.LockStore?.Locks.CloseAsync(cancellationToken) ?? Task.CompletedTask;
 
     private Task HandOverAsync(CancellationToken deadline) =>
-        Task.WhenAll(runtime.Services.Select(service => service.LeaveAsync(deadline)));
+        Task.WhenAll(Runtime.Services.Select(service => service.LeaveAsync(deadline)));
 
     private async Task HandOverInTurnAsync(CancellationToken deadline)
     {

@@ -1,3 +1,4 @@
+using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Discovery;
 using Gossip.Primitives;
@@ -9,7 +10,8 @@ using Gossip.Transport;
 
 namespace Gossip.Node;
 
-/// <summary>The steps of a node's startup: it opens the sockets and the registers, plugs the features into the runtime, and tries the seeds once.</summary>
+/// <summary>The steps of a node's startup: it opens the node's parts, and then starts them and tries the seeds once.</summary>
+/// <remarks>The runtime owns each part as soon as that is open. So after a failure, the node only has to dispose the runtime of its context.</remarks>
 internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
 {
     private readonly GossipOptions _options = node.Options;
@@ -18,7 +20,8 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
 
     private TimeProvider Time => _context.TimeProvider;
 
-    public async Task RunAsync(CancellationToken cancellationToken)
+    /// <summary>Opens the directory, the sockets and the registers. No packet is read or sent before <see cref="StartAsync"/>.</summary>
+    public async Task<NodeParts> OpenAsync(CancellationToken cancellationToken)
     {
         using var directory = await NodeDirectory.ChooseAsync(_options, Time, cancellationToken).ConfigureAwait(false);
         var tlsLinks = _options.Tls is { } tls ? new TlsLinks(tls, node.Logger) : null;
@@ -26,15 +29,21 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
         var plan = await AddressPlan.OpenAsync(_options, seedResolver, node.Gate, tlsLinks, Time, cancellationToken).ConfigureAwait(false);
         var runtime = await CreateRuntimeAsync(directory, plan).ConfigureAwait(false);
         Attach(runtime);
-        TablePresence? presence = null;
-        if (_options.Table is { } table)
+        var parts = new NodeParts(runtime, NodeSetup.GetInitialMetadata(_options, runtime.Identity.Name, directory));
+        if (_options.Table is not { } table)
         {
-            presence = await OpenRegistersAsync(runtime, table, directory, plan.Advertised, cancellationToken).ConfigureAwait(false);
+            return parts;
         }
 
-        await runtime.StartAsync(NodeSetup.GetInitialMetadata(_options, runtime.Identity.Name, directory), cancellationToken).ConfigureAwait(false);
-        await (presence?.PublishAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-        LogStarted(runtime, plan.Advertised);
+        return await OpenRegistersAsync(parts, table, directory, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task StartAsync(NodeParts parts, CancellationToken cancellationToken)
+    {
+        var runtime = parts.Runtime;
+        await runtime.StartAsync(parts.InitialMetadata, cancellationToken).ConfigureAwait(false);
+        await (parts.TablePresence?.PublishAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+        LogStarted(runtime);
         await runtime.JoinSeedsAsync(_options.SeedsMustResolve && !_options.ObeysNodeList, cancellationToken).ConfigureAwait(false);
     }
 
@@ -43,7 +52,8 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
     {
         try
         {
-            return NodeSetup.CreateRuntime(_options, directory?.Own, plan, node.Keys, _random, _context, StopInBackground);
+            var callbacks = new RuntimeCallbacks(StopInBackground, node.ConfirmDirectory, node.OtherNamesSeen);
+            return NodeSetup.CreateRuntime(_options, directory?.Own, plan, node.Keys, _random, _context, callbacks);
         }
         catch
         {
@@ -55,7 +65,6 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
 
     private void Attach(NodeRuntime runtime)
     {
-        runtime.OtherNamesSeen = node.OtherNamesSeen;
         var messages = node.Messages;
         var lifelines = new LifelineService(_context, messages.Service.Silos, messages.HostLink.OnDeathNotice);
         runtime.Add(messages.Service, node.Topics, node.Streams.Service, lifelines);
@@ -63,66 +72,66 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
         _context.Attach(runtime);
     }
 
-    /// <summary>Opens the table and the lock store. Returns the service that announces the table, or null for a client.</summary>
-    private async Task<TablePresence?> OpenRegistersAsync(
-        NodeRuntime runtime, TableOptions options, NodeDirectory? directory, NodeEndpoint advertised, CancellationToken cancellationToken)
+    /// <summary>Opens the table, and prepares the lock store. Returns the parts with both.</summary>
+    private async Task<NodeParts> OpenRegistersAsync(NodeParts parts, TableOptions options, NodeDirectory? directory, CancellationToken cancellationToken)
     {
-        var portCheck = _options.Machine?.PortCheck ?? VacantAddressFinder.ConnectAsync;
-        var list = runtime.AllNodes is { } seeds ? new NodeListReader(_context, seeds, portCheck) : null;
-        runtime.Add(list is null ? [] : [list]);
-        var bootstrap = list is null
-            ? NodeSetup.CreateBootstrapPlan(_options, options, advertised) // throws before the directory is locked
-            : NodeSetup.CreateBootstrapPlan(options, list);
-        var settings = NodeSetup.CreateRegisterSettings(_options, options, directory, metrics) with
-        {
-            KnowsLockStore = () => node.CoordinationOrNull is { IsKnown: true },
-        };
+        var runtime = parts.Runtime;
+        var bootstrap = PlanBootstrap(runtime, options); // throws before the directory is locked
+
+        // The lock store needs the table, and the table's advice asks for the lock store.
+        LockStoreOpener? opener = null;
+        var settings = NodeSetup.CreateRegisterSettings(_options, options, directory, metrics) with { KnowsLockStore = () => opener is { IsKnown: true } };
         var table = await NodeTable.OpenAsync(_context, options, settings, bootstrap, _random, cancellationToken).ConfigureAwait(false);
-        node.TableOrNull = table;
-        var opener = new LockStoreOpener(_context, options, settings, table, new SeededRandom(_random.NextUInt64()))
-        {
-            MajorityFound = () => runtime.Claim?.OnMajority(),
-        };
+        runtime.Add(table.Agreement);
+
+        var place = new NodePlace(_options.Machine?.Name ?? Environment.MachineName, runtime.Identity.Endpoint.ToString());
+        var claim = settings.OffersVote || directory is not null ? ClaimIdentity(runtime, table, directory, place) : null;
+        opener = new LockStoreOpener(_context, options, settings, table, new SeededRandom(_random.NextUInt64())) { MajorityFound = () => claim?.OnMajority() };
         var lockStore = new LockStoreService(_context, table, opener);
-        node.CoordinationOrNull = new NodeCoordination(_context, opener, lockStore);
-        runtime.Add(table.Agreement, lockStore);
+        runtime.Add(lockStore);
+
         var presence = _options.Client ? null : new TablePresence(runtime, table, settings, Time);
         runtime.Add(presence is null ? [] : [presence]);
-        if (settings.OffersVote && options.Zone.Length > 0)
-        {
-            node.SeedMajorityWatch = new SeedMajorityWatch(_context, table.Agreement);
-            runtime.Add(node.SeedMajorityWatch);
-        }
-
-        if (settings.OffersVote || directory is not null)
-        {
-            ClaimIdentity(runtime, table, directory, advertised);
-        }
-
-        return presence;
-    }
-
-    /// <summary>Makes a node that may vote, or has a directory, yield if another process has its identity.</summary>
-    private void ClaimIdentity(NodeRuntime runtime, NodeTable table, NodeDirectory? directory, NodeEndpoint advertised)
-    {
-        var place = new NodePlace(_options.Machine?.Name ?? Environment.MachineName, advertised.ToString());
+        var watch = settings.OffersVote && options.Zone.Length > 0 ? new SeedMajorityWatch(_context, table.Agreement) : null;
+        runtime.Add(watch is null ? [] : [watch]);
         if (directory is not null)
         {
             runtime.Add(directory.FinishOpening(
-                _context,
-                table,
-                place,
-                takesPart: () => runtime.Claim is { IsHeld: true },
-                knowsLockStore: () => node.CoordinationOrNull?.Host?.Agreement.Voters is not null));
+                _context, table, place, takesPart: () => claim is { IsHeld: true }, knowsLockStore: () => opener.Host?.Agreement.Voters is not null));
         }
 
-        var claim = new DirectoryClaim(directory?.Own, table.Agreement);
-        runtime.OpenClaim(claim.ReadGrounds(place, hasFixedSeeds: !NodeSetup.AddressMayChange(_options)), claim.Yield);
-        runtime.Generations.ConfirmDirectory = node.ConfirmDirectory;
+        return parts with
+        {
+            Table = table,
+            Coordination = new NodeCoordination(_context, opener, lockStore),
+            TablePresence = presence,
+            SeedMajorityWatch = watch,
+        };
     }
 
-    private void LogStarted(NodeRuntime runtime, NodeEndpoint address)
+    /// <summary>Plans how the first table is created. If the seeds list all nodes, the plan needs a service that reads them.</summary>
+    private BootstrapPlan PlanBootstrap(NodeRuntime runtime, TableOptions options)
     {
+        if (runtime.AllNodes is not { } seeds)
+        {
+            return NodeSetup.CreateBootstrapPlan(_options, options, runtime.Identity.Endpoint);
+        }
+
+        var list = new NodeListReader(_context, seeds, _options.Machine?.PortCheck ?? VacantAddressFinder.ConnectAsync);
+        runtime.Add(list);
+        return NodeSetup.CreateBootstrapPlan(options, list);
+    }
+
+    /// <summary>Makes a node that may vote, or has a directory, yield if another process has its identity.</summary>
+    private ClaimDriver ClaimIdentity(NodeRuntime runtime, NodeTable table, NodeDirectory? directory, NodePlace place)
+    {
+        var claim = new DirectoryClaim(directory?.Own, table.Agreement);
+        return runtime.OpenClaim(claim.ReadGrounds(place, hasFixedSeeds: !NodeSetup.AddressMayChange(_options)), claim.Yield);
+    }
+
+    private void LogStarted(NodeRuntime runtime)
+    {
+        var address = runtime.Identity.Endpoint;
         if (_options.Client)
         {
             GossipLog.Started(node.Logger, node.Instance, "no port", "no address", _options.ClusterName);

@@ -9,9 +9,6 @@ internal sealed class Generations(RuntimeSetup setup, NodeIdentity identity, Pum
 {
     private volatile bool _isLeaving;
 
-    /// <summary>Whether the data directory, if there is one, is still this process's. Set before the node starts.</summary>
-    public Func<bool> ConfirmDirectory { get; set; } = static () => true;
-
     public void OnLeaving() => _isLeaving = true;
 
     /// <summary>Begins a new generation after the node has left. Call it on the pump.</summary>
@@ -33,7 +30,7 @@ internal sealed class Generations(RuntimeSetup setup, NodeIdentity identity, Pum
             return; // already raised, or the node is leaving or has left
         }
 
-        if (!ConfirmDirectory())
+        if (!setup.Callbacks.ConfirmDirectory())
         {
             return; // the later generation is that of the directory's new owner, which must stay the member
         }

@@ -83,10 +83,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     /// <summary>Null for a node that cannot vote. Such a node waits alone while another process has its id.</summary>
     public ClaimDriver? Claim { get; private set; }
 
-    /// <summary>Called with the address and the names of a node of another cluster, after a refused join. Set before <see cref="StartAsync"/>.</summary>
-    public Action<NodeEndpoint, ClusterNames>? OtherNamesSeen { get; set; }
-
-    /// <summary>The latest names that <see cref="OtherNamesSeen"/> has got, or null.</summary>
+    /// <summary>The latest names that <see cref="RuntimeCallbacks.OtherNamesSeen"/> has got, or null.</summary>
     public ClusterNames? OtherNames { get; private set; }
 
     public Feed<ClusterView> Views { get; }
@@ -126,10 +123,11 @@ internal sealed class NodeRuntime : IAsyncDisposable
     /// <summary>Makes the node yield if another process has its id. Called before <see cref="StartAsync"/>.</summary>
     /// <param name="grounds">What the node knows of its directory.</param>
     /// <param name="yield">Called once if the node must not run. Gets the error.</param>
-    public void OpenClaim(ClaimGrounds grounds, Func<IdentityClaim, Exception> yield)
+    public ClaimDriver OpenClaim(ClaimGrounds grounds, Func<IdentityClaim, Exception> yield)
     {
         _setup.Engine.Claim.Open(grounds, SeededRandom.Mix(_setup.Engine.RandomSeed));
         Claim = new ClaimDriver(_setup.Engine.Claim, yield, Pump, _setup.Engine.Timing, _time, _logger);
+        return Claim;
     }
 
     /// <summary>Starts the engine with the node's first tags and metadata, and begins to read the network.</summary>
@@ -206,7 +204,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
         GossipLog.PumpFailed(_logger, error);
         Pump.Stop();
         ReleaseWaiters();
-        _setup.OnFailed();
+        _setup.Callbacks.OnFailed();
     }
 
     /// <summary>Shuts down all parts immediately, without notifying other nodes.</summary>
@@ -258,7 +256,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     private void OnOtherNames(NodeEndpoint peer, ClusterNames names)
     {
         OtherNames = names;
-        OtherNamesSeen?.Invoke(peer, names);
+        _setup.Callbacks.OtherNamesSeen?.Invoke(peer, names);
     }
 
     private void OnEngineEvent(EngineEvent engineEvent)
@@ -302,7 +300,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
             case EngineEventKind.IdentityLost when Claim?.Yield() is { } error:
                 Failure = error;
                 GossipLog.Yielded(_logger, error.Message);
-                _setup.OnFailed();
+                _setup.Callbacks.OnFailed();
                 break;
             case EngineEventKind.GenerationOutdated:
                 Generations.RaiseAbove(engineEvent.Generation);

@@ -17,7 +17,7 @@ namespace Gossip.Runtime;
 /// <param name="Names">The names of the cluster, for which the keys are derived.</param>
 /// <param name="Resolver">Resolves the names of seeds.</param>
 /// <param name="SeedSources">The providers of further seeds.</param>
-/// <param name="OnFailed">Called on the pump when an exception has ended it. It must stop the node.</param>
+/// <param name="Callbacks">The calls to the node.</param>
 internal sealed record RuntimeSetup(
     NodeIdentity Identity,
     EngineOptions Engine,
@@ -29,7 +29,7 @@ internal sealed record RuntimeSetup(
     ClusterNames Names,
     SeedResolver Resolver,
     SeedSources SeedSources,
-    Action OnFailed)
+    RuntimeCallbacks Callbacks)
 {
     /// <summary>The seeds, if they list all nodes.</summary>
     public CompleteSeeds? AllNodes { get; init; }
@@ -37,3 +37,9 @@ internal sealed record RuntimeSetup(
     /// <inheritdoc cref="SeedRetry.WarnsOnlyAfterGrace"/>
     public bool WarnsOfSeedsOnlyAfterGrace { get; init; }
 }
+
+/// <summary>The calls from a <see cref="NodeRuntime"/> to its node.</summary>
+/// <param name="OnFailed">Called on the pump when an exception has ended it. It must stop the node.</param>
+/// <param name="ConfirmDirectory">Reads whether the data directory, if there is one, is still this process's. Called on the pump.</param>
+/// <param name="OtherNamesSeen">Called with the address and the names of a node of another cluster, after a refused join.</param>
+internal sealed record RuntimeCallbacks(Action OnFailed, Func<bool> ConfirmDirectory, Action<NodeEndpoint, ClusterNames>? OtherNamesSeen);
