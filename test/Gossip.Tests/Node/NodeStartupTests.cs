@@ -25,7 +25,7 @@ public sealed class NodeStartupTests : IAsyncDisposable
     private IDisposable? _obstacle;
 
     /// <summary>The steps of a start, in their order.</summary>
-    public enum Step
+    public enum StartStep
     {
         ChooseDirectory,
         Bind,
@@ -46,24 +46,24 @@ public sealed class NodeStartupTests : IAsyncDisposable
     }
 
     /// <summary>Only a step that waits can be cancelled. The failure of a seed provider does not end a start.</summary>
-    public static TheoryData<Step, Ending, GossipNodeState> Cases => new()
+    public static TheoryData<StartStep, Ending, GossipNodeState> Cases => new()
     {
-        { Step.ChooseDirectory, Ending.Failure, GossipNodeState.Created },
-        { Step.ChooseDirectory, Ending.Cancellation, GossipNodeState.Created },
-        { Step.ChooseDirectory, Ending.Stop, GossipNodeState.Stopped },
-        { Step.Bind, Ending.Failure, GossipNodeState.Created },
-        { Step.CreateRuntime, Ending.Failure, GossipNodeState.Created },
-        { Step.OpenTable, Ending.Failure, GossipNodeState.Stopped },
-        { Step.OpenTable, Ending.Cancellation, GossipNodeState.Stopped },
-        { Step.OpenTable, Ending.Stop, GossipNodeState.Stopped },
-        { Step.WriteNote, Ending.Failure, GossipNodeState.Stopped },
-        { Step.PollProviders, Ending.Cancellation, GossipNodeState.Stopped },
-        { Step.PollProviders, Ending.Stop, GossipNodeState.Stopped },
-        { Step.SetMetadata, Ending.Failure, GossipNodeState.Stopped },
-        { Step.Join, Ending.Failure, GossipNodeState.Stopped },
-        { Step.Join, Ending.Cancellation, GossipNodeState.Stopped },
-        { Step.Join, Ending.Stop, GossipNodeState.Stopped },
-        { Step.StartServices, Ending.Failure, GossipNodeState.Stopped },
+        { StartStep.ChooseDirectory, Ending.Failure, GossipNodeState.Created },
+        { StartStep.ChooseDirectory, Ending.Cancellation, GossipNodeState.Created },
+        { StartStep.ChooseDirectory, Ending.Stop, GossipNodeState.Stopped },
+        { StartStep.Bind, Ending.Failure, GossipNodeState.Created },
+        { StartStep.CreateRuntime, Ending.Failure, GossipNodeState.Created },
+        { StartStep.OpenTable, Ending.Failure, GossipNodeState.Stopped },
+        { StartStep.OpenTable, Ending.Cancellation, GossipNodeState.Stopped },
+        { StartStep.OpenTable, Ending.Stop, GossipNodeState.Stopped },
+        { StartStep.WriteNote, Ending.Failure, GossipNodeState.Stopped },
+        { StartStep.PollProviders, Ending.Cancellation, GossipNodeState.Stopped },
+        { StartStep.PollProviders, Ending.Stop, GossipNodeState.Stopped },
+        { StartStep.SetMetadata, Ending.Failure, GossipNodeState.Stopped },
+        { StartStep.Join, Ending.Failure, GossipNodeState.Stopped },
+        { StartStep.Join, Ending.Cancellation, GossipNodeState.Stopped },
+        { StartStep.Join, Ending.Stop, GossipNodeState.Stopped },
+        { StartStep.StartServices, Ending.Failure, GossipNodeState.Stopped },
     };
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -72,7 +72,7 @@ public sealed class NodeStartupTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public async Task Ended_start_releases_port_directory_timers_and_meter(Step step, Ending ending, GossipNodeState state)
+    public async Task Ended_start_releases_port_directory_timers_and_meter(StartStep step, Ending ending, GossipNodeState state)
     {
         var clock = new WatchedClock();
         await using var node = await EndStartAsync(step, ending, clock);
@@ -87,7 +87,7 @@ public sealed class NodeStartupTests : IAsyncDisposable
     /// <summary>A thread, a timer of the system clock, an instrument or a static event that is left would keep the node from being collected.</summary>
     [Theory]
     [MemberData(nameof(Cases))]
-    public async Task Ended_start_leaves_nothing_that_holds_the_node(Step step, Ending ending, GossipNodeState state)
+    public async Task Ended_start_leaves_nothing_that_holds_the_node(StartStep step, Ending ending, GossipNodeState state)
     {
         var context = await EndStartAndForgetAsync(step, ending, state);
 
@@ -107,7 +107,7 @@ public sealed class NodeStartupTests : IAsyncDisposable
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private async Task<WeakReference> EndStartAndForgetAsync(Step step, Ending ending, GossipNodeState state)
+    private async Task<WeakReference> EndStartAndForgetAsync(StartStep step, Ending ending, GossipNodeState state)
     {
         await using var node = await EndStartAsync(step, ending, TimeProvider.System);
         Assert.Equal(state, node.State);
@@ -115,7 +115,7 @@ public sealed class NodeStartupTests : IAsyncDisposable
     }
 
     /// <summary>Starts a voter with a data directory, and ends its start at a step.</summary>
-    private async Task<GossipNode> EndStartAsync(Step step, Ending ending, TimeProvider time)
+    private async Task<GossipNode> EndStartAsync(StartStep step, Ending ending, TimeProvider time)
     {
         var options = CreateOptions();
         options.Machine = new SimulatedMachine(time, RandomSeed: 1, static (_, _) => Task.CompletedTask);
@@ -144,35 +144,35 @@ public sealed class NodeStartupTests : IAsyncDisposable
     });
 
     /// <summary>Makes a step fail, and returns the type of its exception.</summary>
-    private async Task<Type> PrepareFailureAsync(Step step, GossipOptions options)
+    private async Task<Type> PrepareFailureAsync(StartStep step, GossipOptions options)
     {
         switch (step)
         {
-            case Step.ChooseDirectory:
+            case StartStep.ChooseDirectory:
                 await RunOnceAsync();
                 options.ServiceId = "another";
                 return typeof(TableStoreException);
-            case Step.Bind:
+            case StartStep.Bind:
                 _obstacle = new UdpClient(IPEndPoint.Parse(_address));
                 return typeof(GossipBindException);
-            case Step.CreateRuntime:
+            case StartStep.CreateRuntime:
                 options.SeedProviders.Add(new NamelessProvider());
                 return typeof(NotSupportedException);
-            case Step.OpenTable:
+            case StartStep.OpenTable:
                 options.Machine = options.Machine! with { DiskDelay = static (_, _) => throw new IOException("The disk has failed.") };
                 return typeof(IOException);
-            case Step.WriteNote:
+            case StartStep.WriteNote:
                 BlockFile("replica");
                 return typeof(TableStoreException);
-            case Step.SetMetadata:
+            case StartStep.SetMetadata:
                 options.Metadata["large"] = new string('x', options.MaxMetadataBytes);
                 return typeof(MetadataLimitException);
-            case Step.Join:
+            case StartStep.Join:
                 options.DnsServers.Add(_emptyDns.Endpoint.ToString());
                 options.Seeds.Add("seed.example:1");
                 options.SeedsMustResolve = true;
                 return typeof(SeedUnresolvableException);
-            case Step.StartServices:
+            case StartStep.StartServices:
                 await RunOnceAsync(); // a later opening is counted only when the services start
                 options.SeedProviders.Add(SeedProvider.From(_ =>
                 {
@@ -186,24 +186,24 @@ public sealed class NodeStartupTests : IAsyncDisposable
     }
 
     /// <summary>Makes a step wait, and returns the condition that the start has reached it.</summary>
-    private async Task<Func<bool>> PrepareWaitAsync(Step step, GossipOptions options)
+    private async Task<Func<bool>> PrepareWaitAsync(StartStep step, GossipOptions options)
     {
         switch (step)
         {
-            case Step.ChooseDirectory:
+            case StartStep.ChooseDirectory:
                 _obstacle = await ReplicaDirectory.TakeTurnAsync(DataDirectory, TimeProvider.System, Token);
                 return static () => true; // it is the first step
-            case Step.OpenTable:
+            case StartStep.OpenTable:
                 options.Machine = options.Machine! with { DiskDelay = (_, _) => WaitAsync(CancellationToken.None) };
                 return () => _isWaiting.Task.IsCompleted;
-            case Step.PollProviders:
+            case StartStep.PollProviders:
                 options.SeedProviders.Add(SeedProvider.From(async token =>
                 {
                     await WaitAsync(token);
                     return [];
                 }));
                 return () => _isWaiting.Task.IsCompleted;
-            case Step.Join:
+            case StartStep.Join:
                 var silent = new TcpListener(IPAddress.Loopback, 0);
                 _obstacle = silent;
                 silent.Start();
