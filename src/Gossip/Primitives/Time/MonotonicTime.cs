@@ -19,6 +19,11 @@ internal static class MonotonicTime
         var frequency => (long)((Int128)time.GetTimestamp() * TimeSpan.TicksPerSecond / frequency),
     };
 
+    public static Instant GetInstant(this TimeProvider time) => new(time.GetTicks());
+
+    /// <summary>Gets the time that has passed since a reading of <see cref="GetInstant"/>.</summary>
+    public static TimeSpan Since(this TimeProvider time, Instant earlier) => time.GetInstant() - earlier;
+
     /// <summary>Gets the time that has passed since a reading of <see cref="GetTicks"/>.</summary>
     public static TimeSpan Since(this TimeProvider time, long ticks) => TimeSpan.FromTicks(time.GetTicks() - ticks);
 }

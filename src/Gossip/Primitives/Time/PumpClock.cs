@@ -14,6 +14,8 @@ internal sealed class PumpClock(TimeProvider time, bool countsSleep = false)
 
     public long Ticks => time.GetTicks() - _started;
 
+    public Instant Time => new(Ticks);
+
     /// <summary>Converts a value of <see cref="Ticks"/> to wall time.</summary>
     public DateTimeOffset ToWallTime(long ticks) => time.GetUtcNow() - TimeSpan.FromTicks(Ticks - ticks);
 

@@ -1,0 +1,13 @@
+namespace Gossip.Primitives;
+
+/// <summary>An <see cref="Instant"/> that threads read and write without a lock. It must stay in a field that is not <c>readonly</c>.</summary>
+internal struct SharedInstant(Instant initial)
+{
+    private long _ticks = initial.Ticks;
+
+    public Instant Value
+    {
+        get => new(Volatile.Read(ref _ticks));
+        set => Volatile.Write(ref _ticks, value.Ticks);
+    }
+}
