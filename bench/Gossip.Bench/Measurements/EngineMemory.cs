@@ -45,7 +45,7 @@ internal static class EngineMemory
         {
             while (now < end)
             {
-                now = Math.Max(now, Math.Min(one.Engine.NextDeadline, other.Engine.NextDeadline));
+                now = Instant.Max(new Instant(now), Instant.Min(one.Engine.NextDeadline, other.Engine.NextDeadline)).Ticks;
                 one.Tick(now);
                 other.Tick(now);
                 while (one.DeliverTo(other, now) | other.DeliverTo(one, now))
@@ -111,7 +111,7 @@ internal static class EngineMemory
 
         public void Tick(long now)
         {
-            if (Engine.NextDeadline <= now)
+            if (Engine.NextDeadline <= new Instant(now))
             {
                 Engine.OnTick(At(now));
             }

@@ -10,8 +10,8 @@ internal sealed class EngineContext
     /// <summary>How long a node counts as a newcomer after a join, in gossip intervals. Its first view exchange should end within this time.</summary>
     private const int NewcomerIntervals = 8;
 
-    private long _newcomerUntil = long.MinValue;
-    private long _hostVersionsUntil = long.MinValue;
+    private Instant _newcomerUntil = Instant.LongAgo;
+    private Instant _hostVersionsUntil = Instant.LongAgo;
     private ProtocolVersions _hostVersions;
 
     public EngineContext(EngineOptions options, Outbox outbox)
@@ -56,7 +56,7 @@ internal sealed class EngineContext
     /// The protocol versions that all present members (alive, suspected or leaving) can read. Shortly after a join, <see cref="NarrowVersions"/> may narrow the
     /// range further.
     /// </summary>
-    public ProtocolVersions Versions => Now.Ticks < _hostVersionsUntil ? Table.CommonVersions.Intersect(_hostVersions) : Table.CommonVersions;
+    public ProtocolVersions Versions => Now.Time < _hostVersionsUntil ? Table.CommonVersions.Intersect(_hostVersions) : Table.CommonVersions;
 
     /// <summary>The protocol version of the packet that was accepted last. A reply to an unknown sender uses this version.</summary>
     public byte LastReceivedVersion { get; set; }
@@ -77,14 +77,14 @@ internal sealed class EngineContext
     /// </summary>
     public void NarrowVersions(ProtocolVersions hostVersions)
     {
-        _hostVersions = Now.Ticks < _hostVersionsUntil ? _hostVersions.Intersect(hostVersions) : hostVersions;
-        _hostVersionsUntil = Now.Ticks + (Timing.GossipInterval.Ticks * NewcomerIntervals);
+        _hostVersions = Now.Time < _hostVersionsUntil ? _hostVersions.Intersect(hostVersions) : hostVersions;
+        _hostVersionsUntil = Now.Time + (Timing.GossipInterval * NewcomerIntervals);
     }
 
     /// <summary>
     /// Whether this node has just joined. A newcomer does not spread what it learns in view exchanges, because the other members already know it.
     /// </summary>
-    public bool IsNewcomer => Now.Ticks < _newcomerUntil;
+    public bool IsNewcomer => Now.Time < _newcomerUntil;
 
     /// <summary>The time of the current call into the engine.</summary>
     public Moment Now { get; set; }
@@ -122,10 +122,10 @@ internal sealed class EngineContext
             return false;
         }
 
-        Table.SetState(Self, MemberState.Alive, Now.Ticks);
+        Table.SetState(Self, MemberState.Alive, Now.Time);
         Outbox.ViewChanged = true;
         return true;
     }
 
-    public void BeginNewcomerPeriod() => _newcomerUntil = Now.Ticks + (Timing.GossipInterval.Ticks * NewcomerIntervals);
+    public void BeginNewcomerPeriod() => _newcomerUntil = Now.Time + (Timing.GossipInterval * NewcomerIntervals);
 }

@@ -29,7 +29,7 @@ internal sealed class GossipEngine
     private readonly IEnginePart[] _parts; // in the order of their ticks
     private bool _isAnnouncingLeave;
     private byte _version;
-    private long _nextSendFailurePenalty = long.MinValue;
+    private Instant _nextSendFailurePenalty = Instant.LongAgo;
 
     public GossipEngine(EngineOptions options, Outbox outbox)
     {
@@ -43,7 +43,7 @@ internal sealed class GossipEngine
         var metadata = new MetadataExchange(_context, _antiEntropy);
         _localMetadata = new LocalMetadata(_context);
         var broadcastTiming = new BroadcastTiming(options.Timing, options.BroadcastWindow);
-        _window = new BroadcastWindow(options.BroadcastWindow.Ticks, options.MaxBroadcastBytes, options.BroadcastCounters);
+        _window = new BroadcastWindow(options.BroadcastWindow, options.MaxBroadcastBytes, options.BroadcastCounters);
         _repair = new BroadcastRepair(_context, _window, broadcastTiming);
         _introduction = new Introduction(_context);
         var compatibility = new JoinCompatibility(_context);
@@ -98,15 +98,15 @@ internal sealed class GossipEngine
     /// <summary>The number of dropped packets, for example malformed packets and packets from another cluster or in an unsupported protocol version.</summary>
     public long PacketsRefused => _packets.Refused;
 
-    /// <summary>The time of the next required call to <see cref="OnTick"/>, or <see cref="long.MaxValue"/> if nothing is scheduled.</summary>
-    public long NextDeadline
+    /// <summary>The time of the next required call to <see cref="OnTick"/>, or <see cref="Instant.Never"/> if nothing is scheduled.</summary>
+    public Instant NextDeadline
     {
         get
         {
-            var next = long.MaxValue;
+            var next = Instant.Never;
             foreach (var part in _parts)
             {
-                next = Math.Min(next, part.NextDeadline);
+                next = Instant.Min(next, part.NextDeadline);
             }
 
             return next;
@@ -119,7 +119,7 @@ internal sealed class GossipEngine
     public void Start(in Moment now, bool joining)
     {
         _context.Now = now;
-        _context.Table.SetState(_context.Self, joining ? MemberState.Joining : MemberState.Alive, now.Ticks);
+        _context.Table.SetState(_context.Self, joining ? MemberState.Joining : MemberState.Alive, now.Time);
         _context.Outbox.ViewChanged = true;
         _reaper.Start();
         if (Options.IsClient)
@@ -195,10 +195,10 @@ internal sealed class GossipEngine
     public void OnSendFailed(in Moment now, in NodeEndpoint to = default)
     {
         _context.Now = now;
-        if (now.Ticks >= _nextSendFailurePenalty && !_paths.IsRetrying && !_announcer.IsCalling(to))
+        if (now.Time >= _nextSendFailurePenalty && !_paths.IsRetrying && !_announcer.IsCalling(to))
         {
             // A burst of errors counts once.
-            _nextSendFailurePenalty = now.Ticks + Options.Timing.ProbeInterval.Ticks;
+            _nextSendFailurePenalty = now.Time + Options.Timing.ProbeInterval;
             _context.Awareness.Worsen();
         }
     }

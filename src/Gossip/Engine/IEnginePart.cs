@@ -1,10 +1,12 @@
+using Gossip.Primitives;
+
 namespace Gossip.Engine;
 
 /// <summary>A part of the <see cref="GossipEngine"/> that has timers.</summary>
 internal interface IEnginePart
 {
-    /// <summary>The time of the next required call to <see cref="OnTick"/>, or <see cref="long.MaxValue"/> if nothing is scheduled.</summary>
-    long NextDeadline { get; }
+    /// <summary>The time of the next required call to <see cref="OnTick"/>, or <see cref="Instant.Never"/> if nothing is scheduled.</summary>
+    Instant NextDeadline { get; }
 
     void OnTick();
 

@@ -176,7 +176,7 @@ internal sealed class PacketHandler(
         if (!source.IsStream)
         {
             var writer = context.Packets.BeginDatagram();
-            sender.ToStatement(context.Now.Ticks, history: false).Write(ref writer);
+            sender.ToStatement(context.Now.Time, history: false).Write(ref writer);
             context.Packets.Reply(ref writer, source, null);
         }
     }
@@ -253,7 +253,7 @@ internal sealed class PacketHandler(
         if (rules.IsKnown(statement, out var known))
         {
             metadata.OnVersionReported(known, statement.FactsVersion);
-            known.Encode(context.Now.Ticks); // caches the encoded statement, so that the next copy is recognised without parsing
+            known.Encode(context.Now.Time); // caches the encoded statement, so that the next copy is recognised without parsing
             return;
         }
 
@@ -261,7 +261,7 @@ internal sealed class PacketHandler(
         if (rules.IsDisproved(statement, out var accused))
         {
             var writer = context.Packets.BeginDatagram();
-            accused.ToStatement(context.Now.Ticks, history: false).Write(ref writer);
+            accused.ToStatement(context.Now.Time, history: false).Write(ref writer);
             context.Packets.Reply(ref writer, source, null); // without rumours, because they would probably repeat the disproved statement
         }
 
@@ -323,13 +323,13 @@ internal sealed class PacketHandler(
         else
         {
             // The ping is for another generation of this node. Reply with the current generation instead of an acknowledgement.
-            self.ToStatement(context.Now.Ticks, history: false).Write(ref writer);
+            self.ToStatement(context.Now.Time, history: false).Write(ref writer);
         }
 
         var answerEnd = writer.Position;
         if (sender is { IsGone: true })
         {
-            sender.ToStatement(context.Now.Ticks, history: false).Write(ref writer);
+            sender.ToStatement(context.Now.Time, history: false).Write(ref writer);
         }
         else if (sender is { Suspicion: { } suspicion })
         {

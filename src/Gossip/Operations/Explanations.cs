@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Engine;
 using Gossip.Messaging;
+using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Wire;
 
@@ -29,7 +30,7 @@ internal sealed class Explanations(NodeContext node, MessagingService messages)
         var pump = node.GetRunningRuntime(nameof(HasSignOfLifeAsync)).Pump;
         return await pump.CallAsync(
             (engine, now) => engine.Table.TryFind(instance.Id, out var member) && member.Instance == instance
-                && SignsOfLife.Exist(engine.Options.Timing, engine.Table, member, pump.Links.IsConnected(instance), now.Ticks),
+                && SignsOfLife.Exist(engine.Options.Timing, engine.Table, member, pump.Links.IsConnected(instance), now.Time),
             cancellationToken).ConfigureAwait(false);
     }
 

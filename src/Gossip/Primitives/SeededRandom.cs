@@ -54,6 +54,9 @@ internal sealed class SeededRandom
     /// <summary>Gets a time in [0, <paramref name="exclusiveMax"/>) ticks.</summary>
     public long NextTicks(long exclusiveMax) => (long)(NextDouble() * exclusiveMax);
 
+    /// <summary>Gets a duration that is shorter than <paramref name="exclusiveMax"/>.</summary>
+    public TimeSpan NextDuration(TimeSpan exclusiveMax) => new(NextTicks(exclusiveMax.Ticks));
+
     public Guid NextGuid()
     {
         Span<byte> bytes = stackalloc byte[Unsafe.SizeOf<Guid>()];

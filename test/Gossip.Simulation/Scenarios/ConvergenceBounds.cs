@@ -156,7 +156,7 @@ internal sealed class ConvergenceBounds(SimWorld world)
     public TimeSpan Healing(TimeSpan longest)
     {
         var pairs = 2.0 * (Nodes / 2) * (Nodes - (Nodes / 2)); // either side may start the contact
-        var wait = TimeSpan.FromTicks(Reconnector.Interval(_timing, longest.Ticks)) * LongestContactWait;
+        var wait = Reconnector.Interval(_timing, longest) * LongestContactWait;
         return (wait * (1 - Math.Pow(Rare, 1 / pairs))) + Exchange + (Statements(Nodes) * 2);
     }
 
@@ -165,7 +165,7 @@ internal sealed class ConvergenceBounds(SimWorld world)
     /// their refutations spread. Suspicions that came with the contact are refuted, too.
     /// </summary>
     public TimeSpan Reunion(TimeSpan longest) =>
-        TimeSpan.FromTicks(2 * Reconnector.Interval(_timing, longest.Ticks)) + (Rumours(Nodes) * 2) + Exchange;
+        (2 * Reconnector.Interval(_timing, longest)) + (Rumours(Nodes) * 2) + Exchange;
 
     /// <summary>The time until the last update and the refutation of the last suspicion have spread, after packets were lost.</summary>
     public TimeSpan Settling => Spread * 2;

@@ -313,7 +313,7 @@ internal sealed class SimWorld
             return; // an earlier tick has replaced this one
         }
 
-        if (engine.NextDeadline > now.Ticks)
+        if (engine.NextDeadline > now.Time)
         {
             // The deadline has moved, so this tick is early.
             Events--;
@@ -334,7 +334,7 @@ internal sealed class SimWorld
 
     private void Arm(SimNode node)
     {
-        var deadline = node.Engine!.NextDeadline;
+        var deadline = node.Engine!.NextDeadline.Ticks;
         if (!node.IsUp || deadline == long.MaxValue)
         {
             return;

@@ -63,9 +63,9 @@ internal sealed class EngineHarness
     public void Advance(TimeSpan time)
     {
         var end = _ticks + time.Ticks;
-        while (Engine.NextDeadline <= end)
+        while (Engine.NextDeadline <= new Instant(end))
         {
-            _ticks = Math.Max(_ticks, Engine.NextDeadline);
+            _ticks = Math.Max(_ticks, Engine.NextDeadline.Ticks);
             Do((engine, now) => engine.OnTick(now));
         }
 

@@ -46,7 +46,7 @@ internal static class TestNodes
     {
         var context = new EngineContext(options, new Outbox());
         var self = context.Table.TryAdd(options.Self, options.Endpoint, out _)!;
-        context.Table.SetState(self, MemberState.Alive, 0);
+        context.Table.SetState(self, MemberState.Alive, Instant.Zero);
         return context;
     }
 
@@ -54,7 +54,7 @@ internal static class TestNodes
     public static Member AddAlive(this EngineContext context, char name)
     {
         var member = context.Table.TryAdd(Instance(name), Endpoint(name), out _)!;
-        context.Table.SetState(member, MemberState.Alive, context.Now.Ticks);
+        context.Table.SetState(member, MemberState.Alive, context.Now.Time);
         return member;
     }
 }

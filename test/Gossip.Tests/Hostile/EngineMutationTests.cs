@@ -61,7 +61,7 @@ public sealed class EngineMutationTests
 
             outbox.Clear();
             now = new Moment(now.Ticks + pauses.Next((int)TimeSpan.TicksPerMillisecond), now.WallMicros + 1);
-            if (engine.NextDeadline <= now.Ticks)
+            if (engine.NextDeadline <= now.Time)
             {
                 engine.OnTick(now);
                 outbox.Clear();

@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Primitives;
 using Gossip.Tests.Engine;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
@@ -49,8 +50,8 @@ public sealed class StaleAccusationTests
 
     private static void Suspect(EngineContext context, Member member, char accuser)
     {
-        member.Suspicion = new Suspicion(TestNodes.Id(accuser), 0, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2), confirmationsNeeded: 2);
-        context.Table.SetState(member, MemberState.Suspect, 0);
+        member.Suspicion = new Suspicion(TestNodes.Id(accuser), Instant.Zero, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2), confirmationsNeeded: 2);
+        context.Table.SetState(member, MemberState.Suspect, Instant.Zero);
     }
 
     private static List<NodeId> ToldAccusers(EngineContext context)

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Hosting;
+using Gossip.Primitives;
 using Gossip.Testing;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;
@@ -53,7 +54,7 @@ public sealed class BlockedUdpTests
         // No datagram is lost, so no probe starts a check. But the answer to a probe makes the check needless, so that answer is forgotten each time.
         await Awaiting.UntilAsync(async () =>
         {
-            await a.Runtime.Pump.CallAsync((engine, _) => engine.Table.All.Single(member => member.Id == b.Id).Path.LastAnswer = long.MinValue, Token);
+            await a.Runtime.Pump.CallAsync((engine, _) => engine.Table.All.Single(member => member.Id == b.Id).Path.LastAnswer = Instant.LongAgo, Token);
             await a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromText("used"), BestEffort, Token);
             return await a.Runtime.Pump.CallAsync((engine, _) => engine.Table.All.Single(member => member.Id == b.Id).Path.CheckStarted != before, Token);
         });

@@ -65,7 +65,7 @@ internal sealed class LosslessEngines
         {
             for (var i = 0; i < Engines.Length; i++)
             {
-                if (Engines[i].NextDeadline <= _ticks)
+                if (Engines[i].NextDeadline <= new Instant(_ticks))
                 {
                     Engines[i].OnTick(Now);
                 }

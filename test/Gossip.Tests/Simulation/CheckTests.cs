@@ -55,7 +55,7 @@ public sealed class CheckTests
     {
         var world = QuietWorld.WarmUp();
 
-        AssertViolates("view-history", "but told", () => world.Change(0, _ => world.Nodes[0].Engine!.Table.SetState(world.View(0, 1), MemberState.Leaving, world.Now)));
+        AssertViolates("view-history", "but told", () => world.Change(0, _ => world.Nodes[0].Engine!.Table.SetState(world.View(0, 1), MemberState.Leaving, new Instant(world.Now))));
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class CheckTests
     {
         var world = QuietWorld.WarmUp();
 
-        AssertViolates("self-liveness", "holds itself Dead", () => world.Change(0, _ => world.Nodes[0].Engine!.Table.SetState(world.Nodes[0].Self, MemberState.Dead, world.Now)));
+        AssertViolates("self-liveness", "holds itself Dead", () => world.Change(0, _ => world.Nodes[0].Engine!.Table.SetState(world.Nodes[0].Self, MemberState.Dead, new Instant(world.Now))));
     }
 
     [Fact]

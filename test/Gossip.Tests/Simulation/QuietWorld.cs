@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Primitives;
 using Gossip.Simulation;
 
 namespace Gossip.Tests.Simulation;
@@ -45,7 +46,7 @@ internal static class QuietWorld
         var before = member.State;
         world.Change(observer, outbox =>
         {
-            world.Nodes[observer].Engine!.Table.SetState(member, state, world.Now);
+            world.Nodes[observer].Engine!.Table.SetState(member, state, new Instant(world.Now));
             outbox.Events.Add(new EngineEvent(EngineEventKind.StateChanged) { Subject = member.Instance, Before = before, After = state });
         });
     }

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Discovery;
 
 /// <summary>Caches DNS responses until their TTL expires. Times are monotonic ticks.</summary>
@@ -13,11 +15,11 @@ internal sealed class DnsCache
     /// </summary>
     public static readonly TimeSpan MaxNegativeTtl = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<DnsQuestion, (DnsResponse Response, long Until)> _entries = [];
+    private readonly Dictionary<DnsQuestion, (DnsResponse Response, Instant Until)> _entries = [];
 
     public int Count => _entries.Count;
 
-    public DnsResponse? Find(in DnsQuestion question, long now)
+    public DnsResponse? Find(in DnsQuestion question, Instant now)
     {
         if (!_entries.TryGetValue(question, out var entry))
         {
@@ -33,7 +35,7 @@ internal sealed class DnsCache
         return null;
     }
 
-    public void Add(DnsResponse response, long now)
+    public void Add(DnsResponse response, Instant now)
     {
         var ttl = TtlOf(response);
         if (ttl <= TimeSpan.Zero)
@@ -46,7 +48,7 @@ internal sealed class DnsCache
             _entries.Remove(_entries.MinBy(static entry => entry.Value.Until).Key);
         }
 
-        _entries[response.Question] = (response, now + ttl.Ticks);
+        _entries[response.Question] = (response, now + ttl);
     }
 
     /// <summary>

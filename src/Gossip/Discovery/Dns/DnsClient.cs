@@ -108,7 +108,7 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
     {
         lock (_gate)
         {
-            if (_cache.Find(question, time.GetTicks()) is { } cached)
+            if (_cache.Find(question, time.GetInstant()) is { } cached)
             {
                 return cached;
             }
@@ -123,7 +123,7 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
 
         lock (_gate)
         {
-            _cache.Add(response, time.GetTicks());
+            _cache.Add(response, time.GetInstant());
         }
 
         return response;

@@ -45,55 +45,55 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
     private readonly SyncWriter _writer = new(context);
     private readonly Func<Member, bool> _isPeer = member => member.Slot != MemberTable.LocalSlot;
     private readonly List<Member> _toSend = [];
-    private long _nextPeriodic = long.MaxValue;
-    private long _wait; // the average time between two periodic exchanges; 0 while they are stopped
+    private Instant _nextPeriodic = Instant.Never;
+    private TimeSpan _wait; // the average time between two periodic exchanges; 0 while they are stopped
     private long _seenChanges; // the value of Rumours.Changes when the wait was last shortened
-    private long _earliestReset = long.MinValue / 2;
-    private long _earliestGapExchange = long.MinValue / 2;
+    private Instant _earliestReset = Instant.LongAgo;
+    private Instant _earliestGapExchange = Instant.LongAgo;
     private NodeEndpoint _gapPeer;
     private byte? _gapVersion;
 
     /// <summary>On a client, the present members that its contact does not know. <see cref="ClientContact"/> takes them out.</summary>
     public HashSet<NodeId> UnknownToContact { get; } = [];
 
-    public long NextDeadline => _gapPeer.IsNone ? _nextPeriodic : Math.Min(_nextPeriodic, _earliestGapExchange);
+    public Instant NextDeadline => _gapPeer.IsNone ? _nextPeriodic : Instant.Min(_nextPeriodic, _earliestGapExchange);
 
     /// <summary>Starts the periodic exchanges. The first wait is short, because a new node has missed the rumours that spread while it was joining.</summary>
     public void Start()
     {
         _wait = ShortestWait;
-        _nextPeriodic = context.Now.Ticks + WithJitter(_wait);
+        _nextPeriodic = context.Now.Time + WithJitter(_wait);
     }
 
     public void Stop()
     {
-        _wait = 0;
-        _nextPeriodic = long.MaxValue;
+        _wait = TimeSpan.Zero;
+        _nextPeriodic = Instant.Never;
         _gapPeer = default;
     }
 
     public void OnTick()
     {
-        var now = context.Now.Ticks;
+        var now = context.Now.Time;
         var isResetDue = _seenChanges != context.Rumours.Changes && now >= _earliestReset;
         if (_wait > ShortestWait && (IsBacklogged || isResetDue))
         {
             _seenChanges = context.Rumours.Changes;
-            _earliestReset = now + (context.Timing.SyncInterval.Ticks / MaxResetsPerSyncInterval);
+            _earliestReset = now + context.Timing.SyncInterval.DividedBy(MaxResetsPerSyncInterval);
             _wait = ShortestWait;
-            _nextPeriodic = Math.Min(_nextPeriodic, now + WithJitter(_wait));
+            _nextPeriodic = Instant.Min(_nextPeriodic, now + WithJitter(_wait));
         }
 
         if (!_gapPeer.IsNone && now >= _earliestGapExchange)
         {
-            _earliestGapExchange = now + (context.Timing.GossipInterval.Ticks * GapSpacing);
+            _earliestGapExchange = now + (context.Timing.GossipInterval * GapSpacing);
             StartExchange(_gapPeer, _gapVersion);
             _gapPeer = default;
         }
 
         if (now >= _nextPeriodic)
         {
-            _wait = Math.Min(_wait * 2, context.Timing.SyncInterval.Ticks);
+            _wait = TimeSpan.Min(_wait * 2, context.Timing.SyncInterval);
             _nextPeriodic = now + WithJitter(_wait);
             if (context.PickPresent(_isPeer) is { } peer)
             {
@@ -143,7 +143,7 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
         }
 
         Span<ulong> ours = stackalloc ulong[count];
-        context.Table.Sums.Compute(context.Table, context.Timing, context.Now.Ticks, ours);
+        context.Table.Sums.Compute(context.Table, context.Timing, context.Now.Time, ours);
         Span<bool> differing = stackalloc bool[count];
         var any = false;
         for (var i = 0; i < count; i++)
@@ -192,7 +192,7 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
         {
             var bucket = ViewDigest.BucketOf(member.Id, (int)buckets);
             if ((mask[bucket / BitsPerByte] & (1 << (bucket % BitsPerByte))) != 0
-                && ViewDigest.IsIncluded(member, context.Timing, context.Now.Ticks)
+                && ViewDigest.IsIncluded(member, context.Timing, context.Now.Time)
                 && IsNewer(member, theirs[member]))
             {
                 _toSend.Add(member);
@@ -222,7 +222,7 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
             {
                 // The accusers may have ended behind a partition. The member can then refute only if this client shows it the accusation.
                 var writer = context.Packets.BeginFrame();
-                member.ToStatement(context.Now.Ticks, history: false).Write(ref writer);
+                member.ToStatement(context.Now.Time, history: false).Write(ref writer);
                 context.Packets.SendFrame(ref writer, member);
             }
         }
@@ -256,12 +256,12 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
     /// <summary>Requests a member's missing metadata entries from <paramref name="sender"/>, unless an earlier request is still awaiting its answer.</summary>
     public void RequestMetadata(Member member, in PacketSource source, Member? sender)
     {
-        if (context.Now.Ticks < member.MetadataRequestDeadline)
+        if (context.Now.Time < member.MetadataRequestDeadline)
         {
             return;
         }
 
-        member.MetadataRequestDeadline = context.Now.Ticks + (context.Timing.GossipInterval.Ticks * GapSpacing);
+        member.MetadataRequestDeadline = context.Now.Time + (context.Timing.GossipInterval * GapSpacing);
         var writer = context.Packets.BeginDatagram();
         var mark = writer.Begin((int)MessageKind.SyncWant);
         SyncEntry.Of(member).Write(ref writer, EntryField);
@@ -276,10 +276,10 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
     /// The wait before the first exchange after a change. It is short, so that a member that missed the rumour catches up soon. Each exchange then doubles
     /// the wait, as in Trickle (Levis et al. 2004, RFC 6206).
     /// </summary>
-    private long ShortestWait => context.Timing.GossipInterval.Ticks * GapSpacing;
+    private TimeSpan ShortestWait => context.Timing.GossipInterval * GapSpacing;
 
     /// <summary>Returns a random time between 0.5 and 1.5 periods, so that nodes that started together do not act in lockstep.</summary>
-    private long WithJitter(long period) => (period / 2) + context.Random.NextTicks(period);
+    private TimeSpan WithJitter(TimeSpan period) => period.DividedBy(2) + context.Random.NextDuration(period);
 
     private static int MaskSize(int buckets) => (buckets + BitsPerByte - 1) / BitsPerByte;
 
@@ -293,7 +293,7 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
     private void SendVersions(ReadOnlySpan<bool> differing, in PacketSource source, Member? sender)
     {
         Span<byte> mask = stackalloc byte[MaskSize(differing.Length)];
-        using var buckets = new ViewBuckets(context.Table, differing, context.Timing, context.Now.Ticks);
+        using var buckets = new ViewBuckets(context.Table, differing, context.Timing, context.Now.Time);
         var bucket = 0;
         while (bucket < differing.Length)
         {

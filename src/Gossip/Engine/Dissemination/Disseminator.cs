@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Engine;
@@ -36,8 +37,8 @@ internal sealed class Disseminator : IEnginePart
     private int _eagerRounds;
     private bool _broadcastsFirst;
     private bool _ringIsDue; // a new broadcast has yet to be sent to this node's two neighbours on the Ring
-    private long _nextRound = long.MaxValue;
-    private long _lastRound = long.MinValue / 2;
+    private Instant _nextRound = Instant.Never;
+    private Instant _lastRound = Instant.LongAgo;
 
     public Disseminator(EngineContext context)
     {
@@ -48,7 +49,7 @@ internal sealed class Disseminator : IEnginePart
         _isNewReceiver = member => member.Slot != MemberTable.LocalSlot && !_receivers.Contains(member.Slot);
     }
 
-    public long NextDeadline => _nextRound;
+    public Instant NextDeadline => _nextRound;
 
     /// <summary>
     /// The number of changes to members, tags and metadata so far. Each change brings the next view exchange forward. Suspicions are not counted, because
@@ -124,16 +125,16 @@ internal sealed class Disseminator : IEnginePart
 
     public void OnTick()
     {
-        if (_context.Now.Ticks < _nextRound)
+        if (_context.Now.Time < _nextRound)
         {
             return;
         }
 
         SendRound();
-        _lastRound = _context.Now.Ticks;
+        _lastRound = _context.Now.Time;
         _eagerRounds = Math.Max(0, _eagerRounds - 1);
-        var interval = _eagerRounds > 0 ? EagerInterval : _context.Timing.GossipInterval.Ticks;
-        _nextRound = _system.Count + _user.Count > 0 ? _lastRound + interval : long.MaxValue;
+        var interval = _eagerRounds > 0 ? EagerInterval : _context.Timing.GossipInterval;
+        _nextRound = _system.Count + _user.Count > 0 ? _lastRound + interval : Instant.Never;
     }
 
     public void Stop()
@@ -141,7 +142,7 @@ internal sealed class Disseminator : IEnginePart
         // The rumour of the leave must still spread.
     }
 
-    private long EagerInterval => _context.Timing.GossipInterval.Ticks / EagerIntervalDivisor;
+    private TimeSpan EagerInterval => _context.Timing.GossipInterval.DividedBy(EagerIntervalDivisor);
 
     /// <summary>Queues a rumour. Does not queue it on a client, because all of a client's information comes from members.</summary>
     private void Enqueue(RumourKey key, MetadataPosition since = default)
@@ -161,8 +162,8 @@ internal sealed class Disseminator : IEnginePart
     private void ScheduleRound()
     {
         _eagerRounds = EagerRounds;
-        var earliest = Math.Max(_context.Now.Ticks, _lastRound + EagerInterval);
-        _nextRound = Math.Min(_nextRound, earliest);
+        var earliest = Instant.Max(_context.Now.Time, _lastRound + EagerInterval);
+        _nextRound = Instant.Min(_nextRound, earliest);
     }
 
     private void SendRound()
@@ -240,7 +241,7 @@ internal sealed class Disseminator : IEnginePart
                     return KeepForOthers(member);
                 }
 
-                member.WriteStatement(ref writer, _context.Now.Ticks);
+                member.WriteStatement(ref writer, _context.Now.Time);
                 return RumourResult.Written;
             case RumourKind.Accusation:
                 // Since the rumour was queued, the slot may have been reused, or the member may have refuted the accusation. Drop the rumour unless its
@@ -271,7 +272,7 @@ internal sealed class Disseminator : IEnginePart
     /// <summary>Writes a statement that <paramref name="accuser"/> suspects a member.</summary>
     public void WriteAccusation(ref WireWriter writer, Member member, NodeId accuser)
     {
-        var statement = member.ToStatement(_context.Now.Ticks, history: false);
+        var statement = member.ToStatement(_context.Now.Time, history: false);
         statement.State = MemberState.Suspect;
         statement.Accuser = accuser;
         statement.Write(ref writer);

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Engine;
 
 /// <summary>
@@ -12,9 +14,9 @@ internal sealed class MetadataExchange(EngineContext context, AntiEntropy antiEn
     /// </summary>
     private const int DeltaWaitIntervals = 6;
 
-    private readonly Queue<(Member Member, NodeInstance Instance, ulong Version, long Due)> _lagging = new();
+    private readonly Queue<(Member Member, NodeInstance Instance, ulong Version, Instant Due)> _lagging = new();
 
-    public long NextDeadline => _lagging.TryPeek(out var first) ? first.Due : long.MaxValue;
+    public Instant NextDeadline => _lagging.TryPeek(out var first) ? first.Due : Instant.Never;
 
     public void OnDelta(ReadOnlySpan<byte> body, in PacketSource source, Member? sender)
     {
@@ -44,7 +46,7 @@ internal sealed class MetadataExchange(EngineContext context, AntiEntropy antiEn
         switch (member.Metadata.Apply(delta, context.Options.MetadataPool))
         {
             case DeltaOutcome.Applied:
-                member.MetadataRequestDeadline = 0;
+                member.MetadataRequestDeadline = Instant.Zero;
                 MarkChanged(member);
                 // A node that has just joined does not pass on metadata entries that arrive over a connection, because the other members already know them. The
                 // exception is metadata entries that come directly from their owner. An unknown sender counts as the owner, because it is a joining node that
@@ -69,13 +71,13 @@ internal sealed class MetadataExchange(EngineContext context, AntiEntropy antiEn
         if (version > member.Metadata.Version && !member.IsAwaitingMetadata)
         {
             member.IsAwaitingMetadata = true;
-            _lagging.Enqueue((member, member.Instance, version, context.Now.Ticks + (context.Timing.GossipInterval.Ticks * DeltaWaitIntervals)));
+            _lagging.Enqueue((member, member.Instance, version, context.Now.Time + (context.Timing.GossipInterval * DeltaWaitIntervals)));
         }
     }
 
     public void OnTick()
     {
-        while (_lagging.TryPeek(out var first) && first.Due <= context.Now.Ticks)
+        while (_lagging.TryPeek(out var first) && first.Due <= context.Now.Time)
         {
             _lagging.Dequeue();
             var member = first.Member;

@@ -27,7 +27,7 @@ internal sealed class SyncWriter(EngineContext context)
         var maxBuckets = (writer.Remaining - DigestOverhead) / sizeof(ulong);
         var count = Math.Min(wantedBuckets, 1 << BitOperations.Log2((uint)maxBuckets));
         Span<ulong> buckets = stackalloc ulong[count];
-        context.Table.Sums.Compute(context.Table, context.Timing, context.Now.Ticks, buckets);
+        context.Table.Sums.Compute(context.Table, context.Timing, context.Now.Time, buckets);
         Span<byte> bytes = stackalloc byte[buckets.Length * sizeof(ulong)];
         ViewDigest.Write(buckets, bytes);
         var mark = writer.Begin((int)MessageKind.SyncDigest);
@@ -63,7 +63,7 @@ internal sealed class SyncWriter(EngineContext context)
                 }
             }
 
-            member.ToStatement(context.Now.Ticks, history: true).Write(ref writer);
+            member.ToStatement(context.Now.Time, history: true).Write(ref writer);
             var since = theirs.MetadataOf(member);
             if (since.Version >= member.Metadata.Version)
             {

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Gossip.Primitives;
 
 namespace Gossip.Engine;
 
@@ -15,7 +16,7 @@ internal readonly struct ViewBuckets : IDisposable
     private readonly int[] _links; // linked lists: [bucket] is the bucket's first slot, and [_count + slot] is the next slot in the same bucket
 
     /// <summary>Collects the members of the <paramref name="wanted"/> buckets.</summary>
-    public ViewBuckets(MemberTable table, ReadOnlySpan<bool> wanted, ProtocolTiming timing, long now)
+    public ViewBuckets(MemberTable table, ReadOnlySpan<bool> wanted, ProtocolTiming timing, Instant now)
     {
         _count = wanted.Length;
         _links = ArrayPool<int>.Shared.Rent(_count + table.SlotCount);

@@ -26,8 +26,8 @@ internal static class ViewDigest
     /// such members back to each other, because each node forgets them at a slightly different time. A client omits itself, because no other node has the
     /// client in its view.
     /// </summary>
-    public static bool IsIncluded(Member member, ProtocolTiming timing, long now) =>
-        !member.IsClient && (!member.IsGone || now - member.StateSince < timing.TombstoneRetention.Ticks / 2);
+    public static bool IsIncluded(Member member, ProtocolTiming timing, Instant now) =>
+        !member.IsClient && (!member.IsGone || now - member.StateSince < timing.TombstoneRetention.DividedBy(2));
 
     /// <summary>
     /// Ranks the states that two nodes must agree on. Suspected ranks the same as alive, because a suspicion is transient and spreads only as a rumour.

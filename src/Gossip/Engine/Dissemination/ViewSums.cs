@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Engine;
 
 /// <summary>Maintains the bucket sums of a <see cref="ViewDigest"/> incrementally, for one member table.</summary>
@@ -21,7 +23,7 @@ internal sealed class ViewSums
         }
     }
 
-    public void Compute(MemberTable table, ProtocolTiming timing, long now, Span<ulong> buckets)
+    public void Compute(MemberTable table, ProtocolTiming timing, Instant now, Span<ulong> buckets)
     {
         Update(table);
         buckets.Clear();

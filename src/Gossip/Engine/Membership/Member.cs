@@ -43,7 +43,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     public ref DatagramPath Path => ref _path;
 
     /// <summary>The connection of the member's latest frame, and its time in engine ticks.</summary>
-    public (long ConnectionId, long At)? LastFrame { get => _observations?.LastFrame; set => (_observations ??= new()).LastFrame = value; }
+    public (long ConnectionId, Instant At)? LastFrame { get => _observations?.LastFrame; set => (_observations ??= new()).LastFrame = value; }
 
     /// <summary>The tags and metadata of the member.</summary>
     public MetadataSet Metadata { get; private set; } = new(metadataLimits);
@@ -52,7 +52,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     public Suspicion? Suspicion { get; set; }
 
     /// <summary>The time of the last change of <see cref="State"/>, in engine ticks.</summary>
-    public long StateSince { get; set; }
+    public Instant StateSince { get; set; }
 
     /// <summary>The node that declared the member dead, if known.</summary>
     public NodeId Accuser
@@ -82,7 +82,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     public bool IsUnlisted { get => _observations?.IsUnlisted == true; set => (_observations ??= new()).IsUnlisted = value; }
 
     /// <summary>When its host closed this node's lifeline, in engine ticks, unless it has been heard since. See <see cref="Verdicts"/>.</summary>
-    public long? LifelineClosedAt { get => _observations?.LifelineClosedAt; set => (_observations ??= new()).LifelineClosedAt = value; }
+    public Instant? LifelineClosedAt { get => _observations?.LifelineClosedAt; set => (_observations ??= new()).LifelineClosedAt = value; }
 
     /// <summary>Whether that lifeline is known to have passed no proxy.</summary>
     public bool WasLifelineDirect { get => _observations?.WasLifelineDirect == true; set => (_observations ??= new()).WasLifelineDirect = value; }
@@ -91,7 +91,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     public bool Scheduled { get; set; }
 
     /// <summary>If the member is dead, the time of the next attempt to contact it, in engine ticks.</summary>
-    public long NextContact { get; set; }
+    public Instant NextContact { get; set; }
 
     /// <summary>
     /// Whether this node knows that <see cref="Metadata"/> has a newer version, and is waiting for the rumour before it requests the changes.
@@ -102,7 +102,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     public ulong AnnouncedMetadataVersion { get; set; }
 
     /// <summary>The time at which the outstanding request for the member's metadata entries times out, in engine ticks.</summary>
-    public long MetadataRequestDeadline { get; set; }
+    public Instant MetadataRequestDeadline { get; set; }
 
     /// <summary>The snapshot for views, cached until the member changes.</summary>
     public ClusterMember? Snapshot { get; set; }
@@ -140,7 +140,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
         Metadata = new MetadataSet(metadataLimits);
         Suspicion = null;
         _observations = null;
-        MetadataRequestDeadline = 0;
+        MetadataRequestDeadline = Instant.Zero;
         MarkChanged();
     }
 
@@ -153,7 +153,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     }
 
     /// <summary>Writes a statement about the member's current state.</summary>
-    public void WriteStatement(ref WireWriter writer, long now)
+    public void WriteStatement(ref WireWriter writer, Instant now)
     {
         Encode(now);
         if (_encoded.IsEmpty)
@@ -167,7 +167,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     }
 
     /// <summary>Caches the statement about the member. For a dead or left member nothing is cached, because its statement contains an age.</summary>
-    public void Encode(long now)
+    public void Encode(Instant now)
     {
         if (_encoded.IsEmpty && !IsGone)
         {
@@ -178,7 +178,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     }
 
     /// <summary>Creates a statement about the member's current state.</summary>
-    public MemberStatement ToStatement(long now, bool history) => new()
+    public MemberStatement ToStatement(Instant now, bool history) => new()
     {
         Subject = Instance,
         Incarnation = Incarnation,
@@ -192,7 +192,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
         Accuser = State == MemberState.Dead ? Accuser : default,
         FactsVersion = Metadata.Version,
         History = history,
-        AgeSeconds = IsGone ? (ulong)Math.Max(0, (now - StateSince) / TimeSpan.TicksPerSecond) : 0,
+        AgeSeconds = IsGone ? (ulong)Math.Max(0, (now - StateSince).Ticks / TimeSpan.TicksPerSecond) : 0,
     };
 
     private void Set<T>(ref T field, T value)
@@ -203,7 +203,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
 
     private sealed class Observations
     {
-        public (long ConnectionId, long At)? LastFrame { get; set; }
+        public (long ConnectionId, Instant At)? LastFrame { get; set; }
 
         public SignsOfLife Signs { get; set; }
 
@@ -215,7 +215,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
 
         public bool IsUnlisted { get; set; }
 
-        public long? LifelineClosedAt { get; set; }
+        public Instant? LifelineClosedAt { get; set; }
 
         public bool WasLifelineDirect { get; set; }
     }

@@ -172,7 +172,7 @@ internal sealed class MemberTable(int capacity, MetadataLimits metadataLimits, u
     }
 
     /// <summary>Changes the state of a member, and updates <see cref="PresentCount"/>.</summary>
-    public void SetState(Member member, MemberState state, long now)
+    public void SetState(Member member, MemberState state, Instant now)
     {
         var wasPresent = member.IsPresent;
         member.State = state;

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Primitives;
 
 namespace Gossip.Engine;
 
@@ -14,11 +15,11 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
     public Action<Member>? Revived { get; set; }
 
     /// <summary>The time when the next suspicion ends, in engine ticks.</summary>
-    public long NextDeadline => _suspects.NextDeadline;
+    public Instant NextDeadline => _suspects.NextDeadline;
 
     private MemberTable Table => context.Table;
 
-    private long Now => context.Now.Ticks;
+    private Instant Now => context.Now.Time;
 
     /// <summary>Whether a statement only repeats that a known member is alive, so that <see cref="Apply"/> would do nothing.</summary>
     public bool IsKnown(in MemberStatement statement, [NotNullWhen(true)] out Member? member)
@@ -119,11 +120,11 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
             Suspect(member, member.Incarnation, context.Self.Id);
             if (refused)
             {
-                member.Suspicion?.ShortenTo(Now + context.Timing.SuspicionAfterRefusal(Table.PresentCount).Ticks);
+                member.Suspicion?.ShortenTo(Now + context.Timing.SuspicionAfterRefusal(Table.PresentCount));
                 _suspects.ResetDeadline();
             }
         }
-        else if (Now - member.StateSince >= context.Timing.SuspicionMax(Table.PresentCount).Ticks)
+        else if (Now - member.StateSince >= context.Timing.SuspicionMax(Table.PresentCount))
         {
             // A leaving member may stop answering before its final announcement arrives, so it gets a grace period. In this branch, the grace period has ended.
             SetDead(member, member.Incarnation, context.Self.Id, Now, "it stopped responding while it was leaving");
@@ -237,7 +238,7 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
         member.Incarnation = statement.Incarnation;
         member.Accuser = statement.Accuser;
         var state = statement.State == MemberState.Suspect ? MemberState.Alive : statement.State;
-        var since = Now - (long)(Math.Min(statement.AgeSeconds, (ulong)context.Timing.TombstoneRetention.TotalSeconds) * TimeSpan.TicksPerSecond);
+        var since = Now - TimeSpan.FromSeconds((long)Math.Min(statement.AgeSeconds, (ulong)context.Timing.TombstoneRetention.TotalSeconds));
         var usesReportedAge = member.IsGone || state is MemberState.Dead or MemberState.Left;
         ChangeState(member, state, usesReportedAge ? since : Now, reason);
         if (member.IsPresent)
@@ -356,7 +357,7 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
         }
     }
 
-    private void ChangeState(Member member, MemberState state, long since, string reason)
+    private void ChangeState(Member member, MemberState state, Instant since, string reason)
     {
         var before = member.State;
         Table.SetState(member, state, since);
@@ -411,12 +412,12 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
         context.Rumours.SpreadAccusation(member, accuser);
     }
 
-    private void SetDead(Member member, ulong incarnation, NodeId declaredBy, long since, string reason)
+    private void SetDead(Member member, ulong incarnation, NodeId declaredBy, Instant since, string reason)
     {
         StopSuspecting(member);
         member.Incarnation = incarnation;
         member.Accuser = declaredBy;
-        member.NextContact = Now + context.Timing.ReconnectMin.Ticks;
+        member.NextContact = Now + context.Timing.ReconnectMin;
         ChangeState(member, MemberState.Dead, since, reason);
         context.Rumours.SpreadMember(member);
     }

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Engine;
 
 /// <summary>
@@ -5,22 +7,22 @@ namespace Gossip.Engine;
 /// </summary>
 internal sealed class Reaper(EngineContext context, FormerMembers former) : IEnginePart
 {
-    private long _next = long.MaxValue;
+    private Instant _next = Instant.Never;
 
-    public long NextDeadline => _next;
+    public Instant NextDeadline => _next;
 
-    public void Start() => _next = context.Now.Ticks + context.Timing.SyncInterval.Ticks;
+    public void Start() => _next = context.Now.Time + context.Timing.SyncInterval;
 
-    public void Stop() => _next = long.MaxValue;
+    public void Stop() => _next = Instant.Never;
 
     public void OnTick()
     {
-        if (context.Now.Ticks < _next)
+        if (context.Now.Time < _next)
         {
             return;
         }
 
-        _next = context.Now.Ticks + context.Timing.SyncInterval.Ticks;
+        _next = context.Now.Time + context.Timing.SyncInterval;
         ReapMembers();
         var retention = (ulong)context.Timing.MetadataTombstoneRetention.TotalMicroseconds;
         if (context.Now.WallMicros > retention)
@@ -38,7 +40,7 @@ internal sealed class Reaper(EngineContext context, FormerMembers former) : IEng
 
         foreach (var member in context.Table.All)
         {
-            if (member.IsGone && member.Slot != MemberTable.LocalSlot && context.Now.Ticks - member.StateSince >= context.Timing.TombstoneRetention.Ticks)
+            if (member.IsGone && member.Slot != MemberTable.LocalSlot && context.Now.Time - member.StateSince >= context.Timing.TombstoneRetention)
             {
                 former.Remember(member);
                 context.Rumours.Forget(member);

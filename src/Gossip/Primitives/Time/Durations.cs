@@ -1,6 +1,6 @@
 namespace Gossip.Primitives;
 
-/// <summary>Gives <see cref="TimeSpan"/> the comparisons that <see cref="Math"/> has for numbers.</summary>
+/// <summary>Gives <see cref="TimeSpan"/> the arithmetic of whole numbers.</summary>
 internal static class Durations
 {
     extension(TimeSpan)
@@ -11,4 +11,7 @@ internal static class Durations
 
         public static TimeSpan Clamp(TimeSpan value, TimeSpan min, TimeSpan max) => new(Math.Clamp(value.Ticks, min.Ticks, max.Ticks));
     }
+
+    /// <summary>Divides as whole numbers do. The operator of <see cref="TimeSpan"/> rounds to the nearest tick, so its parts can add up to more than the whole.</summary>
+    public static TimeSpan DividedBy(this TimeSpan duration, long parts) => new(duration.Ticks / parts);
 }

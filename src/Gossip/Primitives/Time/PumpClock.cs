@@ -16,8 +16,8 @@ internal sealed class PumpClock(TimeProvider time, bool countsSleep = false)
 
     public Instant Time => new(Ticks);
 
-    /// <summary>Converts a value of <see cref="Ticks"/> to wall time.</summary>
-    public DateTimeOffset ToWallTime(long ticks) => time.GetUtcNow() - TimeSpan.FromTicks(Ticks - ticks);
+    /// <summary>Converts a value of <see cref="Time"/> to wall time.</summary>
+    public DateTimeOffset ToWallTime(Instant instant) => time.GetUtcNow() - (Time - instant);
 
     private ulong WallMicros()
     {

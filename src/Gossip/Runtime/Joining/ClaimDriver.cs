@@ -20,7 +20,7 @@ internal sealed class ClaimDriver(
     /// <summary>Tries the seeds until the node may run.</summary>
     public async Task<IReadOnlyList<JoinResult>> JoinAsync(Joiner joiner, IReadOnlyList<string> seeds, CancellationToken cancellationToken)
     {
-        var startedAt = time.GetTicks();
+        var startedAt = time.GetInstant();
         var results = await joiner.JoinAsync(seeds, cancellationToken).ConfigureAwait(false);
         var hasWarned = false;
         while (true)

@@ -34,7 +34,7 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
 
     private static readonly TimeSpan StartupGrace = TimeSpan.FromSeconds(10);
 
-    private readonly long _createdAt = time.GetTicks();
+    private readonly Instant _createdAt = time.GetInstant();
     private readonly Lock _gate = new();
     private readonly Dictionary<string, bool> _seeds = []; // value: whether the seed is a guessed default port
     private readonly HashSet<string> _loggedAbsent = []; // seeds whose failure was logged

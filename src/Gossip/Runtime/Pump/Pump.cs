@@ -262,7 +262,7 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
     /// <summary>Ticks the engine if its deadline has passed, and then processes its outbox.</summary>
     private void Flush()
     {
-        if (_engine.NextDeadline <= Clock.Ticks)
+        if (_engine.NextDeadline <= Clock.Time)
         {
             _engine.OnTick(Now);
         }

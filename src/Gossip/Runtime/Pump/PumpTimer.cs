@@ -13,7 +13,7 @@ internal sealed class PumpTimer : IAsyncDisposable
     /// The maximum padding that is added to a timer's delay. Timers can fire early by their clock's resolution: 4 ms on Linux, 16 ms on Windows. Without
     /// padding, the timer would fire several times for the remaining milliseconds.
     /// </summary>
-    private static readonly long MaxPadding = TimeSpan.FromMilliseconds(4).Ticks;
+    private static readonly TimeSpan MaxPadding = TimeSpan.FromMilliseconds(4);
 
     /// <summary>Limits the padding to 1 / <c>PaddingDivisor</c> of the delay.</summary>
     private const int PaddingDivisor = 16;
@@ -21,9 +21,9 @@ internal sealed class PumpTimer : IAsyncDisposable
     private readonly PumpClock _clock;
     private readonly bool _isRealTime;
     private readonly ITimer _timer;
-    private long _deadline = long.MaxValue;
-    private long _armedDeadline = long.MaxValue;
-    private long _readerWakeTime = long.MaxValue;
+    private SharedInstant _deadline = new(Instant.Never);
+    private SharedInstant _armedDeadline = new(Instant.Never);
+    private SharedInstant _readerWakeTime = new(Instant.Never);
     private bool _hasReader;
     private bool _isReaderBusy;
 
@@ -34,7 +34,7 @@ internal sealed class PumpTimer : IAsyncDisposable
         _timer = Scheduler.For(time).Time.CreateTimer(
             _ =>
             {
-                Volatile.Write(ref _armedDeadline, long.MaxValue); // the timer may have fired early; the next run of the pump sets it again
+                _armedDeadline.Value = Instant.Never; // the timer may have fired early; the next run of the pump sets it again
                 onFired();
             },
             null,
@@ -43,23 +43,23 @@ internal sealed class PumpTimer : IAsyncDisposable
     }
 
     /// <summary>Sets the deadline. Called by the thread that runs the pump.</summary>
-    public void Arm(long deadline)
+    public void Arm(Instant deadline)
     {
-        Volatile.Write(ref _deadline, deadline);
+        _deadline.Value = deadline;
         Interlocked.MemoryBarrier(); // the reader writes _readerWakeTime and then reads _deadline, so at least one thread sees the other's write
-        if (Volatile.Read(ref _isReaderBusy) || Volatile.Read(ref _readerWakeTime) <= deadline)
+        if (Volatile.Read(ref _isReaderBusy) || _readerWakeTime.Value <= deadline)
         {
             return;
         }
 
-        var now = _clock.Ticks;
-        if (deadline == Volatile.Read(ref _armedDeadline) && deadline > now)
+        var now = _clock.Time;
+        if (deadline == _armedDeadline.Value && deadline > now)
         {
             return;
         }
 
-        Volatile.Write(ref _armedDeadline, deadline);
-        _timer.Change(deadline == long.MaxValue ? Timeout.InfiniteTimeSpan : GetPaddedDelay(deadline - now), Timeout.InfiniteTimeSpan);
+        _armedDeadline.Value = deadline;
+        _timer.Change(deadline == Instant.Never ? Timeout.InfiniteTimeSpan : GetPaddedDelay(deadline - now), Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Reports that the reader is busy. It checks the deadline before it waits again.</summary>
@@ -72,7 +72,7 @@ internal sealed class PumpTimer : IAsyncDisposable
     public void OnReaderTimeout()
     {
         OnReaderBusy();
-        Volatile.Write(ref _deadline, long.MaxValue);
+        _deadline.Value = Instant.Never;
     }
 
     /// <summary>Reports that the reader is about to wait, and returns how long it may wait.</summary>
@@ -87,21 +87,21 @@ internal sealed class PumpTimer : IAsyncDisposable
         Volatile.Write(ref _isReaderBusy, false);
         while (true)
         {
-            var now = _clock.Ticks;
-            var deadline = Volatile.Read(ref _deadline);
-            var wakeTime = Math.Min(deadline, now + maxWait.Ticks);
-            Volatile.Write(ref _readerWakeTime, wakeTime);
+            var now = _clock.Time;
+            var deadline = _deadline.Value;
+            var wakeTime = Instant.Min(deadline, now + maxWait);
+            _readerWakeTime.Value = wakeTime;
             Interlocked.MemoryBarrier();
-            if (Volatile.Read(ref _deadline) == deadline)
+            if (_deadline.Value == deadline)
             {
                 // Waits are truncated to milliseconds.
-                return wakeTime <= now ? TimeSpan.Zero : TimeSpan.FromTicks(wakeTime - now + TimeSpan.TicksPerMillisecond);
+                return wakeTime <= now ? TimeSpan.Zero : wakeTime - now + TimeSpan.FromMilliseconds(1);
             }
         }
     }
 
     public ValueTask DisposeAsync() => _timer.DisposeAsync();
 
-    private static TimeSpan GetPaddedDelay(long ticks) =>
-        TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerMillisecond, ticks + Math.Min(MaxPadding, ticks / PaddingDivisor)));
+    private static TimeSpan GetPaddedDelay(TimeSpan delay) =>
+        TimeSpan.Max(TimeSpan.FromMilliseconds(1), delay + TimeSpan.Min(MaxPadding, delay.DividedBy(PaddingDivisor)));
 }

@@ -13,7 +13,7 @@ internal sealed class LifelineHolder(NodeContext node)
 
     private readonly Lock _gate = new();
     private readonly List<Held> _held = [];
-    private readonly long _startedAt = node.TimeProvider.GetTicks();
+    private readonly Instant _startedAt = node.TimeProvider.GetInstant();
 
     private TimeSpan Now => node.TimeProvider.Since(_startedAt);
 

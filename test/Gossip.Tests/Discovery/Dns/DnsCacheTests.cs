@@ -1,5 +1,6 @@
 using System.Net;
 using Gossip.Discovery;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Discovery.Dns;
@@ -12,20 +13,20 @@ public sealed class DnsCacheTests
     public void Answer_expires_with_its_shortest_ttl()
     {
         var answer = Answer("a", 30) with { Additional = [new DnsRecord("b", DnsType.A, 20) { Address = IPAddress.Loopback }] };
-        _cache.Add(answer, TimeSpan.FromSeconds(100).Ticks);
-        Assert.Same(answer, _cache.Find(answer.Question, TimeSpan.FromSeconds(119.9).Ticks));
-        Assert.Null(_cache.Find(answer.Question, TimeSpan.FromSeconds(120).Ticks));
+        _cache.Add(answer, Instant.Zero + TimeSpan.FromSeconds(100));
+        Assert.Same(answer, _cache.Find(answer.Question, Instant.Zero + TimeSpan.FromSeconds(119.9)));
+        Assert.Null(_cache.Find(answer.Question, Instant.Zero + TimeSpan.FromSeconds(120)));
         Assert.Equal(0, _cache.Count);
     }
 
     [Fact]
     public void Answer_is_kept_for_at_most_MaxTtl_and_with_ttl_zero_not_at_all()
     {
-        _cache.Add(Answer("a", int.MaxValue), 0);
-        Assert.NotNull(_cache.Find(Answer("a", 1).Question, DnsCache.MaxTtl.Ticks - TimeSpan.TicksPerSecond));
-        Assert.Null(_cache.Find(Answer("a", 1).Question, DnsCache.MaxTtl.Ticks));
-        _cache.Add(Answer("b", 0), 0);
-        Assert.Null(_cache.Find(Answer("b", 0).Question, 0));
+        _cache.Add(Answer("a", int.MaxValue), Instant.Zero);
+        Assert.NotNull(_cache.Find(Answer("a", 1).Question, Instant.Zero + (DnsCache.MaxTtl - TimeSpan.FromSeconds(1))));
+        Assert.Null(_cache.Find(Answer("a", 1).Question, Instant.Zero + DnsCache.MaxTtl));
+        _cache.Add(Answer("b", 0), Instant.Zero);
+        Assert.Null(_cache.Find(Answer("b", 0).Question, Instant.Zero));
     }
 
     [Theory]
@@ -40,14 +41,14 @@ public sealed class DnsCacheTests
     {
         for (var i = 0; i < DnsCache.Capacity; i++)
         {
-            _cache.Add(Answer($"n{i}", (uint)(1000 + i)), 0);
+            _cache.Add(Answer($"n{i}", (uint)(1000 + i)), Instant.Zero);
         }
 
-        _cache.Add(Answer("new", 1), 0);
+        _cache.Add(Answer("new", 1), Instant.Zero);
         Assert.Equal(DnsCache.Capacity, _cache.Count);
-        Assert.Null(_cache.Find(Answer("n0", 1).Question, 0));
-        Assert.NotNull(_cache.Find(Answer("n1", 1).Question, 0));
-        Assert.NotNull(_cache.Find(Answer("new", 1).Question, 0));
+        Assert.Null(_cache.Find(Answer("n0", 1).Question, Instant.Zero));
+        Assert.NotNull(_cache.Find(Answer("n1", 1).Question, Instant.Zero));
+        Assert.NotNull(_cache.Find(Answer("new", 1).Question, Instant.Zero));
     }
 
     private static DnsResponse Answer(string name, uint ttl) =>

@@ -70,7 +70,7 @@ public class AntiEntropyTests
         owner.Do((engine, now) => engine.ChangeMetadata(now, [new(MetadataKind.User, "first", 1)]));
         var firstPart = TestPacket.Of(local.Instance, (ref WireWriter writer) => MetadataMessage.Write(ref writer, local, ref since));
         owner.Do((engine, now) => engine.ChangeMetadata(now, [new(MetadataKind.User, "last", 2)]));
-        reader.Hear('a', local.ToStatement(owner.Now.Ticks, history: false));
+        reader.Hear('a', local.ToStatement(owner.Now.Time, history: false));
 
         reader.Receive(new PacketSource(TestNodes.Endpoint('a'), 0), firstPart);
         var partial = ViewBuilder.Snapshot(reader.Member('a'));
@@ -117,7 +117,7 @@ public class AntiEntropyTests
         for (var i = 1; i <= Invented; i++)
         {
             var id = new NodeId((ulong)i * ViewDigest.MaxBuckets);
-            context.Table.SetState(context.Table.TryAdd(new NodeInstance(id, 1), TestNodes.Endpoint('z'), out _)!, MemberState.Alive, 0);
+            context.Table.SetState(context.Table.TryAdd(new NodeInstance(id, 1), TestNodes.Endpoint('z'), out _)!, MemberState.Alive, Instant.Zero);
         }
 
         var zeros = new byte[ViewDigest.MaxBuckets * sizeof(ulong)];

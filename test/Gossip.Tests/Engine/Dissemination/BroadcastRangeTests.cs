@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Primitives;
 using Gossip.Tests.Hostile;
 using Gossip.Wire;
 using Xunit;
@@ -17,7 +18,7 @@ public sealed class BroadcastRangeTests
         var random = new Random(seed);
         for (var round = 0; round < 500; round++)
         {
-            var window = new BroadcastWindow(long.MaxValue, int.MaxValue, new BroadcastCounters());
+            var window = new BroadcastWindow(TimeSpan.MaxValue, int.MaxValue, new BroadcastCounters());
             var instance = TestNodes.Instance('a', (ulong)random.Next(1, 1000));
             var first = (ulong)random.NextInt64(1, long.MaxValue);
             Dictionary<ulong, bool> kept = [];
@@ -26,7 +27,7 @@ public sealed class BroadcastRangeTests
                 var (sequence, isLarge) = (first + (ulong)random.Next(BroadcastLimits.PerOrigin), random.Next(2) == 0);
                 if (kept.TryAdd(sequence, isLarge))
                 {
-                    window.Keep(instance, sequence, [], 0, isLarge, 0);
+                    window.Keep(instance, sequence, [], Instant.Zero, isLarge, Instant.Zero);
                 }
             }
 

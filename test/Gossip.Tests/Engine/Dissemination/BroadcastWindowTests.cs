@@ -1,5 +1,6 @@
 using Gossip.Engine;
 using Gossip.Messaging;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Engine.Dissemination;
@@ -13,7 +14,7 @@ public sealed class BroadcastWindowTests
     private readonly BroadcastCounters _counters = new();
     private readonly BroadcastWindow _window;
 
-    public BroadcastWindowTests() => _window = new BroadcastWindow(Length, Room, _counters);
+    public BroadcastWindowTests() => _window = new BroadcastWindow(TimeSpan.FromTicks(Length), Room, _counters);
 
     private static NodeInstance Origin => TestNodes.Instance('a');
 
@@ -33,11 +34,11 @@ public sealed class BroadcastWindowTests
         Take(1, size: 10, at: 0);
         Take(2, size: 10, at: Second);
 
-        _window.Expire(Length - 1);
+        _window.Expire(new Instant(Length - 1));
         Assert.Equal((2, 20), (_window.Count, _window.Bytes));
-        _window.Expire(Length);
+        _window.Expire(new Instant(Length));
         Assert.Equal((1, 10), (_window.Count, _window.Bytes));
-        _window.Expire(Length + Second);
+        _window.Expire(new Instant(Length + Second));
         Assert.Equal((0, 0), (_window.Count, _window.Bytes));
         Assert.Empty(_window.ActiveOrigins);
 
@@ -95,11 +96,11 @@ public sealed class BroadcastWindowTests
     [Fact]
     public void Number_of_kept_broadcasts_is_bounded_over_all_origins()
     {
-        var window = new BroadcastWindow(Length, int.MaxValue, _counters);
+        var window = new BroadcastWindow(TimeSpan.FromTicks(Length), int.MaxValue, _counters);
         for (ulong generation = 1; generation <= BroadcastLimits.MaxKept + 10; generation++)
         {
             window.TryMark(TestNodes.Instance('a', generation), 1);
-            window.Keep(TestNodes.Instance('a', generation), 1, new byte[1], 0, isLarge: false, 0);
+            window.Keep(TestNodes.Instance('a', generation), 1, new byte[1], Instant.Zero, isLarge: false, Instant.Zero);
         }
 
         Assert.Equal(BroadcastLimits.MaxKept, window.Count);
@@ -144,9 +145,9 @@ public sealed class BroadcastWindowTests
                 continue;
             }
 
-            _window.Expire(now);
+            _window.Expire(new Instant(now));
             model.RemoveAll(kept => now - kept.At >= Length);
-            _window.Keep(origin, sequence, new byte[size], at, isLarge: false, now);
+            _window.Keep(origin, sequence, new byte[size], new Instant(at), isLarge: false, new Instant(now));
             highest[origin] = Math.Max(top, sequence);
             model.RemoveAll(kept => kept.Origin == origin && kept.Sequence + BroadcastLimits.PerOrigin <= highest[origin]);
             if (now - at < Length && sequence + BroadcastLimits.PerOrigin > highest[origin])
@@ -171,7 +172,7 @@ public sealed class BroadcastWindowTests
     private void Take(ulong sequence, int size, long at, long now = 0)
     {
         _window.TryMark(Origin, sequence);
-        _window.Keep(Origin, sequence, new byte[size], at, isLarge: false, now);
+        _window.Keep(Origin, sequence, new byte[size], new Instant(at), isLarge: false, new Instant(now));
     }
 
     private KeptBroadcast? Find(ulong sequence) => Find(Origin, sequence);

@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Primitives;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;
@@ -76,7 +77,7 @@ public class DisseminatorTests
         context.Rumours.SpreadMember(member);
         Assert.Equal(PacketHeader.Size, Packet(context, member.Slot).Length);
 
-        context.Table.SetState(member, MemberState.Dead, 0);
+        context.Table.SetState(member, MemberState.Dead, Instant.Zero);
         Assert.NotEqual(PacketHeader.Size, Packet(context, member.Slot).Length);
     }
 

@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Primitives;
 using Gossip.Tests.Performance;
 using Xunit;
 
@@ -30,7 +31,7 @@ public sealed class RingTests
     public void Dead_member_is_no_neighbour()
     {
         var context = TestNodes.Context(TestNodes.Options('m'));
-        context.Table.SetState(context.AddAlive('n'), MemberState.Dead, now: 1);
+        context.Table.SetState(context.AddAlive('n'), MemberState.Dead, now: new Instant(1));
         var next = context.AddAlive('o');
 
         Assert.Equal((next, next), Ring.Neighbours(context.Table));

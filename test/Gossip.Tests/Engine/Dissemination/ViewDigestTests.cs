@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Engine.Dissemination;
@@ -26,9 +27,9 @@ public class ViewDigestTests
         Action<EngineContext, Member>[] changes =
         [
             (_, member) => member.Incarnation++,
-            (context, member) => context.Table.SetState(member, MemberState.Leaving, 0),
-            (context, member) => context.Table.SetState(member, MemberState.Dead, 0),
-            (context, member) => context.Table.SetState(member, MemberState.Left, 0),
+            (context, member) => context.Table.SetState(member, MemberState.Leaving, Instant.Zero),
+            (context, member) => context.Table.SetState(member, MemberState.Dead, Instant.Zero),
+            (context, member) => context.Table.SetState(member, MemberState.Left, Instant.Zero),
             (_, member) => member.BeginGeneration(TestNodes.Instance('c', generation: 2)),
             (_, member) =>
             {
@@ -53,9 +54,9 @@ public class ViewDigestTests
         var context = Table('b', 'c', 'd');
         foreach (var state in (ReadOnlySpan<MemberState>)[MemberState.Dead, MemberState.Alive, MemberState.Left, MemberState.Dead])
         {
-            context.Table.SetState(context.Table[2]!, state, 0);
+            context.Table.SetState(context.Table[2]!, state, Instant.Zero);
             var other = Table('b', 'c', 'd');
-            other.Table.SetState(other.Table[2]!, state, 0);
+            other.Table.SetState(other.Table[2]!, state, Instant.Zero);
 
             Assert.Equal(Digest(other), Digest(context));
         }
@@ -72,7 +73,7 @@ public class ViewDigestTests
     {
         var before = Digest(Table('b', 'c'));
         var context = Table('b', 'c');
-        context.Table.SetState(context.Table[1]!, MemberState.Suspect, 0);
+        context.Table.SetState(context.Table[1]!, MemberState.Suspect, Instant.Zero);
 
         Assert.Equal(before, Digest(context));
     }
@@ -82,10 +83,10 @@ public class ViewDigestTests
     {
         var context = Table('b', 'c');
         var half = context.Timing.TombstoneRetention.Ticks / 2;
-        context.Table.SetState(context.Table[1]!, MemberState.Dead, 0);
+        context.Table.SetState(context.Table[1]!, MemberState.Dead, Instant.Zero);
 
-        Assert.NotEqual(Digest(Table('c')), Digest(context, half - 1));
-        Assert.Equal(Digest(Table('c')), Digest(context, half));
+        Assert.NotEqual(Digest(Table('c')), Digest(context, new Instant(half - 1)));
+        Assert.Equal(Digest(Table('c')), Digest(context, new Instant(half)));
     }
 
     [Theory]
@@ -122,7 +123,7 @@ public class ViewDigestTests
         return context;
     }
 
-    private static ulong[] Digest(EngineContext context, long now = 0)
+    private static ulong[] Digest(EngineContext context, Instant now = default)
     {
         const int buckets = 4;
         var digest = new ulong[buckets];

@@ -1,14 +1,15 @@
 using Gossip.Engine;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Engine.Dissemination;
 
 public sealed class WantedBroadcastsTests
 {
-    private const long Timeout = 100;
+    private static readonly TimeSpan Timeout = TimeSpan.FromTicks(100);
 
     private readonly WantedBroadcasts _wanted = new();
-    private long _now;
+    private Instant _now;
 
     [Fact]
     public void Broadcast_is_requested_from_one_member_at_a_time()
@@ -20,9 +21,9 @@ public sealed class WantedBroadcastsTests
         Note(1, 'd');
         Note(1, 'c'); // it was asked, and may just be slow
 
-        _now += Timeout - 1;
+        _now += Timeout - TimeSpan.FromTicks(1);
         Assert.Empty(Take());
-        _now++;
+        _now += TimeSpan.FromTicks(1);
         Assert.Same(one, Assert.Single(Take()));
         Assert.Equal(TestNodes.Id('d'), one.Holder);
     }
@@ -38,7 +39,7 @@ public sealed class WantedBroadcastsTests
         }
 
         Assert.Empty(Take());
-        Assert.Equal((0, long.MaxValue), (_wanted.Count, _wanted.NextDeadline));
+        Assert.Equal((0, Instant.Never), (_wanted.Count, _wanted.NextDeadline));
         Note(1, 'b');
         Assert.Single(Take());
     }
@@ -89,7 +90,7 @@ public sealed class WantedBroadcastsTests
 
         Assert.Equal(BroadcastLimits.MaxWanted, _wanted.Count);
         _wanted.Clear();
-        Assert.Equal((0, long.MaxValue), (_wanted.Count, _wanted.NextDeadline));
+        Assert.Equal((0, Instant.Never), (_wanted.Count, _wanted.NextDeadline));
     }
 
     private void Note(ulong sequence, char holder, bool isLarge = false) =>

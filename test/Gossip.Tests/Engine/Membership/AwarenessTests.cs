@@ -26,9 +26,9 @@ public class AwarenessTests
     public void Health_score_multiplies_timeouts_by_the_score_plus_one()
     {
         var awareness = new Awareness(Max);
-        Assert.Equal(TimeSpan.FromSeconds(1).Ticks, awareness.Scale(TimeSpan.FromSeconds(1)));
+        Assert.Equal(TimeSpan.FromSeconds(1), awareness.Scale(TimeSpan.FromSeconds(1)));
 
         awareness.Worsen(2);
-        Assert.Equal(TimeSpan.FromSeconds(3).Ticks, awareness.Scale(TimeSpan.FromSeconds(1)));
+        Assert.Equal(TimeSpan.FromSeconds(3), awareness.Scale(TimeSpan.FromSeconds(1)));
     }
 }

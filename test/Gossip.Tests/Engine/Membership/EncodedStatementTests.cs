@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Primitives;
 using Gossip.Wire;
 using Xunit;
 
@@ -24,8 +25,8 @@ public sealed class EncodedStatementTests
         Action<Member>[] changes =
         [
             member => member.Incarnation++,
-            member => _context.Table.SetState(member, MemberState.Leaving, 0),
-            member => _context.Table.SetState(member, MemberState.Dead, 0),
+            member => _context.Table.SetState(member, MemberState.Leaving, Instant.Zero),
+            member => _context.Table.SetState(member, MemberState.Dead, Instant.Zero),
             member => member.Endpoint = TestNodes.Endpoint('x'),
             member => member.Traits = MemberTraits.StreamOnly,
             member => member.BeginGeneration(TestNodes.Instance('b', generation: 2)),
@@ -44,7 +45,7 @@ public sealed class EncodedStatementTests
             Assert.False(_context.Table.MatchesCachedStatement(Body(before)));
             Assert.NotEqual(before, Write(member));
             Assert.Equal(Fresh(member), Write(member));
-            _context.Table.SetState(member, MemberState.Alive, 0);
+            _context.Table.SetState(member, MemberState.Alive, Instant.Zero);
         }
     }
 
@@ -52,7 +53,7 @@ public sealed class EncodedStatementTests
     public void Statement_of_a_dead_member_is_not_cached()
     {
         var member = _context.AddAlive('b');
-        _context.Table.SetState(member, MemberState.Dead, 0);
+        _context.Table.SetState(member, MemberState.Dead, Instant.Zero);
         Write(member);
 
         Assert.True(member.Encoded.IsEmpty);
@@ -75,14 +76,14 @@ public sealed class EncodedStatementTests
     private static byte[] Write(Member member)
     {
         var writer = new WireWriter(new byte[256]);
-        member.WriteStatement(ref writer, 0);
+        member.WriteStatement(ref writer, Instant.Zero);
         return writer.Written.ToArray();
     }
 
     private static byte[] Fresh(Member member)
     {
         var writer = new WireWriter(new byte[256]);
-        member.ToStatement(0, history: false).Write(ref writer);
+        member.ToStatement(Instant.Zero, history: false).Write(ref writer);
         return writer.Written.ToArray();
     }
 

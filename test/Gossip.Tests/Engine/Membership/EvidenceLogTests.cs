@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Engine.Membership;
@@ -13,20 +14,20 @@ public class EvidenceLogTests
         var file = new EvidenceLog();
         for (var i = 0; i < Kept + 3; i++)
         {
-            file.Add(i, TestNodes.Id('b'), EvidenceKind.DirectProbeTimedOut);
+            file.Add(new Instant(i), TestNodes.Id('b'), EvidenceKind.DirectProbeTimedOut);
         }
 
-        Assert.Equal(Enumerable.Range(3, Kept).Select(i => (long)i), file.ToArray().Select(entry => entry.At));
+        Assert.Equal(Enumerable.Range(3, Kept).Select(i => new Instant(i)), file.ToArray().Select(entry => entry.At));
     }
 
     [Fact]
     public void Accusers_are_listed_once_in_the_order_of_accusation()
     {
         var file = new EvidenceLog();
-        file.Add(1, TestNodes.Id('d'), EvidenceKind.Accused);
-        file.Add(2, TestNodes.Id('b'), EvidenceKind.IndirectProbeFailed);
-        file.Add(3, TestNodes.Id('c'), EvidenceKind.Accused);
-        file.Add(4, TestNodes.Id('d'), EvidenceKind.Accused);
+        file.Add(new Instant(1), TestNodes.Id('d'), EvidenceKind.Accused);
+        file.Add(new Instant(2), TestNodes.Id('b'), EvidenceKind.IndirectProbeFailed);
+        file.Add(new Instant(3), TestNodes.Id('c'), EvidenceKind.Accused);
+        file.Add(new Instant(4), TestNodes.Id('d'), EvidenceKind.Accused);
 
         Assert.Equal([TestNodes.Id('d'), TestNodes.Id('c')], file.Accusers());
     }

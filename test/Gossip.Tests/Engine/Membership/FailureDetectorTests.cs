@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Primitives;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;
@@ -115,7 +116,7 @@ public class FailureDetectorTests
     {
         while (true)
         {
-            harness.Do((engine, _) => Assert.True(engine.NextDeadline < long.MaxValue));
+            harness.Do((engine, _) => Assert.True(engine.NextDeadline < Instant.Never));
             harness.Advance(TimeSpan.FromMilliseconds(1));
             foreach (var packet in harness.Take())
             {

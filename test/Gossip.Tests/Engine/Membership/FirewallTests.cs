@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
@@ -117,7 +118,7 @@ public sealed class FirewallTests
         a.Advance(Timing.RefusalTimeout);
 
         Assert.Equal(MemberState.Suspect, a.Member('b').State);
-        Assert.False(SignsOfLife.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, a.Now.Ticks));
+        Assert.False(SignsOfLife.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, a.Now.Time));
     }
 
     [Fact]
@@ -137,7 +138,7 @@ public sealed class FirewallTests
         a.Hear('c', TestNodes.Says('b', MemberState.Alive, generation: 2));
         Assert.False(HasSignAfter(0));
 
-        bool HasSignAfter(int probes) => SignsOfLife.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, a.Now.Ticks + (Timing.ProbeInterval.Ticks * probes));
+        bool HasSignAfter(int probes) => SignsOfLife.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, a.Now.Time + (Timing.ProbeInterval * probes));
     }
 
     [Theory]
@@ -150,10 +151,10 @@ public sealed class FirewallTests
         Refuse(a, 'b');
         a.Advance(Timing.RefusalTimeout);
         a.Hear('c', TestNodes.Says('b', MemberState.Dead));
-        a.Member('b').Signs = new SignsOfLife(answeredAt, diedConnected);
+        a.Member('b').Signs = new SignsOfLife(answeredAt is { } ticks ? new Instant(ticks) : null, diedConnected);
 
         Assert.Equal(MemberState.Dead, a.Member('b').State);
-        Assert.Equal(expected, SignsOfLife.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, Timing.ProbeInterval.Ticks * 100));
+        Assert.Equal(expected, SignsOfLife.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, Instant.Zero + (Timing.ProbeInterval * 100)));
     }
 
     [Fact]

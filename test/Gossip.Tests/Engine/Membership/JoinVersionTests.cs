@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Primitives;
 using Gossip.Wire;
 using Xunit;
 
@@ -25,7 +26,7 @@ public sealed class JoinVersionTests
         // A node that receives the statement passes it on unchanged.
         var a = EngineHarness.Started('a');
         a.Hear('c', statement);
-        Assert.Equal(golden, Encode(a.Member('b').ToStatement(0, history: false)));
+        Assert.Equal(golden, Encode(a.Member('b').ToStatement(Instant.Zero, history: false)));
         Assert.Equal(["key-changes", "feature-15"], FeatureNames.Of(a.Member('b').Features));
     }
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gossip.Engine;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Engine.Membership;
@@ -34,14 +35,14 @@ public sealed class MemberTableTests
         Member[] members = [.. "abcd".Select(name => table.TryAdd(TestNodes.Instance(name), TestNodes.Endpoint(name), out _)!)];
         for (var i = 0; i < members.Length; i++)
         {
-            table.SetState(members[i], MemberState.Alive, i);
+            table.SetState(members[i], MemberState.Alive, new Instant(i));
         }
 
         Assert.Null(table.TryAdd(TestNodes.Instance('x'), TestNodes.Endpoint('x'), out var evicted));
         Assert.Null(evicted);
 
-        table.SetState(members[2], MemberState.Dead, 20);
-        table.SetState(members[3], MemberState.Left, 10);
+        table.SetState(members[2], MemberState.Dead, new Instant(20));
+        table.SetState(members[3], MemberState.Left, new Instant(10));
         Assert.NotNull(table.TryAdd(TestNodes.Instance('x'), TestNodes.Endpoint('x'), out evicted));
         Assert.Same(members[3], evicted); // the older of the two
         Assert.Equal(Capacity, table.Count);

@@ -50,8 +50,8 @@ public class ProbeScheduleTests
         var (context, schedule, members) = Create(seed);
         Take(schedule, Members / 2);
         var (dead, removed) = (members[3], members[7]);
-        context.Table.SetState(dead, MemberState.Dead, 0);
-        context.Table.SetState(removed, MemberState.Dead, 0);
+        context.Table.SetState(dead, MemberState.Dead, Instant.Zero);
+        context.Table.SetState(removed, MemberState.Dead, Instant.Zero);
         context.Table.Remove(removed);
 
         var probed = Take(schedule, 4 * Members);
@@ -59,7 +59,7 @@ public class ProbeScheduleTests
         Assert.DoesNotContain(removed, probed);
         Assert.Equal(Members - 2, probed.Distinct().Count());
 
-        context.Table.SetState(dead, MemberState.Alive, 0);
+        context.Table.SetState(dead, MemberState.Alive, Instant.Zero);
         schedule.Add(dead);
         Assert.Contains(dead, Take(schedule, 2 * Members));
     }
@@ -91,7 +91,7 @@ public class ProbeScheduleTests
     public void Schedule_without_present_members_returns_no_member()
     {
         var (context, schedule, members) = Create(seed: 1);
-        members.ForEach(member => context.Table.SetState(member, MemberState.Left, 0));
+        members.ForEach(member => context.Table.SetState(member, MemberState.Left, Instant.Zero));
 
         Assert.Null(schedule.Next());
         Assert.Null(schedule.Next());

@@ -19,7 +19,7 @@ public class ReconnectorTests
     [InlineData(1920, 60)]
     [InlineData(1_000_000, 60)]
     public void Reconnect_interval_grows_with_the_time_since_the_death(long deadSeconds, long waitSeconds) =>
-        Assert.Equal(waitSeconds * TimeSpan.TicksPerSecond, Reconnector.Interval(ProtocolTiming.Lan, deadSeconds * TimeSpan.TicksPerSecond));
+        Assert.Equal(TimeSpan.FromSeconds(waitSeconds), Reconnector.Interval(ProtocolTiming.Lan, TimeSpan.FromSeconds(deadSeconds)));
 
     [Fact]
     public void Dead_member_is_pinged_less_and_less_often_with_its_state()

@@ -1,11 +1,12 @@
 using Gossip.Engine;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Engine.Membership;
 
 public class SuspicionTests
 {
-    private const long Started = 1000;
+    private static readonly Instant Started = new(1000);
     private static readonly TimeSpan Min = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Max = TimeSpan.FromSeconds(6);
 
@@ -22,7 +23,7 @@ public class SuspicionTests
             Assert.True(suspicion.Confirm(TestNodes.Id((char)('c' + i))));
         }
 
-        Assert.Equal(seconds, TimeSpan.FromTicks(suspicion.Deadline - Started).TotalSeconds, tolerance: 0.000001);
+        Assert.Equal(seconds, (suspicion.Deadline - Started).TotalSeconds, tolerance: 0.000001);
     }
 
     [Fact]
@@ -30,7 +31,7 @@ public class SuspicionTests
     {
         var suspicion = Suspect(confirmationsNeeded: 0);
 
-        Assert.Equal(Started + Min.Ticks, suspicion.Deadline);
+        Assert.Equal(Started + Min, suspicion.Deadline);
         Assert.False(suspicion.Confirm(TestNodes.Id('c')));
     }
 

@@ -1,4 +1,5 @@
 using Gossip.Engine;
+using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Tests.Engine;
 using Gossip.Tests.Security;
@@ -23,7 +24,7 @@ public sealed class ProbeBypassTests
         member.Traits = peer is "tcp only" or "older version" ? MemberTraits.StreamOnly : MemberTraits.None;
         if (peer is not "no datagram answered")
         {
-            member.Path.LastAnswer = 0;
+            member.Path.LastAnswer = Instant.Zero;
         }
 
         var writer = context.Packets.BeginDatagram();

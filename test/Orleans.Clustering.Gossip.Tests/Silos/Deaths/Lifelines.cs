@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Primitives;
 using Gossip.Tests.Transport;
 using Xunit;
 
@@ -8,7 +9,7 @@ internal static class Lifelines
 {
     /// <summary>Waits until a node could prove the end of a silo. The first answer on a lifeline starts a check of datagrams, which shows that.</summary>
     public static Task UntilWatchingAsync(this GossipNode node, GossipNode silo) => Awaiting.UntilAsync(() => node.Runtime.Pump.CallAsync(
-        (engine, _) => engine.Table.TryFind(silo.Id, out var member) && member.Path is { CheckStarted: not 0, LastAnswer: not long.MinValue },
+        (engine, _) => engine.Table.TryFind(silo.Id, out var member) && member.Path.CheckStarted != Instant.Zero && member.Path.LastAnswer != Instant.LongAgo,
         TestContext.Current.CancellationToken));
 
     /// <summary>

@@ -27,7 +27,7 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
     public static int MaxInDatagram(EngineOptions options) => options.MaxDatagramSize - PacketHeader.Size - FramingOverhead;
 
     /// <summary>Charges an answer to the rate limit. Returns false if the answer would exceed it.</summary>
-    public bool TryConsumeBudget(int bytes) => _budget.TryTake(bytes, context.Now.Ticks);
+    public bool TryConsumeBudget(int bytes) => _budget.TryTake(bytes, context.Now.Time.Ticks);
 
     public void OnWant(ReadOnlySpan<byte> body, in PacketSource source, Member sender)
     {
@@ -128,7 +128,7 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
         // Compute the length up front. Filling it in afterwards would mean shifting a large body to make room for the length prefix.
         Span<byte> prefixBuffer = stackalloc byte[FramingOverhead];
         var prefix = new WireWriter(prefixBuffer);
-        prefix.Number(AgeField, (ulong)Math.Max(0, (context.Now.Ticks - kept.SentAt) / TimeSpan.TicksPerMillisecond));
+        prefix.Number(AgeField, (ulong)Math.Max(0, (context.Now.Time - kept.SentAt).Ticks / TimeSpan.TicksPerMillisecond));
         prefix.Key(BodyField, WireType.Bytes);
         prefix.Varint((ulong)kept.Body.Length);
         writer.Key((int)MessageKind.BroadcastCopy, WireType.Bytes);

@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Engine;
 
 /// <summary>One broadcast that is kept for members that missed it.</summary>
-internal sealed class KeptBroadcast(BroadcastOrigin origin, ulong sequence, byte[] body, long sentAt, bool isLarge)
+internal sealed class KeptBroadcast(BroadcastOrigin origin, ulong sequence, byte[] body, Instant sentAt, bool isLarge)
 {
     public BroadcastOrigin Origin { get; } = origin;
 
@@ -13,7 +13,7 @@ internal sealed class KeptBroadcast(BroadcastOrigin origin, ulong sequence, byte
     public byte[] Body { get; } = body;
 
     /// <summary>The time at which the origin sent the broadcast, in ticks of this node's engine clock.</summary>
-    public long SentAt { get; } = sentAt;
+    public Instant SentAt { get; } = sentAt;
 
     /// <summary>Whether the broadcast is too large for this node's datagrams.</summary>
     public bool IsLarge { get; } = isLarge;

@@ -33,8 +33,8 @@ internal sealed class BroadcastRepair : IEnginePart
     private readonly BroadcastRequests _requests;
     private readonly Func<Member, bool> _isPeer = member => member.Slot != MemberTable.LocalSlot;
     private long _digestNumber; // counts the received digests, and so identifies the latest one
-    private long _interval;
-    private long _nextRound = long.MaxValue;
+    private TimeSpan _interval;
+    private Instant _nextRound = Instant.Never;
     private int _newcomerRounds;
     private int _firstOriginIndex;
     private bool _useSuccessor;
@@ -49,7 +49,7 @@ internal sealed class BroadcastRepair : IEnginePart
         _requests = new BroadcastRequests(context, _wanted, timing);
     }
 
-    public long NextDeadline => Math.Min(_nextRound, _wanted.NextDeadline);
+    public Instant NextDeadline => Instant.Min(_nextRound, _wanted.NextDeadline);
 
     /// <summary>The number of broadcasts that this node knows it lacks.</summary>
     public int WantedCount => _wanted.Count;
@@ -63,8 +63,8 @@ internal sealed class BroadcastRepair : IEnginePart
     {
         if (IsEnabled)
         {
-            _interval = _timing.ShortestInterval.Ticks;
-            _nextRound = Math.Min(_nextRound, _context.Now.Ticks + WithJitter(_interval));
+            _interval = _timing.ShortestInterval;
+            _nextRound = Instant.Min(_nextRound, _context.Now.Time + WithJitter(_interval));
         }
     }
 
@@ -82,21 +82,21 @@ internal sealed class BroadcastRepair : IEnginePart
     }
 
     /// <summary>Handles a connection that could not be opened, broke or was closed.</summary>
-    public void OnConnectionLost(in NodeEndpoint endpoint) => _wanted.OnConnectionLost(endpoint, _context.Now.Ticks);
+    public void OnConnectionLost(in NodeEndpoint endpoint) => _wanted.OnConnectionLost(endpoint, _context.Now.Time);
 
     /// <summary>Handles the arrival of a broadcast. Returns its entry in the list of missing broadcasts, or null if it was not listed.</summary>
-    public WantedBroadcast? OnArrived(NodeInstance origin, ulong sequence) => _wanted.Remove(origin, sequence, _context.Now.Ticks);
+    public WantedBroadcast? OnArrived(NodeInstance origin, ulong sequence) => _wanted.Remove(origin, sequence, _context.Now.Time);
 
     public void Stop()
     {
         _stopped = true;
-        _nextRound = long.MaxValue;
+        _nextRound = Instant.Never;
         _wanted.Clear();
     }
 
     public void OnTick()
     {
-        var now = _context.Now.Ticks;
+        var now = _context.Now.Time;
         if (now >= _wanted.NextDeadline)
         {
             _requests.SendDueRequests();
@@ -119,7 +119,7 @@ internal sealed class BroadcastRepair : IEnginePart
             return;
         }
 
-        _window.Expire(_context.Now.Ticks);
+        _window.Expire(_context.Now.Time);
         _digestNumber++;
         var wantsAnswer = false;
         var reader = new WireReader(body);
@@ -160,7 +160,7 @@ internal sealed class BroadcastRepair : IEnginePart
     {
         if (IsEnabled && sender is not null)
         {
-            _window.Expire(_context.Now.Ticks);
+            _window.Expire(_context.Now.Time);
             _answers.OnWant(body, source, sender);
         }
     }
@@ -176,24 +176,24 @@ internal sealed class BroadcastRepair : IEnginePart
         {
             if (BroadcastRange.IsSet(range.Held, i) && _window.IsMissing(range.Origin, range.First + (ulong)i))
             {
-                _wanted.Add(range.Origin, range.First + (ulong)i, holder.Id, BroadcastRange.IsSet(range.Large, i), isOffered, _context.Now.Ticks);
+                _wanted.Add(range.Origin, range.First + (ulong)i, holder.Id, BroadcastRange.IsSet(range.Large, i), isOffered, _context.Now.Time);
             }
         }
     }
 
     private void SendDigests()
     {
-        var now = _context.Now.Ticks;
+        var now = _context.Now.Time;
         _window.Expire(now);
         if (_window.Count == 0 && _newcomerRounds == 0)
         {
-            _nextRound = long.MaxValue;
+            _nextRound = Instant.Never;
             return;
         }
 
         _newcomerRounds = Math.Max(0, _newcomerRounds - 1);
         _nextRound = now + WithJitter(_interval);
-        _interval = Math.Min(_interval * 2, _timing.LongestInterval.Ticks);
+        _interval = TimeSpan.Min(_interval * 2, _timing.LongestInterval);
         var (before, after) = Ring.Neighbours(_context.Table);
         _useSuccessor = !_useSuccessor;
         var neighbour = _useSuccessor ? after : before;
@@ -308,5 +308,5 @@ internal sealed class BroadcastRepair : IEnginePart
     /// <summary>
     /// Returns a random time between 0.5 and 1.5 periods, so that nodes that received the same broadcast do not send their digests in lockstep.
     /// </summary>
-    private long WithJitter(long period) => (period / 2) + _context.Random.NextTicks(period);
+    private TimeSpan WithJitter(TimeSpan period) => period.DividedBy(2) + _context.Random.NextDuration(period);
 }

@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Engine;
@@ -13,8 +14,8 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
 
     public void SendDueRequests()
     {
-        var now = context.Now.Ticks;
-        wanted.ExtendArriving(now, now + timing.FetchTimeout.Ticks, context.Options.IsReceivingFrom);
+        var now = context.Now.Time;
+        wanted.ExtendArriving(now, now + timing.FetchTimeout, context.Options.IsReceivingFrom);
         wanted.TakeDue(now, _dueBroadcasts);
         foreach (var broadcast in _dueBroadcasts)
         {
@@ -24,7 +25,7 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
             }
             else
             {
-                wanted.OnRequested(broadcast, default, default, now + timing.AnswerTimeout.Ticks);
+                wanted.OnRequested(broadcast, default, default, now + timing.AnswerTimeout);
             }
         }
 
@@ -84,8 +85,8 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
             context.Packets.SendWithRumours(ref writer, holder);
         }
 
-        var deadline = context.Now.Ticks + (byStream ? timing.FetchTimeout : timing.AnswerTimeout).Ticks;
-        var extendsUntil = byStream ? context.Now.Ticks + BroadcastTiming.LongestFetch.Ticks : 0;
+        var deadline = context.Now.Time + (byStream ? timing.FetchTimeout : timing.AnswerTimeout);
+        var extendsUntil = byStream ? context.Now.Time + BroadcastTiming.LongestFetch : Instant.Zero;
         for (var i = first; i < end; i++)
         {
             wanted.OnRequested(_assignments[i].Wanted, holder.Id, holder.Endpoint, deadline, extendsUntil);

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Primitives;
 
 namespace Gossip.Engine;
 
@@ -7,16 +8,16 @@ namespace Gossip.Engine;
 /// Their sequence numbers are remembered for much longer, so that no broadcast is delivered twice.
 /// </summary>
 /// <remarks>The kept broadcasts are limited by age, total size and count. When a limit is reached, the oldest ones are evicted.</remarks>
-internal sealed class BroadcastWindow(long retentionTicks, int maxBytes, BroadcastCounters counters)
+internal sealed class BroadcastWindow(TimeSpan retention, int maxBytes, BroadcastCounters counters)
 {
     private readonly Dictionary<NodeInstance, BroadcastOrigin> _origins = [];
     private readonly Queue<BroadcastOrigin> _order = new();
-    private readonly PriorityQueue<KeptBroadcast, long> _byAge = new();
+    private readonly PriorityQueue<KeptBroadcast, Instant> _byAge = new();
     private readonly List<KeptBroadcast> _outdated = [];
     private readonly List<BroadcastOrigin> _activeOrigins = [];
 
     /// <summary>Whether this node keeps broadcasts at all.</summary>
-    public bool IsEnabled => retentionTicks > 0;
+    public bool IsEnabled => retention > TimeSpan.Zero;
 
     public int Count => _byAge.Count;
 
@@ -35,7 +36,7 @@ internal sealed class BroadcastWindow(long retentionTicks, int maxBytes, Broadca
     public bool TryMark(NodeInstance instance, ulong sequence) => GetOrAddOrigin(instance).Seen.TryMark(sequence);
 
     /// <summary>Keeps a broadcast for other members. It must already be marked as seen.</summary>
-    public void Keep(NodeInstance instance, ulong sequence, byte[] body, long sentAt, bool isLarge, long now)
+    public void Keep(NodeInstance instance, ulong sequence, byte[] body, Instant sentAt, bool isLarge, Instant now)
     {
         var origin = GetOrAddOrigin(instance);
         origin.AdvanceTo(sequence, _outdated);
@@ -46,7 +47,7 @@ internal sealed class BroadcastWindow(long retentionTicks, int maxBytes, Broadca
         }
 
         _outdated.Clear();
-        var isTooOld = now - sentAt >= retentionTicks || !origin.IsRecent(sequence);
+        var isTooOld = now - sentAt >= retention || !origin.IsRecent(sequence);
         if (isTooOld || body.Length > maxBytes || origin.Find(sequence) is not null)
         {
             return;
@@ -71,12 +72,12 @@ internal sealed class BroadcastWindow(long retentionTicks, int maxBytes, Broadca
     }
 
     /// <summary>Whether <paramref name="bytes"/> more bytes would evict a broadcast that was sent after <paramref name="sentAfter"/>.</summary>
-    public bool WouldEvict(int bytes, long sentAfter) => !HasCapacityFor(bytes) && _byAge.TryPeek(out _, out var sentAt) && sentAt > sentAfter;
+    public bool WouldEvict(int bytes, Instant sentAfter) => !HasCapacityFor(bytes) && _byAge.TryPeek(out _, out var sentAt) && sentAt > sentAfter;
 
     /// <summary>Removes the broadcasts that are older than the window.</summary>
-    public void Expire(long now)
+    public void Expire(Instant now)
     {
-        while (_byAge.TryPeek(out _, out var sentAt) && now - sentAt >= retentionTicks)
+        while (_byAge.TryPeek(out _, out var sentAt) && now - sentAt >= retention)
         {
             Remove(_byAge.Dequeue());
         }

@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Engine;
@@ -35,7 +36,7 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
     /// <summary>The bytes reserved for an encoded offer.</summary>
     private const int OfferSize = 48;
 
-    private readonly Queue<(long SentAt, int Bytes)> _spreading = new();
+    private readonly Queue<(Instant SentAt, int Bytes)> _spreading = new();
     private int _spreadingBytes;
     private ulong _sequence;
 
@@ -68,13 +69,13 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
         writer.Key(BroadcastBody.PayloadField, WireType.Bytes); // by hand, so that a large payload is copied only once
         writer.Varint((ulong)payload.Length);
         byte[] body = [.. writer.Written, .. payload];
-        Store(context.Self.Instance, _sequence, body, age: 0);
+        Store(context.Self.Instance, _sequence, body, age: TimeSpan.Zero);
         Spread(context.Self.Instance, _sequence, body);
         return BroadcastOutcome.Accepted;
     }
 
     /// <summary>Handles a broadcast that arrived as a rumour.</summary>
-    public void OnBroadcast(ReadOnlySpan<byte> body) => Receive(body, age: 0, isRumour: true);
+    public void OnBroadcast(ReadOnlySpan<byte> body) => Receive(body, age: TimeSpan.Zero, isRumour: true);
 
     /// <summary>Handles a broadcast that arrived in answer to a request from this node.</summary>
     public void OnCopy(ReadOnlySpan<byte> body)
@@ -82,11 +83,11 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
         if (BroadcastCopy.TryRead(body, out var copy) && window.IsEnabled)
         {
             var maxAge = (ulong)timing.Window.TotalMilliseconds;
-            Receive(copy.Body, (long)Math.Min(copy.Age, maxAge) * TimeSpan.TicksPerMillisecond, isRumour: false);
+            Receive(copy.Body, TimeSpan.FromMilliseconds((long)Math.Min(copy.Age, maxAge)), isRumour: false);
         }
     }
 
-    private void Receive(ReadOnlySpan<byte> body, long age, bool isRumour)
+    private void Receive(ReadOnlySpan<byte> body, TimeSpan age, bool isRumour)
     {
         if (!BroadcastBody.TryRead(body, out var read) || body.Length > MaxBodySize)
         {
@@ -137,11 +138,11 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
         }
     }
 
-    private void Store(NodeInstance origin, ulong sequence, byte[] body, long age)
+    private void Store(NodeInstance origin, ulong sequence, byte[] body, TimeSpan age)
     {
         if (window.IsEnabled)
         {
-            var now = context.Now.Ticks;
+            var now = context.Now.Time;
             window.Keep(origin, sequence, body, now - age, body.Length > BroadcastAnswers.MaxInDatagram(context.Options), now);
             repair.ScheduleRound();
         }
@@ -201,7 +202,7 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
             return true;
         }
 
-        var spreadingSince = context.Now.Ticks - timing.SpreadTime(context.Table.PresentCount).Ticks;
+        var spreadingSince = context.Now.Time - timing.SpreadTime(context.Table.PresentCount);
         while (_spreading.TryPeek(out var first) && first.SentAt <= spreadingSince)
         {
             _spreading.Dequeue();
@@ -220,7 +221,7 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
             return false;
         }
 
-        _spreading.Enqueue((context.Now.Ticks, bytes));
+        _spreading.Enqueue((context.Now.Time, bytes));
         _spreadingBytes += bytes;
         return true;
     }

@@ -33,10 +33,10 @@ internal sealed class WantedBroadcast(NodeInstance origin, ulong sequence, bool 
     public bool IsInFlight { get; set; }
 
     /// <summary>The time until which a request over a connection may outlast its timeout, in engine ticks. Zero for other requests.</summary>
-    public long ExtendsUntil { get; set; }
+    public Instant ExtendsUntil { get; set; }
 
     /// <summary>The time of the next request, in engine ticks.</summary>
-    public long Due { get; set; }
+    public Instant Due { get; set; }
 }
 
 /// <summary>
@@ -50,14 +50,14 @@ internal sealed class WantedBroadcasts
     private bool _hasDeferredRequests;
 
     /// <summary>The time of the next call to <see cref="TakeDue"/>, in engine ticks.</summary>
-    public long NextDeadline { get; private set; } = long.MaxValue;
+    public Instant NextDeadline { get; private set; } = Instant.Never;
 
     public int Count => _wanted.Count;
 
     /// <summary>
     /// Records that a member has a broadcast that this node lacks. If the list is full, the broadcast is ignored until it is announced again.
     /// </summary>
-    public void Add(NodeInstance origin, ulong sequence, NodeId holder, bool isLarge, bool isOffered, long now)
+    public void Add(NodeInstance origin, ulong sequence, NodeId holder, bool isLarge, bool isOffered, Instant now)
     {
         if (_wanted.TryGetValue((origin, sequence), out var known))
         {
@@ -69,12 +69,12 @@ internal sealed class WantedBroadcasts
         else if (_wanted.Count < BroadcastLimits.MaxWanted)
         {
             _wanted.Add((origin, sequence), new WantedBroadcast(origin, sequence, isLarge, isOffered) { Holder = holder, Due = now });
-            NextDeadline = Math.Min(NextDeadline, now);
+            NextDeadline = Instant.Min(NextDeadline, now);
         }
     }
 
     /// <summary>Removes a broadcast that has arrived, no matter which member sent it. Returns null if it was not wanted.</summary>
-    public WantedBroadcast? Remove(NodeInstance origin, ulong sequence, long now)
+    public WantedBroadcast? Remove(NodeInstance origin, ulong sequence, Instant now)
     {
         if (!_wanted.Remove((origin, sequence), out var wanted))
         {
@@ -84,20 +84,20 @@ internal sealed class WantedBroadcasts
         EndRequest(wanted);
         if (_hasDeferredRequests)
         {
-            NextDeadline = Math.Min(NextDeadline, now); // there may be room for another request
+            NextDeadline = Instant.Min(NextDeadline, now); // there may be room for another request
         }
 
         return wanted;
     }
 
     /// <summary>Handles a lost connection to a member. Broadcasts that were requested from that member are requested from another one.</summary>
-    public void OnConnectionLost(in NodeEndpoint endpoint, long now)
+    public void OnConnectionLost(in NodeEndpoint endpoint, Instant now)
     {
         foreach (var wanted in _wanted.Values)
         {
             if (wanted.IsInFlight && wanted.RequestedEndpoint == endpoint)
             {
-                wanted.ExtendsUntil = 0;
+                wanted.ExtendsUntil = Instant.Zero;
                 wanted.Due = now;
                 NextDeadline = now;
             }
@@ -105,7 +105,7 @@ internal sealed class WantedBroadcasts
     }
 
     /// <summary>Extends the expired requests to members from which a frame is arriving. A second copy would only share the link with the first.</summary>
-    public void ExtendArriving(long now, long deadline, Predicate<NodeEndpoint> isReceivingFrom)
+    public void ExtendArriving(Instant now, Instant deadline, Predicate<NodeEndpoint> isReceivingFrom)
     {
         foreach (var wanted in _wanted.Values)
         {
@@ -121,9 +121,9 @@ internal sealed class WantedBroadcasts
     /// Adds the broadcasts that are due for a request to <paramref name="due"/>, up to the limits on outstanding requests. The caller must pass each of
     /// them to <see cref="OnRequested"/>.
     /// </summary>
-    public void TakeDue(long now, List<WantedBroadcast> due)
+    public void TakeDue(Instant now, List<WantedBroadcast> due)
     {
-        NextDeadline = long.MaxValue;
+        NextDeadline = Instant.Never;
         _hasDeferredRequests = false;
         foreach (var wanted in _wanted.Values)
         {
@@ -141,7 +141,7 @@ internal sealed class WantedBroadcasts
         {
             if (wanted.Due > now)
             {
-                NextDeadline = Math.Min(NextDeadline, wanted.Due);
+                NextDeadline = Instant.Min(NextDeadline, wanted.Due);
             }
             else if (InFlightCountOf(wanted) < InFlightLimitOf(wanted))
             {
@@ -157,7 +157,7 @@ internal sealed class WantedBroadcasts
     }
 
     /// <summary>Records which member was asked, and when the request times out.</summary>
-    public void OnRequested(WantedBroadcast wanted, NodeId member, in NodeEndpoint endpoint, long deadline, long extendsUntil = 0)
+    public void OnRequested(WantedBroadcast wanted, NodeId member, in NodeEndpoint endpoint, Instant deadline, Instant extendsUntil = default)
     {
         wanted.ExtendsUntil = extendsUntil;
         wanted.RequestedFrom = member;
@@ -165,7 +165,7 @@ internal sealed class WantedBroadcasts
         wanted.Holder = default;
         wanted.Attempts++;
         wanted.Due = deadline;
-        NextDeadline = Math.Min(NextDeadline, deadline);
+        NextDeadline = Instant.Min(NextDeadline, deadline);
     }
 
     public void Clear()
@@ -174,7 +174,7 @@ internal sealed class WantedBroadcasts
         _smallInFlight = 0;
         _largeInFlight = 0;
         _hasDeferredRequests = false;
-        NextDeadline = long.MaxValue;
+        NextDeadline = Instant.Never;
     }
 
     private static int InFlightLimitOf(WantedBroadcast wanted) => wanted.IsLarge ? BroadcastLimits.MaxLargeInFlight : BroadcastLimits.MaxSmallInFlight;

@@ -13,5 +13,5 @@ internal sealed class Awareness(int max)
 
     public void Improve() => Score = Math.Max(Score - 1, 0);
 
-    public long Scale(TimeSpan time) => time.Ticks * (Score + 1);
+    public TimeSpan Scale(TimeSpan time) => time * (Score + 1);
 }

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Engine;
 
 /// <summary>Whether datagrams travel to a member and back, as far as this node knows.</summary>
@@ -16,9 +18,9 @@ internal enum DatagramVerdict : byte
 internal struct DatagramPath()
 {
     /// <summary>The time of the member's latest acknowledgement that arrived as a datagram.</summary>
-    public long LastAnswer = long.MinValue;
+    public Instant LastAnswer = Instant.LongAgo;
 
-    public long CheckStarted;
+    public Instant CheckStarted;
 
     /// <summary>The number of steps of the running check, or zero if no check is running.</summary>
     public short Steps;

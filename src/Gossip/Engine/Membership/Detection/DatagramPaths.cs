@@ -51,19 +51,19 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
 
     private readonly List<Member> _checked = [];
     private Member? _lastAnswered;
-    private long _nextStep = long.MaxValue;
-    private long _nextRetry = long.MaxValue;
+    private Instant _nextStep = Instant.Never;
+    private Instant _nextRetry = Instant.Never;
     private int _retrySlot;
     private bool _isRunning;
 
-    public long NextDeadline => Math.Min(_nextStep, _nextRetry);
+    public Instant NextDeadline => Instant.Min(_nextStep, _nextRetry);
 
     /// <summary>Whether this node is trying blocked paths. Its host may refuse those datagrams, which says nothing about the node's health.</summary>
     public bool IsRetrying { get; private set; }
 
-    private long Now => context.Now.Ticks;
+    private Instant Now => context.Now.Time;
 
-    private long StepInterval => context.Timing.PathCheckStep.Ticks;
+    private TimeSpan StepInterval => context.Timing.PathCheckStep;
 
     private bool IsCutOff => context.Self.Datagrams != DatagramVerdict.Open;
 
@@ -72,8 +72,8 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
     public void Stop()
     {
         _isRunning = false;
-        _nextStep = long.MaxValue;
-        _nextRetry = long.MaxValue;
+        _nextStep = Instant.Never;
+        _nextRetry = Instant.Never;
     }
 
     /// <summary>Handles users' datagrams that were sent to an endpoint. In a large cluster, the next probe of that member can be minutes away.</summary>
@@ -101,7 +101,7 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
             member.Path = member.Path with { CheckStarted = Now, Steps = 1, Misses = 0 };
             _checked.Add(member);
             Ping(member, CheckSequence, TransmitPath.Datagram);
-            _nextStep = Math.Min(_nextStep, Now + StepInterval);
+            _nextStep = Instant.Min(_nextStep, Now + StepInterval);
         }
     }
 
@@ -143,7 +143,7 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
     private static bool MayPing(Member member) =>
         member is { IsPresent: true, Slot: not MemberTable.LocalSlot, Endpoint.HasSocket: true } && (member.Traits & CutOff) != MemberTraits.StreamOnly;
 
-    private bool HasAnyAnsweredSince(long time) => _lastAnswered?.Path.LastAnswer >= time;
+    private bool HasAnyAnsweredSince(Instant time) => _lastAnswered?.Path.LastAnswer >= time;
 
     private void StepAll()
     {
@@ -168,7 +168,7 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
             PingOthers();
         }
 
-        _nextStep = _checked.Count > 0 ? Now + StepInterval : long.MaxValue;
+        _nextStep = _checked.Count > 0 ? Now + StepInterval : Instant.Never;
     }
 
     /// <summary>Takes the next step of a check. Returns false if the check has ended.</summary>
@@ -227,7 +227,7 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
 
         IsRetrying = true;
         context.Outbox.ViewChanged = true;
-        _nextRetry = Math.Min(_nextRetry, Now + (StepsPerRetry * StepInterval));
+        _nextRetry = Instant.Min(_nextRetry, Now + (StepsPerRetry * StepInterval));
         onBlocked(member);
     }
 
@@ -258,7 +258,7 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
         }
 
         IsRetrying = pinged > 0;
-        _nextRetry = isAnyBlocked ? Now + (StepsPerRetry * StepInterval) : long.MaxValue;
+        _nextRetry = isAnyBlocked ? Now + (StepsPerRetry * StepInterval) : Instant.Never;
     }
 
     private void OnRetryAnswered(Member member, ulong answers)

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Engine;
 
 /// <summary>The evidence about the state of one member in its current generation. Keeps the latest 32 entries.</summary>
@@ -6,7 +8,7 @@ internal sealed class EvidenceLog
     private const int MaxEntries = 32;
     private readonly Queue<Evidence> _entries = new();
 
-    public void Add(long at, NodeId witness, EvidenceKind kind)
+    public void Add(Instant at, NodeId witness, EvidenceKind kind)
     {
         if (_entries.Count == MaxEntries)
         {
@@ -26,5 +28,5 @@ internal sealed class EvidenceLog
     /// <param name="At">The time in engine ticks.</param>
     /// <param name="Witness">The node that made the observation.</param>
     /// <param name="Kind">The kind of observation.</param>
-    internal readonly record struct Evidence(long At, NodeId Witness, EvidenceKind Kind);
+    internal readonly record struct Evidence(Instant At, NodeId Witness, EvidenceKind Kind);
 }

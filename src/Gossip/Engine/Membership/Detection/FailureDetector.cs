@@ -30,7 +30,7 @@ internal sealed class FailureDetector : IEnginePart
     private readonly Func<Member, bool> _isHelper;
     private Member? _indirectTarget;
     private ulong _sequence;
-    private long _nextProbe = long.MaxValue;
+    private Instant _nextProbe = Instant.Never;
 
     public FailureDetector(EngineContext context, MembershipRules rules, ProbeSchedule schedule, DatagramPaths paths, Verdicts verdicts)
     {
@@ -48,14 +48,14 @@ internal sealed class FailureDetector : IEnginePart
     /// <summary>The probes that this node carries out for other members.</summary>
     public ProbeRelay Relay { get; }
 
-    public long NextDeadline
+    public Instant NextDeadline
     {
         get
         {
-            var next = Math.Min(_nextProbe, Relay.NextDeadline);
+            var next = Instant.Min(_nextProbe, Relay.NextDeadline);
             foreach (var probe in _probes)
             {
-                next = Math.Min(next, probe.Deadline);
+                next = Instant.Min(next, probe.Deadline);
             }
 
             return next;
@@ -63,17 +63,17 @@ internal sealed class FailureDetector : IEnginePart
     }
 
     /// <summary>Starts the schedule. The first probe comes at a random time, so that nodes that start together do not probe in lockstep.</summary>
-    public void Start() => _nextProbe = _context.Now.Ticks + _context.Random.NextTicks(_context.Timing.ProbeInterval.Ticks);
+    public void Start() => _nextProbe = _context.Now.Time + _context.Random.NextDuration(_context.Timing.ProbeInterval);
 
     public void Stop()
     {
-        _nextProbe = long.MaxValue;
+        _nextProbe = Instant.Never;
         _probes.Clear();
     }
 
     public void OnTick()
     {
-        var now = _context.Now.Ticks;
+        var now = _context.Now.Time;
         if (now >= _nextProbe)
         {
             _nextProbe = now + _context.Awareness.Scale(_context.Timing.ProbeInterval);
@@ -104,7 +104,7 @@ internal sealed class FailureDetector : IEnginePart
         }
 
         var probe = _pool.TryPop(out var pooled) ? pooled : new Probe(member);
-        probe.Begin(member, NextSequence(), _context.Now.Ticks, _context.Now.Ticks + _context.Awareness.Scale(_context.Timing.ProbeTimeout));
+        probe.Begin(member, NextSequence(), _context.Now.Time, _context.Now.Time + _context.Awareness.Scale(_context.Timing.ProbeTimeout));
         probe.SkipsSampling = skipsSampling;
         probe.IsConfirmation = isConfirmation;
         _probes.Add(probe);
@@ -117,12 +117,12 @@ internal sealed class FailureDetector : IEnginePart
     public void OnContested(Member member)
     {
         StartProbe(member);
-        var latest = _context.Now.Ticks + _context.Awareness.Scale(_context.Timing.ProbeInterval);
+        var latest = _context.Now.Time + _context.Awareness.Scale(_context.Timing.ProbeInterval);
         foreach (var probe in _probes)
         {
             if (probe.Target == member)
             {
-                probe.Deadline = Math.Min(probe.Deadline, latest);
+                probe.Deadline = Instant.Min(probe.Deadline, latest);
             }
         }
     }
@@ -150,7 +150,7 @@ internal sealed class FailureDetector : IEnginePart
     {
         if (source.IsStream)
         {
-            sender.LastFrame = (source.ConnectionId, _context.Now.Ticks);
+            sender.LastFrame = (source.ConnectionId, _context.Now.Time);
         }
 
         _verdicts.OnHeard(sender);
@@ -175,11 +175,11 @@ internal sealed class FailureDetector : IEnginePart
         {
             End(probe);
             _verdicts.OnHeard(probe.Target);
-            _context.Options.ProbeCounters.OnAnswered(probe.Target, TimeSpan.FromTicks(_context.Now.Ticks - probe.Started));
+            _context.Options.ProbeCounters.OnAnswered(probe.Target, _context.Now.Time - probe.Started);
             _context.Awareness.Improve();
             if (probe.IsConfirmation && probe.Instance == probe.Target.Instance)
             {
-                probe.Target.Signs = probe.Target.Signs with { OutlivedRefusalAt = _context.Now.Ticks };
+                probe.Target.Signs = probe.Target.Signs with { OutlivedRefusalAt = _context.Now.Time };
             }
 
             if (probe.Target.Path.LastAnswer < probe.Started)
@@ -223,7 +223,7 @@ internal sealed class FailureDetector : IEnginePart
                 if (refused)
                 {
                     probe.Refused = true;
-                    probe.Deadline = Math.Min(probe.Deadline, _context.Now.Ticks + _context.Awareness.Scale(_context.Timing.RefusalTimeout));
+                    probe.Deadline = Instant.Min(probe.Deadline, _context.Now.Time + _context.Awareness.Scale(_context.Timing.RefusalTimeout));
                 }
             }
         }
@@ -288,7 +288,7 @@ internal sealed class FailureDetector : IEnginePart
         }
         else if (member.IsGone)
         {
-            member.ToStatement(_context.Now.Ticks, history: false).Write(ref writer);
+            member.ToStatement(_context.Now.Time, history: false).Write(ref writer);
         }
     }
 
@@ -312,7 +312,7 @@ internal sealed class FailureDetector : IEnginePart
     {
         AddEvidence(probe, _context.Self.Id, EvidenceKind.DirectProbeTimedOut);
         probe.IsIndirect = true;
-        probe.Deadline = _context.Now.Ticks + _context.Awareness.Scale(_context.Timing.IndirectTimeout);
+        probe.Deadline = _context.Now.Time + _context.Awareness.Scale(_context.Timing.IndirectTimeout);
         _indirectTarget = probe.Target;
         _helpers.Clear();
         while (_helpers.Count < _context.Timing.IndirectProbes && _context.PickPresent(_isHelper) is { } helper)
@@ -393,7 +393,7 @@ internal sealed class FailureDetector : IEnginePart
         // Ignore evidence that arrives after the member was declared dead or left, because it cannot have caused that state.
         if (probe.Target.IsPresent)
         {
-            (probe.Target.Evidence ??= new EvidenceLog()).Add(_context.Now.Ticks, witness, kind);
+            (probe.Target.Evidence ??= new EvidenceLog()).Add(_context.Now.Time, witness, kind);
         }
     }
 }

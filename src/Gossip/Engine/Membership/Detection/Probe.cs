@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Engine;
 
 /// <summary>
@@ -12,9 +14,9 @@ internal sealed class Probe(Member target)
     public ulong Sequence { get; private set; }
 
     /// <summary>The time of the first ping.</summary>
-    public long Started { get; private set; }
+    public Instant Started { get; private set; }
 
-    public long Deadline { get; set; }
+    public Instant Deadline { get; set; }
 
     public bool IsIndirect { get; set; }
 
@@ -37,7 +39,7 @@ internal sealed class Probe(Member target)
     /// <summary>The members that were asked to probe the target, and whether each of them reported that the target did not answer (a nack).</summary>
     public List<(NodeId Id, bool Nacked)> Helpers { get; } = [];
 
-    public void Begin(Member member, ulong sequence, long now, long deadline)
+    public void Begin(Member member, ulong sequence, Instant now, Instant deadline)
     {
         Target = member;
         Instance = member.Instance;

@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Engine;
@@ -22,14 +23,14 @@ internal sealed class ProbeRelay(EngineContext context, Func<ulong> nextSequence
 
     private readonly List<Pending> _pending = [];
 
-    public long NextDeadline
+    public Instant NextDeadline
     {
         get
         {
-            var next = long.MaxValue;
+            var next = Instant.Never;
             foreach (var pending in _pending)
             {
-                next = Math.Min(next, pending.Deadline);
+                next = Instant.Min(next, pending.Deadline);
             }
 
             return next;
@@ -44,7 +45,7 @@ internal sealed class ProbeRelay(EngineContext context, Func<ulong> nextSequence
         }
 
         var sequence = nextSequence();
-        var deadline = context.Now.Ticks + (long)(context.Timing.IndirectTimeout.Ticks * NackFraction);
+        var deadline = context.Now.Time + TimeSpan.FromTicks((long)(context.Timing.IndirectTimeout.Ticks * NackFraction));
         _pending.Add(new Pending(sequence, request.Target.Id, request.Sequence, requester, source, deadline));
         var writer = context.Packets.BeginDatagram();
         new ProbeMessage { Sequence = sequence, Target = request.Target }.Write(ref writer, MessageKind.Ping);
@@ -61,7 +62,7 @@ internal sealed class ProbeRelay(EngineContext context, Func<ulong> nextSequence
     /// <summary>Pings a member on the connection that it has just used, if any. Behind a firewall, datagrams and other connections may not reach it.</summary>
     public void PingOnLastConnection(Member member, ulong sequence)
     {
-        if (member.LastFrame is { } last && context.Now.Ticks - last.At < context.Timing.SuspicionMax(context.Table.PresentCount).Ticks)
+        if (member.LastFrame is { } last && context.Now.Time - last.At < context.Timing.SuspicionMax(context.Table.PresentCount))
         {
             var writer = context.Packets.BeginDatagram();
             new ProbeMessage { Sequence = sequence, Target = member.Instance }.Write(ref writer, MessageKind.Ping);
@@ -89,7 +90,7 @@ internal sealed class ProbeRelay(EngineContext context, Func<ulong> nextSequence
     {
         for (var i = _pending.Count - 1; i >= 0; i--)
         {
-            if (_pending[i].Deadline <= context.Now.Ticks)
+            if (_pending[i].Deadline <= context.Now.Time)
             {
                 Answer(_pending[i], MessageKind.Nack);
                 _pending.RemoveAt(i);
@@ -104,5 +105,5 @@ internal sealed class ProbeRelay(EngineContext context, Func<ulong> nextSequence
         context.Packets.Reply(ref writer, pending.Source, pending.Requester);
     }
 
-    private readonly record struct Pending(ulong Sequence, NodeId Target, ulong RequesterSequence, Member? Requester, PacketSource Source, long Deadline);
+    private readonly record struct Pending(ulong Sequence, NodeId Target, ulong RequesterSequence, Member? Requester, PacketSource Source, Instant Deadline);
 }

@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Engine;
@@ -46,9 +47,9 @@ internal sealed class RollCall(EngineContext context, List<Probe> probes, Action
     private const int QuestionsPerInterval = 32;
 
     private readonly List<Question> _questions = [];
-    private long _backoffUntil = long.MinValue;
+    private Instant _backoffUntil = Instant.LongAgo;
 
-    private long Now => context.Now.Ticks;
+    private Instant Now => context.Now.Time;
 
     public void Ask(Probe probe, RollCallQuestions question)
     {
@@ -98,7 +99,7 @@ internal sealed class RollCall(EngineContext context, List<Probe> probes, Action
     {
         if (probe.HasAskedAll)
         {
-            _backoffUntil = Now + (context.Timing.ProbeInterval.Ticks * (context.Table.PresentCount / QuestionsPerInterval));
+            _backoffUntil = Now + (context.Timing.ProbeInterval * (context.Table.PresentCount / QuestionsPerInterval));
         }
     }
 
@@ -117,7 +118,7 @@ internal sealed class RollCall(EngineContext context, List<Probe> probes, Action
         }
 
         var pings = !_questions.Exists(other => other.HasPinged && other.Target == instance);
-        _questions.Add(new Question(instance, request.Sequence, requester, source, Now + context.Timing.RefusalTimeout.Ticks, pings));
+        _questions.Add(new Question(instance, request.Sequence, requester, source, Now + context.Timing.RefusalTimeout, pings));
         if (pings)
         {
             ping(target);
@@ -151,5 +152,5 @@ internal sealed class RollCall(EngineContext context, List<Probe> probes, Action
         _questions.RemoveRange(0, count);
     }
 
-    private readonly record struct Question(NodeInstance Target, ulong Sequence, Member Requester, PacketSource Source, long Deadline, bool HasPinged);
+    private readonly record struct Question(NodeInstance Target, ulong Sequence, Member Requester, PacketSource Source, Instant Deadline, bool HasPinged);
 }

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Engine;
 
 /// <summary>
@@ -7,11 +9,11 @@ namespace Gossip.Engine;
 internal sealed class SuspectList
 {
     private readonly List<Member> _suspects = [];
-    private long? _nextDeadline;
+    private Instant? _nextDeadline;
 
     public int Count => _suspects.Count;
 
-    public long NextDeadline => _nextDeadline ??= FirstDeadline();
+    public Instant NextDeadline => _nextDeadline ??= FirstDeadline();
 
     public Member this[int index] => _suspects[index];
 
@@ -30,12 +32,12 @@ internal sealed class SuspectList
     /// <summary>Invalidates the cached time. Call it after the deadline of a suspicion has changed.</summary>
     public void ResetDeadline() => _nextDeadline = null;
 
-    private long FirstDeadline()
+    private Instant FirstDeadline()
     {
-        var next = long.MaxValue;
+        var next = Instant.Never;
         foreach (var suspect in _suspects)
         {
-            next = Math.Min(next, suspect.Suspicion!.Deadline);
+            next = Instant.Min(next, suspect.Suspicion!.Deadline);
         }
 
         return next;

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Engine;
 
 /// <summary>
@@ -6,17 +8,17 @@ namespace Gossip.Engine;
 /// </summary>
 internal sealed class Suspicion
 {
-    private readonly long _started;
-    private readonly long _min;
-    private readonly long _max;
+    private readonly Instant _started;
+    private readonly TimeSpan _min;
+    private readonly TimeSpan _max;
     private readonly int _confirmationsNeeded;
     private readonly List<NodeId> _accusers;
 
-    public Suspicion(NodeId accuser, long now, TimeSpan min, TimeSpan max, int confirmationsNeeded)
+    public Suspicion(NodeId accuser, Instant now, TimeSpan min, TimeSpan max, int confirmationsNeeded)
     {
         _started = now;
-        _min = min.Ticks;
-        _max = max.Ticks;
+        _min = min;
+        _max = max;
         _confirmationsNeeded = confirmationsNeeded;
         _accusers = [accuser];
         Deadline = ComputeDeadline();
@@ -31,10 +33,10 @@ internal sealed class Suspicion
     /// The time at which the suspicion expires, in engine ticks. It can only move earlier. It is cached, because it is read after every call into the
     /// engine.
     /// </summary>
-    public long Deadline { get; private set; }
+    public Instant Deadline { get; private set; }
 
     /// <summary>Makes the suspicion expire no later than <paramref name="deadline"/>.</summary>
-    public void ShortenTo(long deadline) => Deadline = Math.Min(Deadline, deadline);
+    public void ShortenTo(Instant deadline) => Deadline = Instant.Min(Deadline, deadline);
 
     /// <summary>
     /// Adds an accuser. Returns false if it was already counted or if no more are needed. In that case, the accusation need not be spread further.
@@ -55,7 +57,7 @@ internal sealed class Suspicion
     /// Gets the length of a suspicion in ticks: max − (max − min) · log(confirmations + 1) / log(needed + 1), and never less than min. If no member can
     /// confirm the suspicion, the length is min.
     /// </summary>
-    public static long Length(long min, long max, int confirmations, int needed)
+    public static TimeSpan Length(TimeSpan min, TimeSpan max, int confirmations, int needed)
     {
         if (needed == 0)
         {
@@ -63,8 +65,8 @@ internal sealed class Suspicion
         }
 
         var shrink = Math.Log(confirmations + 1) / Math.Log(needed + 1);
-        return Math.Max(min, max - (long)((max - min) * shrink));
+        return TimeSpan.Max(min, max - TimeSpan.FromTicks((long)((max - min).Ticks * shrink)));
     }
 
-    private long ComputeDeadline() => _started + Length(_min, _max, Confirmations, _confirmationsNeeded);
+    private Instant ComputeDeadline() => _started + Length(_min, _max, Confirmations, _confirmationsNeeded);
 }

@@ -26,11 +26,11 @@ internal sealed class Verdicts(EngineContext context)
     /// </summary>
     public void OnLifelineClosed(Member member, bool isDirect)
     {
-        var hasAnsweredDatagrams = member.Path.LastAnswer != long.MinValue;
+        var hasAnsweredDatagrams = member.Path.LastAnswer != Instant.LongAgo;
         if (hasAnsweredDatagrams && !member.StreamOnly)
         {
             member.WasLifelineDirect = isDirect;
-            RecordLifeline(member, context.Now.Ticks);
+            RecordLifeline(member, context.Now.Time);
         }
     }
 
@@ -43,7 +43,7 @@ internal sealed class Verdicts(EngineContext context)
         {
             if (member.Endpoint == endpoint && member.Slot != MemberTable.LocalSlot)
             {
-                var lives = SignsOfLife.Exist(context.Timing, context.Table, member, isConnected?.Invoke(member.Instance) == true, context.Now.Ticks);
+                var lives = SignsOfLife.Exist(context.Timing, context.Table, member, isConnected?.Invoke(member.Instance) == true, context.Now.Time);
                 Record(member, refuses: !lives, member.IsUnlisted);
             }
         }
@@ -66,7 +66,7 @@ internal sealed class Verdicts(EngineContext context)
         Record(member, refuses: false, member.IsUnlisted);
 
         // The last packets of an ended process can be read just after the end of its lifeline.
-        if (member.LifelineClosedAt is { } closedAt && context.Now.Ticks - closedAt > context.Timing.ProbeTimeout.Ticks)
+        if (member.LifelineClosedAt is { } closedAt && context.Now.Time - closedAt > context.Timing.ProbeTimeout)
         {
             RecordLifeline(member, closedAt: null);
         }
@@ -80,7 +80,7 @@ internal sealed class Verdicts(EngineContext context)
         }
     }
 
-    private void RecordLifeline(Member member, long? closedAt)
+    private void RecordLifeline(Member member, Instant? closedAt)
     {
         if (member.LifelineClosedAt != closedAt)
         {

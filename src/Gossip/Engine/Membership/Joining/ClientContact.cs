@@ -34,25 +34,25 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
     private NodeId _contact;
     private ulong _lastSequence = FirstSequence;
     private int _unanswered;
-    private long _next = long.MaxValue;
+    private Instant _next = Instant.Never;
 
-    public long NextDeadline => _next;
+    public Instant NextDeadline => _next;
 
     /// <summary>Whether a ping is a client's poll. The pings of members have other ranges of sequence numbers.</summary>
     public static bool IsPoll(in ProbeMessage ping) => ping.Sequence / FirstSequence == 1;
 
-    public void Start() => _next = context.Now.Ticks;
+    public void Start() => _next = context.Now.Time;
 
-    public void Stop() => _next = long.MaxValue;
+    public void Stop() => _next = Instant.Never;
 
     public void OnTick()
     {
-        if (context.Now.Ticks < _next)
+        if (context.Now.Time < _next)
         {
             return;
         }
 
-        _next = context.Now.Ticks + context.Timing.ProbeInterval.Ticks;
+        _next = context.Now.Time + context.Timing.ProbeInterval;
         if (GetOrChooseContact() is { } contact)
         {
             Poll(contact);
@@ -101,10 +101,10 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
     /// </summary>
     public void OnConnectionLost(in NodeEndpoint endpoint)
     {
-        if (_next != long.MaxValue && context.Table.TryFind(_contact, out var contact) && contact.Endpoint == endpoint)
+        if (_next != Instant.Never && context.Table.TryFind(_contact, out var contact) && contact.Endpoint == endpoint)
         {
             _unanswered = MaxUnanswered;
-            _next = context.Now.Ticks;
+            _next = context.Now.Time;
         }
     }
 
@@ -196,7 +196,7 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
             if (member.Endpoint == former.Endpoint && member.Instance.Generation < former.Instance.Generation)
             {
                 var writer = context.Packets.BeginFrame();
-                former.ToStatement(context.Now.Ticks, history: false).Write(ref writer);
+                former.ToStatement(context.Now.Time, history: false).Write(ref writer);
                 context.Packets.SendFrame(ref writer, member);
             }
         }

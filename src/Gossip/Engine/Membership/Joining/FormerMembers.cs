@@ -43,7 +43,7 @@ internal sealed class FormerMembers(EngineContext context, JoinRequester join)
     /// </summary>
     public void OnTick()
     {
-        var now = context.Now.Ticks;
+        var now = context.Now.Time;
         for (var i = _former.Count - 1; i >= 0; i--)
         {
             var former = _former[i];
@@ -64,15 +64,15 @@ internal sealed class FormerMembers(EngineContext context, JoinRequester join)
         }
     }
 
-    private long NextAttempt(long diedAt)
+    private Instant NextAttempt(Instant diedAt)
     {
-        var interval = Reconnector.UnclampedInterval(context.Now.Ticks - diedAt);
-        return context.Now.Ticks + interval + context.Random.NextTicks(interval);
+        var interval = Reconnector.UnclampedInterval(context.Now.Time - diedAt);
+        return context.Now.Time + interval + context.Random.NextDuration(interval);
     }
 
     private bool IsKnown(NodeEndpoint endpoint) => context.Table.All.Any(member => member.Endpoint == endpoint);
 
     private void Forget(NodeEndpoint endpoint) => _former.RemoveAll(former => former.Endpoint == endpoint);
 
-    private readonly record struct Former(NodeEndpoint Endpoint, long DiedAt, long NextAttempt);
+    private readonly record struct Former(NodeEndpoint Endpoint, Instant DiedAt, Instant NextAttempt);
 }

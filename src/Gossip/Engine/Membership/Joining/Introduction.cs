@@ -46,14 +46,14 @@ internal sealed class Introduction(EngineContext context) : IEnginePart
         Greeted,
     }
 
-    public long NextDeadline
+    public Instant NextDeadline
     {
         get
         {
-            var next = long.MaxValue;
+            var next = Instant.Never;
             foreach (var request in _pending)
             {
-                next = Math.Min(next, request.Deadline);
+                next = Instant.Min(next, request.Deadline);
             }
 
             return next;
@@ -100,15 +100,15 @@ internal sealed class Introduction(EngineContext context) : IEnginePart
 
     public void OnTick()
     {
-        if (context.Now.Ticks >= NextDeadline)
+        if (context.Now.Time >= NextDeadline)
         {
-            Retry(context.Now.Ticks);
+            Retry(context.Now.Time);
         }
     }
 
     public void Stop() => _pending.Clear();
 
-    private void Retry(long now)
+    private void Retry(Instant now)
     {
         var expired = _pending.FindAll(request => request.Deadline <= now);
         _pending.RemoveAll(request => request.Deadline <= now);
@@ -161,18 +161,18 @@ internal sealed class Introduction(EngineContext context) : IEnginePart
         var writer = context.Packets.BeginFrame();
         new ProbeMessage { Sequence = ++_sequence, Target = host }.Write(ref writer, MessageKind.Ping);
         context.Packets.SendFrame(ref writer, endpoint);
-        _pending.Add(new Request(_sequence, step, host, endpoint, context.Now.Ticks + context.Timing.JoinTimeout.Ticks, 1));
+        _pending.Add(new Request(_sequence, step, host, endpoint, context.Now.Time + context.Timing.JoinTimeout, 1));
     }
 
     private void Greet(Member member, int attempts)
     {
         var writer = context.Packets.BeginDatagram();
         new ProbeMessage { Sequence = ++_sequence, Target = member.Instance }.Write(ref writer, MessageKind.Ping);
-        context.Self.ToStatement(context.Now.Ticks, history: false).Write(ref writer);
+        context.Self.ToStatement(context.Now.Time, history: false).Write(ref writer);
         var since = default(MetadataPosition);
         MetadataMessage.Write(ref writer, context.Self, ref since);
         context.Packets.SendTo(ref writer, member);
-        _pending.Add(new Request(_sequence, Step.Greeted, member.Instance, member.Endpoint, context.Now.Ticks + context.Timing.ProbeTimeout.Ticks, attempts));
+        _pending.Add(new Request(_sequence, Step.Greeted, member.Instance, member.Endpoint, context.Now.Time + context.Timing.ProbeTimeout, attempts));
     }
 
     private void CompleteIfDone()
@@ -183,5 +183,5 @@ internal sealed class Introduction(EngineContext context) : IEnginePart
         }
     }
 
-    private readonly record struct Request(ulong Sequence, Step Step, NodeInstance To, NodeEndpoint Endpoint, long Deadline, int Attempts);
+    private readonly record struct Request(ulong Sequence, Step Step, NodeInstance To, NodeEndpoint Endpoint, Instant Deadline, int Attempts);
 }

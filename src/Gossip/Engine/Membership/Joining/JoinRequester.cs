@@ -18,14 +18,14 @@ internal sealed class JoinRequester(
 
     private readonly Dictionary<long, Pending> _pending = [];
 
-    public long NextDeadline
+    public Instant NextDeadline
     {
         get
         {
-            var next = long.MaxValue;
+            var next = Instant.Never;
             foreach (var pending in _pending.Values)
             {
-                next = Math.Min(next, pending.Deadline);
+                next = Instant.Min(next, pending.Deadline);
             }
 
             return next;
@@ -51,7 +51,7 @@ internal sealed class JoinRequester(
 
         var isAwaited = token >= 0; // joins that the engine starts by itself have negative tokens, and must never merge two tables
         var mayMerge = isAwaited && context.Guard.MayMerge;
-        SendRequest(token, new Pending(endpoint, context.Now.Ticks + context.Timing.JoinTimeout.Ticks, mayMerge), Claim.Statement);
+        SendRequest(token, new Pending(endpoint, context.Now.Time + context.Timing.JoinTimeout, mayMerge), Claim.Statement);
     }
 
     /// <summary>Sends a join request to the other process that has this node's id. Its reply decides which of the two keeps the id.</summary>
@@ -63,7 +63,7 @@ internal sealed class JoinRequester(
     {
         foreach (var (token, pending) in _pending)
         {
-            if (pending.Deadline <= context.Now.Ticks)
+            if (pending.Deadline <= context.Now.Time)
             {
                 _pending.Remove(token);
                 Complete(token, pending.Endpoint, JoinStatus.TimedOut, default);
@@ -276,7 +276,7 @@ internal sealed class JoinRequester(
         context.Packets.SendFrame(ref writer, host);
     }
 
-    private MemberStatement CreateOwnStatement() => context.Self.ToStatement(context.Now.Ticks, history: false);
+    private MemberStatement CreateOwnStatement() => context.Self.ToStatement(context.Now.Time, history: false);
 
     private void Complete(long token, in NodeEndpoint endpoint, JoinStatus status, NodeInstance host, string? reason = null, ClusterNames? otherNames = null) =>
         context.Outbox.Events.Add(new EngineEvent(EngineEventKind.JoinSettled)
@@ -289,5 +289,5 @@ internal sealed class JoinRequester(
             OtherNames = otherNames,
         });
 
-    private readonly record struct Pending(NodeEndpoint Endpoint, long Deadline, bool MayMerge, bool OffersOpenToken = false);
+    private readonly record struct Pending(NodeEndpoint Endpoint, Instant Deadline, bool MayMerge, bool OffersOpenToken = false);
 }

@@ -14,7 +14,7 @@ internal sealed class JoinResponder(EngineContext context, JoinCompatibility com
     /// The accepted newcomers that have not presented themselves yet, each with the expiry time of its reservation in engine ticks. A reservation keeps two
     /// newcomers from both being promised the last free slot in the member table. There are never more reservations than free slots.
     /// </summary>
-    private readonly Dictionary<NodeId, long> _reservations = [];
+    private readonly Dictionary<NodeId, Instant> _reservations = [];
 
     private IdentityClaim Claim => context.Options.Claim;
 
@@ -30,7 +30,7 @@ internal sealed class JoinResponder(EngineContext context, JoinCompatibility com
         MemberStatement? described = null;
         if (decision.Status == JoinStatus.Accepted)
         {
-            described = context.Self.ToStatement(context.Now.Ticks, history: false);
+            described = context.Self.ToStatement(context.Now.Time, history: false);
             if (statement.IsClient)
             {
                 context.Outbox.Events.Add(new EngineEvent(EngineEventKind.ClientSeen) { Subject = header.Sender, Features = statement.Features });
@@ -136,7 +136,7 @@ internal sealed class JoinResponder(EngineContext context, JoinCompatibility com
     /// <summary>Reserves a slot in the member table until the newcomer presents itself or the join times out. Returns false if no slot is free.</summary>
     private bool TryReserveSlot(NodeId newcomer)
     {
-        var now = context.Now.Ticks;
+        var now = context.Now.Time;
         foreach (var (id, until) in _reservations)
         {
             if (until <= now || id == newcomer || context.Table.TryFind(id, out _))
@@ -145,7 +145,7 @@ internal sealed class JoinResponder(EngineContext context, JoinCompatibility com
             }
         }
 
-        return context.Table.FreeSlots > _reservations.Count && _reservations.TryAdd(newcomer, now + context.Timing.JoinTimeout.Ticks);
+        return context.Table.FreeSlots > _reservations.Count && _reservations.TryAdd(newcomer, now + context.Timing.JoinTimeout);
     }
 
     /// <summary>
@@ -174,7 +174,7 @@ internal sealed class JoinResponder(EngineContext context, JoinCompatibility com
         duplicate.Write(ref writer);
         context.Packets.SendTo(ref writer, holder);
         detector.OnContested(holder);
-        return holder.ToStatement(context.Now.Ticks, history: false);
+        return holder.ToStatement(context.Now.Time, history: false);
     }
 
     private void ReportRefusal(NodeInstance newcomer, in NodeEndpoint endpoint, string reason, ClusterNames? otherNames = null) =>

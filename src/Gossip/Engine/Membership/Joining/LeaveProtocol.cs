@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Engine;
@@ -24,7 +25,7 @@ internal sealed class LeaveProtocol : IEnginePart
     private readonly List<Member> _witnesses = [];
     private readonly Func<Member, bool> _isWitness;
     private int _attempts;
-    private long _nextAttempt = long.MaxValue;
+    private Instant _nextAttempt = Instant.Never;
 
     public LeaveProtocol(EngineContext context)
     {
@@ -32,7 +33,7 @@ internal sealed class LeaveProtocol : IEnginePart
         _isWitness = member => member.Slot != MemberTable.LocalSlot && member.State == MemberState.Alive && !_witnesses.Contains(member);
     }
 
-    public long NextDeadline => _nextAttempt;
+    public Instant NextDeadline => _nextAttempt;
 
     /// <summary>Announces that the node is leaving: it takes no new work, and other members should not treat its departure as a failure.</summary>
     public void Announce() => AnnounceState(MemberState.Leaving);
@@ -46,13 +47,13 @@ internal sealed class LeaveProtocol : IEnginePart
             _witnesses.Add(witness);
         }
 
-        _nextAttempt = _context.Now.Ticks;
+        _nextAttempt = _context.Now.Time;
         OnTick();
     }
 
     public void OnTick()
     {
-        if (_context.Now.Ticks < _nextAttempt)
+        if (_context.Now.Time < _nextAttempt)
         {
             return;
         }
@@ -67,12 +68,12 @@ internal sealed class LeaveProtocol : IEnginePart
         {
             var writer = _context.Packets.BeginDatagram();
             new ProbeMessage { Sequence = FirstSequence + (ulong)_witnesses[i].Slot, Target = _witnesses[i].Instance }.Write(ref writer, MessageKind.Ping);
-            _context.Self.ToStatement(_context.Now.Ticks, history: false).Write(ref writer);
+            _context.Self.ToStatement(_context.Now.Time, history: false).Write(ref writer);
             _context.Packets.SendWithRumours(ref writer, _witnesses[i]);
         }
 
         _attempts++;
-        _nextAttempt = _context.Now.Ticks + _context.Timing.ProbeTimeout.Ticks;
+        _nextAttempt = _context.Now.Time + _context.Timing.ProbeTimeout;
     }
 
     public void Stop()
@@ -115,7 +116,7 @@ internal sealed class LeaveProtocol : IEnginePart
         var self = _context.Self;
         var before = self.State;
         self.Incarnation++;
-        _context.Table.SetState(self, state, _context.Now.Ticks);
+        _context.Table.SetState(self, state, _context.Now.Time);
         _context.Rumours.SpreadMember(self);
         _context.Outbox.ViewChanged = true;
         _context.Outbox.Events.Add(new EngineEvent(EngineEventKind.StateChanged)
@@ -130,7 +131,7 @@ internal sealed class LeaveProtocol : IEnginePart
 
     private void Complete()
     {
-        _nextAttempt = long.MaxValue;
+        _nextAttempt = Instant.Never;
         _witnesses.Clear();
         _context.Outbox.Events.Add(new EngineEvent(EngineEventKind.LeaveSettled) { Subject = _context.Self.Instance });
     }

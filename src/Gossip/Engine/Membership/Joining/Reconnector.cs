@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Engine;
 
 /// <summary>
@@ -21,34 +23,34 @@ internal sealed class Reconnector(EngineContext context, FailureDetector detecto
     /// </summary>
     private const int MaxContacts = 8;
 
-    private long _next = long.MaxValue;
+    private Instant _next = Instant.Never;
 
     /// <summary>
     /// The time of the next round. If all known members are present and <see cref="FormerMembers"/> is empty, there is no deadline, so an idle process
     /// can sleep.
     /// </summary>
-    public long NextDeadline => context.Table.PresentCount == context.Table.Count && former.Count == 0 ? long.MaxValue : _next;
+    public Instant NextDeadline => context.Table.PresentCount == context.Table.Count && former.Count == 0 ? Instant.Never : _next;
 
     /// <summary>Gets the time in ticks until the next contact with a member that has been dead for <paramref name="age"/> ticks.</summary>
-    public static long Interval(ProtocolTiming timing, long age) =>
-        Math.Clamp(UnclampedInterval(age), timing.ReconnectMin.Ticks, timing.ReconnectMax.Ticks);
+    public static TimeSpan Interval(ProtocolTiming timing, TimeSpan age) =>
+        TimeSpan.Clamp(UnclampedInterval(age), timing.ReconnectMin, timing.ReconnectMax);
 
     /// <summary>Gets the same interval as <see cref="Interval"/>, but without clamping it to the minimum and maximum.</summary>
-    public static long UnclampedInterval(long age) => age / BackoffDivisor;
+    public static TimeSpan UnclampedInterval(TimeSpan age) => age.DividedBy(BackoffDivisor);
 
-    public void Start() => _next = context.Now.Ticks + context.Timing.ReconnectMin.Ticks;
+    public void Start() => _next = context.Now.Time + context.Timing.ReconnectMin;
 
-    public void Stop() => _next = long.MaxValue;
+    public void Stop() => _next = Instant.Never;
 
     public void OnTick()
     {
-        var now = context.Now.Ticks;
+        var now = context.Now.Time;
         if (now < _next)
         {
             return;
         }
 
-        _next = now + context.Timing.ReconnectMin.Ticks;
+        _next = now + context.Timing.ReconnectMin;
         former.OnTick();
         if (context.Table.PresentCount == context.Table.Count)
         {
@@ -67,7 +69,7 @@ internal sealed class Reconnector(EngineContext context, FailureDetector detecto
             {
                 // The jitter keeps nodes that saw the death at the same time from all contacting the member at once.
                 var interval = Interval(context.Timing, now - member.StateSince);
-                member.NextContact = now + interval + context.Random.NextTicks(interval);
+                member.NextContact = now + interval + context.Random.NextDuration(interval);
                 contacts++;
                 detector.SendPing(member);
             }

@@ -27,22 +27,22 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
     private TableRivalry? _announced;
     private int _unanswered;
     private long _calls;
-    private long _nextCall = long.MaxValue;
-    private long _nextRivalCall = long.MaxValue;
-    private long _nextJoin = long.MinValue;
+    private Instant _nextCall = Instant.Never;
+    private Instant _nextRivalCall = Instant.Never;
+    private Instant _nextJoin = Instant.LongAgo;
 
-    public long NextDeadline => context.Self.State == MemberState.Left ? long.MaxValue : Math.Min(_nextCall, _nextRivalCall);
+    public Instant NextDeadline => context.Self.State == MemberState.Left ? Instant.Never : Instant.Min(_nextCall, _nextRivalCall);
 
     private TableGuard Guard => context.Guard;
 
-    private long Now => context.Now.Ticks;
+    private Instant Now => context.Now.Time;
 
     public void SetTable(OwnTable? table)
     {
         Guard.Own = table;
         if (table is { Founders.Count: > 0 })
         {
-            _nextCall = Math.Min(_nextCall, Now);
+            _nextCall = Instant.Min(_nextCall, Now);
         }
     }
 
@@ -52,7 +52,7 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
         if (Guard.Own is not null && !_disconnected.Contains(member))
         {
             _disconnected.Add(member);
-            _nextCall = Math.Min(_nextCall, Now + context.Timing.CallInterval.Ticks);
+            _nextCall = Instant.Min(_nextCall, Now + context.Timing.CallInterval);
         }
     }
 
@@ -93,7 +93,7 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
         var isCallFromUnknownNode = call is not null && sender is null;
         if (isCallFromUnknownNode && context.Self.State == MemberState.Alive && Now >= _nextJoin)
         {
-            _nextJoin = Now + context.Timing.ReconnectMin.Ticks;
+            _nextJoin = Now + context.Timing.ReconnectMin;
             join.Join(from, JoinToken);
         }
     }
@@ -130,13 +130,13 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
     private void CallAbsentNodes()
     {
         _disconnected.RemoveAll(member => !detector.IsBeingProbed(member));
-        _nextCall = long.MaxValue;
-        var half = context.Timing.CallInterval.Ticks * Math.Max(1, context.Table.PresentCount / MaxCallers) / 2;
+        _nextCall = Instant.Never;
+        var half = (context.Timing.CallInterval * Math.Max(1, context.Table.PresentCount / MaxCallers)).DividedBy(2);
         _calls++;
         var usesConnection = _calls % CallsPerConnection == 0;
         foreach (var address in Guard.Own!.Founders.Union(_disconnected.Select(static member => member.Endpoint)))
         {
-            _nextCall = Now + half + context.Random.NextTicks(half);
+            _nextCall = Now + half + context.Random.NextDuration(half);
             Call(address, usesConnection);
         }
     }
@@ -160,7 +160,7 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
         }
 
         var isResolved = _rivalry is null && _announced is null;
-        _nextRivalCall = isResolved ? long.MaxValue : Now + context.Timing.ReconnectMin.Ticks;
+        _nextRivalCall = isResolved ? Instant.Never : Now + context.Timing.ReconnectMin;
     }
 
     private void Announce()

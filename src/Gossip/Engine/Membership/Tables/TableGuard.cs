@@ -11,7 +11,7 @@ internal sealed class TableGuard(EngineContext context)
 {
     private TableMark? _borrowed;
     private NodeInstance _lender;
-    private long _mergesUntil = long.MinValue;
+    private Instant _mergesUntil = Instant.LongAgo;
 
     /// <summary>Null while the node knows no table.</summary>
     public OwnTable? Own { get; set; }
@@ -22,12 +22,12 @@ internal sealed class TableGuard(EngineContext context)
     /// <summary>
     /// Whether a join through a seed may enter a cluster with another table. A node without a majority needs that to learn that the cluster has a newer table.
     /// </summary>
-    public bool MayMerge => Own is { HasMajority: false } || context.Now.Ticks < _mergesUntil;
+    public bool MayMerge => Own is { HasMajority: false } || context.Now.Time < _mergesUntil;
 
     private bool IsLenderPresent => _borrowed is not null && context.Table.FindInstance(_lender) is { IsPresent: true };
 
     /// <summary>Lets the next joins enter a cluster with another table, because the application asks for them.</summary>
-    public void AllowMerge() => _mergesUntil = context.Now.Ticks + context.Timing.JoinTimeout.Ticks;
+    public void AllowMerge() => _mergesUntil = context.Now.Time + context.Timing.JoinTimeout;
 
     public bool IsForeign(TableMark mark) => Mark?.IsForeignTo(mark) == true;
 
